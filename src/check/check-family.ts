@@ -82,7 +82,7 @@ export async function checkFamilies(
   if (families.names.length === 1) return [await families.only(check)]
   if (options.currentPasswords?.length)
     throw new LockstepError('USAGE', '--current-password is for one family, so name the family')
-  const ends = await (options.adminLogin ? families.change(check) : families.read(check))
+  const ends = await (options.adminLogin ? families.inTurn(check) : families.atOnce(check))
   return ends.map(({ family, result }) => {
     if (hasCode(result, 'INTERRUPTED')) throw result
     return result instanceof LockstepError ? uncheckedFamily(family, result) : result
@@ -136,9 +136,10 @@ export async function checkFamily(
   ])
   throwIfInterrupted(operator.signal)
   for (const probe of probes) checkKeys(probe, keys)
-  checkAge(family, status, shared)
+  // A person who only tries a password, before lockstep has stored any, isn't preparing a failover yet.
+  if (status.state !== 'empty' || sources.length === 0) checkState(family, status, shared)
   compareOtherUsers(family, probes, shared)
-  checkCoverage(family, probes, skip, shared)
+  checkCoverage(probes, skip, shared)
 
   const findings = worstFirst([...probes.flatMap((probe) => probe.findings.all), ...shared.all])
   return {
@@ -152,7 +153,7 @@ export async function checkFamily(
     password: status.wanted && { createdAt: status.wanted.createdAt, dueAt: status.dueAt },
     notChecked: [
       ...(settings.secret === undefined && sources.length === 0
-        ? ["your applications' copy of the password (lockstep tried its own)"]
+        ? ["your applications' copy of the password"]
         : []),
       ...(keys.length > 0 ? [] : ['keys (add --keys)']),
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
@@ -196,7 +197,11 @@ async function searchClones(
   }
 }
 
-function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, findings: Findings): void {
+function checkState(
+  family: OpenFamily,
+  { state, dueAt, regions }: Status,
+  findings: Findings,
+): void {
   const { everyMs = 0 } = family.settings
   const next = ['To rotate:', family.commandLine('rotate start')]
   const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
@@ -206,6 +211,12 @@ function checkAge(family: OpenFamily, { state, dueAt, regions }: Status, finding
       'PASSWORD_UNKNOWN',
       "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
       ['To store the password without changing it:', family.commandLine('repair', ...flags)],
+    )
+  if (family.settings.state.kind === 'file')
+    findings.add(
+      'note',
+      'NOT_IN_REGION',
+      'lockstep keeps its passwords in a folder, so a failover needs this host or a current copy of that folder',
     )
   if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
     findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)
@@ -234,7 +245,6 @@ function compareOtherUsers(family: OpenFamily, probes: readonly Probe[], finding
 
 /** Says what "ready" doesn't cover. */
 function checkCoverage(
-  family: OpenFamily,
   probes: readonly Probe[],
   skip: readonly string[],
   findings: Findings,
@@ -242,12 +252,6 @@ function checkCoverage(
   if (skip.length > 0) findings.add('note', 'NOT_CHECKED', `you skipped ${formatList(skip)}`)
   if (probes.every(({ hsmCount }) => hsmCount === 0))
     findings.add('unknown', 'NOT_CHECKED', 'no login was tried, because only cold Regions are left')
-  if (family.settings.state.kind === 'file')
-    findings.add(
-      'note',
-      'NOT_IN_REGION',
-      'lockstep keeps its passwords in a folder, so a failover needs this host or a current copy of that folder',
-    )
 }
 
 function summarizeRegion(

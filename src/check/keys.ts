@@ -70,7 +70,7 @@ function replicationHints(
       `cloudhsm-cli key replicate --filter key-reference=${shellWord(reference)} --source-cluster-id ${from.cluster.clusterId} --destination-cluster-id ${to.cluster.clusterId} --config clones.cfg`,
   )
   return [
-    'Unless a key was deleted on purpose, copy it. If this user owns it, run these, and then delete app-password:',
+    'Unless a key was deleted on purpose, copy it. Finish any password change first. If this user owns the key, run:',
     probe.family.commandLine(
       'password get',
       '--user',
@@ -83,6 +83,7 @@ function replicationHints(
     `export {,DESTINATION_}CLOUDHSM_ROLE=crypto-user {,DESTINATION_}CLOUDHSM_PIN="${name}:$(cat app-password)"`,
     probe.commandLine('config generate', '--out', 'clones.cfg'),
     ...commands.slice(0, SHOWN_COMMANDS),
+    'unset {,DESTINATION_}CLOUDHSM_PIN; rm app-password',
   ]
 }
 

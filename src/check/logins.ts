@@ -1,10 +1,11 @@
 import { showCluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
+import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { cutShort } from '../common/text.js'
 import { asksForPassphrase } from '../family/settings.js'
-import { type HsmClient, readListings } from '../hsm/hsm-client.js'
+import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
@@ -14,7 +15,6 @@ import { choiceOfPasswordHints, loginsSetByHand, readValidState } from '../regio
 import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import type { GivenLogin } from '../rotation/plan/given-passwords.js'
-import { wasRefused } from '../state/document.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Probe, ProbeOptions } from './probe.js'
@@ -83,7 +83,11 @@ async function clustersToTry({ probe, sessions, options }: Visit): Promise<Activ
 async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolean | null> {
   const { findings } = visit.probe
   const { keys, adminLogin } = visit.options
-  const verdict = await findings.attempt(() => tryLogins(visit, cluster))
+  const verdict = await findings.attempt(() =>
+    tryLogins(visit, cluster).catch((error) => {
+      throw withSkipHint(visit.probe, cluster, error)
+    }),
+  )
   if (verdict === null) return null
   if (verdict && keys) await findings.attempt(() => listKeys(visit, cluster))
   const obstacle = await orError(checkAdmin(visit, cluster))
@@ -91,6 +95,16 @@ async function tryCluster(visit: Visit, cluster: GuardedCluster): Promise<boolea
   if (obstacle?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(obstacle, 'note')
   else if (obstacle) findings.addError(obstacle)
   return verdict
+}
+
+/** A cluster works without an HSM that is down, but the utility refuses to go on. */
+function withSkipHint({ family }: Probe, { targets }: GuardedCluster, error: unknown): unknown {
+  if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
+  const { hsmIds } = error.where
+  if (hsmIds.length === 0 || hsmIds.length === targets.flatMap(({ hsms }) => hsms).length)
+    return error
+  const purpose = "To see whether the cluster's other HSMs work"
+  return error.withHints(...rerunHints(family.operator, purpose, `--skip ${hsmIds}`))
 }
 
 async function tryLogins(visit: Visit, cluster: GuardedCluster): Promise<boolean> {
@@ -138,20 +152,17 @@ function repairHints({ family, region, skip, commandLine }: Probe): string[] {
 async function tryPassword(visit: Visit, cluster: GuardedCluster, login: Login): Promise<Attempt> {
   const { probe, sessions, options, given, served } = visit
   const isTyped = given.some((one) => one.isTyped && includesLogin([one], login))
-  const isAllowed = isTyped || options.retry === true
-  const guard = new LoginGuard(probe.family, sessions, isAllowed)
-  const { state, clusterId } = cluster
+  const guard = new LoginGuard(probe.family, sessions, isTyped || options.retry === true)
+  const { state } = cluster
   if (includesLogin(served, login)) return guard.tryPassword(cluster, login)
   // A state that has no passphrase yet can't be written without asking a person to choose one.
   if (state === null || (state.document.revision === 0 && asksForPassphrase(probe.family.settings)))
     return guard.tryPassword({ ...cluster, state: null }, login)
 
   // Any other password may be an admin's, so the state only learns that a stored one was refused.
-  const standIn = { user: login.user, password: STAND_IN }
-  if (!isAllowed && wasRefused(state.document, clusterId, standIn))
-    return { works: false, accepted: [], refused: [] }
   const attempt = await guard.tryPassword({ ...cluster, state: null }, login)
-  if (attempt.works || !isAllowed) await remember(cluster, standIn, !attempt.works)
+  const standIn = { user: login.user, password: STAND_IN }
+  if (attempt.works || !isTyped) await remember(cluster, standIn, !attempt.works)
   return attempt
 }
 
@@ -222,5 +233,5 @@ function describeRefusal(
   const ids = refused.length > 0 ? refused.map(({ id }) => id) : [cluster.clusterId]
   const refusal = `${cutShort(ids)} (${cluster.region}) refused the password of ${userKey(user)}`
   if (refused.length > 0) return refusal
-  return `${refusal}\nThat was in an earlier run. Failed logins lock a user, so lockstep tries again only if you add --retry.`
+  return `${refusal}\nThat was an earlier login. Failed logins lock a user, so lockstep tries again only if you add --retry.`
 }

@@ -9,11 +9,12 @@ import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import { noKeysError } from '../regions/keys.js'
+import { STAND_IN } from '../regions/logins/login.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/served-secret.js'
 import { emptySlots, includesLogin, loginFor } from '../regions/slots.js'
 import type { GivenLogin } from '../rotation/plan/given-passwords.js'
-import { ifRunning } from '../state/document.js'
+import { ifRunning, wasRefused } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { promptFlag } from '../users/fixes.js'
 import { Findings } from './findings.js'
@@ -116,8 +117,8 @@ async function tryPasswords(
 ): Promise<void> {
   const { family, name, findings } = probe
   const served = probe.region ? servedLogins(family.settings, probe.region) : []
-  const given = withoutOutdated(probe, served, request)
-  if (probe.region) reportUnserved(probe, served, given)
+  const given = withoutOutdated(probe, state, served, request)
+  if (probe.region) reportUnserved(probe, served, request.given ?? [])
   const isWritable = (await findings.attempt(() => state?.requireWritable())) !== null
   probe.accepted = await findings.attempt(async () => {
     const client = await family.openClient(peers)
@@ -140,27 +141,35 @@ async function tryPasswords(
   }
 }
 
-/**
- * Leaves out each stored password of `--current-password` that isn't the applications'. It's probably a copy
- * from before a rotation, with which scheduled checks would lock the user.
- */
+/** Leaves out each stored password of `--current-password` with which scheduled checks would lock the user. */
 function withoutOutdated(
-  { name, findings, family }: Probe,
+  probe: Probe,
+  state: StoredState | null,
   served: readonly Login[],
   { given = [], retry }: ProbeRequest,
 ): GivenLogin[] {
+  const { name, findings, family, clusters } = probe
   return given.filter((login) => {
-    const isOutdated = loginFor([login.user], served) && !includesLogin(served, login)
-    if (!isOutdated || login.isTyped || retry) return true
+    if (login.isTyped || retry || includesLogin(served, login)) return true
+    const standIn = { user: login.user, password: STAND_IN }
+    let reason = `It isn't the password that lockstep has for ${userKey(login.user)}, so it's probably outdated.`
+    if (loginFor([login.user], served) === undefined) {
+      if (
+        !clusters?.some(({ clusterId }) => state && wasRefused(state.document, clusterId, standIn))
+      )
+        return true
+      reason = `An earlier check's stored password of ${userKey(login.user)} was refused there.`
+    }
+    const hints = rerunHints(
+      family.operator,
+      'To try it once, which can cost a failed login',
+      '--retry',
+    )
     findings.add(
       'unknown',
       'NOT_CHECKED',
-      `--current-password isn't the password of ${userKey(login.user)} in ${name}\nIt's probably outdated, so the check used the password that lockstep has there. If applications read your copy, update it.`,
-      rerunHints(
-        family.operator,
-        'To try yours once anyway, which can cost a failed login',
-        '--retry',
-      ),
+      `--current-password wasn't tried in ${name}\n${reason}`,
+      hints,
     )
     return false
   })

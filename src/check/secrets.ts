@@ -59,7 +59,7 @@ function checkWanted(probe: Probe, history: History): void {
   }
   if (state === 'pending') {
     findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, [
-      'Finish the change when the applications there can be restarted:',
+      'Finishing it may restart the applications there, so move your traffic elsewhere first. Then:',
       probe.commandLine('rotate resume'),
     ])
     return

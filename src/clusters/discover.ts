@@ -1,7 +1,7 @@
-import type { Aws, Place } from '../aws/aws.js'
+import { type Aws, type Place, placeKey } from '../aws/aws.js'
 import { mayBeDisabled } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS, defaultPlace, regionsInPartition } from '../aws/regions.js'
-import { LockstepError, orError } from '../common/errors.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { cutShort, nearest } from '../common/text.js'
@@ -58,6 +58,9 @@ interface Answer {
 
 /** A host in a private subnet reaches only a few Regions, so a search doesn't wait long. */
 const SEARCH_MS = 8_000
+
+/** Each family of a check makes its own search, and shouldn't wait for the same Regions again. */
+const silentPlaces = new WeakMap<Aws, Map<string, LockstepError>>()
 
 /**
  * Asks all Regions at once, and groups their clusters into clones. Regions that fail are in the result.
@@ -180,7 +183,11 @@ async function searchAs(
 
 async function askRegion(aws: Aws, place: Place): Promise<Answer> {
   const { region } = place
-  const clusters = await orError(describeClusters(aws, place, SEARCH_MS))
+  const silent = silentPlaces.get(aws) ?? new Map<string, LockstepError>()
+  silentPlaces.set(aws, silent)
+  const key = placeKey(place)
+  const clusters = silent.get(key) ?? (await orError(describeClusters(aws, place, SEARCH_MS)))
+  if (hasCode(clusters, 'AWS_UNREACHABLE')) silent.set(key, clusters as LockstepError)
   if (clusters instanceof LockstepError) return { region, error: clusters }
   if (clusters.every(({ sourceBackupId }) => sourceBackupId === null)) return { region, clusters }
   // The clusters count even if their backups can't be listed.

@@ -107,7 +107,7 @@ export function othersMay(access: 'read' | 'write' | 'enter', { mode, uid, gid }
 export function fileError(error: unknown, verb: string, path: string): LockstepError {
   if (error instanceof LockstepError) return error
   const { errno = 0, code } = error as NodeJS.ErrnoException
-  const reason = getSystemErrorMap().get(errno)?.[1] ?? code
+  const reason = code === 'EISDIR' ? "it's a folder" : (getSystemErrorMap().get(errno)?.[1] ?? code)
   return new LockstepError('FILE_UNUSABLE', `can't ${verb} ${path}: ${reason}`, { cause: error })
 }
 
@@ -138,7 +138,10 @@ export async function requireReplaceable(path: string): Promise<Stats | null> {
 async function requirePrivate(path: string, { mode, uid }: Stats): Promise<void> {
   if (mode & 0o006) {
     throw new LockstepError('FILE_UNUSABLE', `${path} is open to every account`, {
-      hints: ["Make it your application's own file, and then:", `chmod o= ${shellWord(path)}`],
+      hints: [
+        "Name a new file. Or, if this is your application's password file, make it private:",
+        `chmod o= ${shellWord(path)}`,
+      ],
     })
   }
   // In a folder such as /tmp, a stranger may have put the file there in order to get the password.

@@ -13,14 +13,18 @@ export interface Operator {
    * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
    */
   askSecret(question: string, options?: SecretQuestion): Promise<Secret>
-  /** Writes the command line of this run with a further flag, or returns null if it can't take that flag. */
-  rerun?(flag?: string): string | null
+  /**
+   * Writes the command line of this run with a further flag.
+   * @returns null if the command can't take that flag, and undefined if its line must not be shown
+   */
+  rerun?(flag?: string): string | null | undefined
 }
 
-/** How a secret is asked for. By default it's asked for until the answer isn't empty. */
+/** How a secret is asked for. */
 export interface SecretQuestion {
   readonly twice?: boolean
-  readonly mayBeEmpty?: boolean
+  /** Throws a `LockstepError` for an answer that is to be typed again. By default, that is an empty one. */
+  readonly validate?: ((answer: Secret) => void) | undefined
 }
 
 /**
@@ -28,8 +32,8 @@ export interface SecretQuestion {
  * @param purpose begins the sentence, for example `To go on without eu-west-1`
  */
 export function rerunHints(operator: Operator, purpose: string, flag?: string): string[] {
-  if (operator.rerun === undefined) return flag ? [`${purpose}, add ${flag}.`] : []
-  const command = operator.rerun(flag)
+  const command = operator.rerun?.(flag)
+  if (command === undefined) return flag ? [`${purpose}, add ${flag}.`] : []
   return command === null ? [] : [`${purpose}:`, command]
 }
 

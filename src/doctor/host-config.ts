@@ -5,10 +5,10 @@ import {
 } from '../client-config/certificates.js'
 import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { inherit } from '../client-config/inheritance.js'
-import { type Cluster, hasAddress } from '../clusters/cluster.js'
+import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { errnoOf } from '../common/files.js'
-import { counted, formatDay } from '../common/text.js'
+import { formatDay } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { type Observation, observe, problem, type Seen } from './observation.js'
@@ -31,20 +31,13 @@ export async function observeHostConfig(
     const entry = inherit(host.entries, cluster, known)
     return observe('certificate', null, checkCertificates(entry, cluster, clock.now()))
   })
-  return Promise.all([observe('config', null, describeConfig(host, clusters)), ...certificates])
+  return Promise.all([observe('config', null, describeConfig(host)), ...certificates])
 }
 
 /** Sessions take their HSMs from AWS, so a config that lacks some is no problem. */
-async function describeConfig(
-  { path, entries, content }: HostConfig,
-  clusters: readonly Cluster[],
-): Promise<Seen> {
-  if (content === null)
-    return { unchecked: `there is no ${path}, so lockstep uses AWS's default paths` }
-  const hostnames = entries.flatMap((entry) => entry.hostnames)
-  const hsms = clusters.flatMap((cluster) => cluster.hsms)
-  const listed = hsms.filter((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
-  return `${path} has ${listed.length} of ${counted(hsms.length, 'HSM')}; lockstep uses AWS's list`
+async function describeConfig({ path, content }: HostConfig): Promise<Seen> {
+  if (content !== null) return `${path} can be read`
+  return { unchecked: `there is no ${path}, so lockstep uses AWS's default paths` }
 }
 
 async function checkCertificates(

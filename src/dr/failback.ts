@@ -23,7 +23,7 @@ export async function failBack(
   family: OpenFamily,
   request: Omit<ChangeRequest, 'action'>,
 ): Promise<Failback> {
-  const change = await runChange(family, { ...request, action: 'repair', leavesPending: true })
+  const change = await runChange(family, { ...request, action: 'repair', isFailback: true })
   const { outcome, error } = change
   const unchecked = {
     family: family.settings.name,

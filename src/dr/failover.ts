@@ -16,7 +16,7 @@ import { coldStartSteps } from './cold-start.js'
 import type { RecoveredRegion, Recovery } from './recovery.js'
 
 /** What `dr failover` was asked to do. `retry`, `takeOver` and `confirm` matter only for a repair. */
-export interface FailoverRequest extends Omit<ChangeRequest, 'action'> {
+export interface FailoverRequest extends Omit<ChangeRequest, 'action' | 'skip'> {
   /** These Regions are never called. */
   readonly lost: readonly RegionName[]
   /** Gets each Region as soon as it has been probed, and before anything is repaired. */
@@ -51,34 +51,25 @@ interface TimedProbe extends Probe {
 const NEEDS_REPAIR: readonly Finding['code'][] = ['IN_USE', 'LOGIN_REFUSED']
 
 /**
- * Fails several families over. All are probed before any is repaired, so that one family's repair can't
- * delay the news that another works.
- * @param families must have been opened with the lost Regions among those to skip
- */
-export async function failOverAll(
-  families: Families,
-  request: Omit<FailoverRequest, 'skip'>,
-): Promise<FamilyEnd<Failover>[]> {
-  const probes = new Map<OpenFamily, Promise<TimedProbe[]>>()
-  function probe(family: OpenFamily, skip: readonly string[]): Promise<TimedProbe[]> {
-    return cached(probes, family, () => probeRemaining(family, skip, request))
-  }
-
-  await families.read(probe)
-  return families.change(async (family, skip) =>
-    repairAndConclude(family, skip, request, await probe(family, skip)),
-  )
-}
-
-/**
  * Finds out which Regions work without the lost ones, and repairs those that are stopped or refuse
  * their password. Usually it changes nothing, and needs no admin. A repair's error is in the result,
  * so that it can't hide a Region that works.
- * @throws {LockstepError} `USAGE`, or `INTERRUPTED` before a repair
+ * @param families must have been opened with the lost Regions among those to skip
  */
-export async function failOver(family: OpenFamily, request: FailoverRequest): Promise<Failover> {
-  const skip = [...request.lost, ...(request.skip ?? [])]
-  return repairAndConclude(family, skip, request, await probeRemaining(family, skip, request))
+export async function failOver(
+  families: Families,
+  request: FailoverRequest,
+): Promise<FamilyEnd<Failover>[]> {
+  const probes = new Map<OpenFamily, Promise<TimedProbe[]>>()
+  function probeOnce(family: OpenFamily, skip: readonly string[]): Promise<TimedProbe[]> {
+    return cached(probes, family, () => probeRemaining(family, skip, request))
+  }
+
+  // All are probed first, so that one family's repair can't delay the news that another works.
+  await families.atOnce(probeOnce)
+  return families.inTurn(async (family, skip) =>
+    repairAndConclude(family, skip, request, await probeOnce(family, skip)),
+  )
 }
 
 async function probeRemaining(
@@ -103,7 +94,9 @@ async function repairAndConclude(
   probes: readonly TimedProbe[],
 ): Promise<Failover> {
   const { signal } = family.operator
-  if (!probes.some(needsRepair)) return conclude(family, skip, request, probes, null)
+  // A family that has lost no Region may be in the middle of a healthy rotation.
+  const hasLost = request.lost.some((region) => skip.includes(region))
+  if (!hasLost || !probes.some(needsRepair)) return conclude(family, skip, request, probes, null)
 
   // Trouble in a Region that needs nothing must not keep another one stopped.
   const others = probes.filter((probe) => !needsRepair(probe)).map(({ name }) => name)
@@ -144,6 +137,7 @@ function summarize(probe: TimedProbe, backups: readonly RestorePoint[]): Remaini
     workedAt: probe.workedAt,
     stopped: isStopped(probe),
     hsms: probe.hsmCount,
+    keys: null,
     backupAt: backups[0]?.backup.createdAt ?? null,
     findings: worstFirst(probe.findings.all),
     start: probe.hsmCount === 0 ? backups.flatMap(coldStartSteps) : [],
@@ -202,5 +196,5 @@ function outcomeOf(
   if (repair?.outcome === 'paused' || repair?.outcome === 'declined') return repair.outcome
   const running = probes.filter(({ hsmCount }) => hsmCount !== 0)
   const allWork = running.length > 0 && running.every(({ works }) => works)
-  return allWork && !probes.some(needsRepair) ? 'done' : 'partial'
+  return allWork && (repair === null || !probes.some(needsRepair)) ? 'done' : 'partial'
 }

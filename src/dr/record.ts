@@ -14,8 +14,15 @@ import type { RecoveredRegion, Recovery } from './recovery.js'
 export interface DrillRecord extends RunRecord {
   /** The oldest comes first. */
   readonly earlier: readonly RunRecord[]
-  /** Each Region over all runs with the last one's reason, measured from the start of the first of them. */
-  readonly overall: readonly (MeasuredRegion & { readonly family: string })[]
+  /** The whole drill. See `runsOfDrill`. */
+  readonly summary: readonly FamilySummary[]
+}
+
+/** What a whole drill has shown of a family. An outcome is that of the last such command, or null without one. */
+export interface FamilySummary extends Record<RunFacts['command'], Recovery['outcome'] | null> {
+  readonly family: string
+  /** The Regions of its failovers, measured from the start of the first one. */
+  readonly regions: readonly (MeasuredRegion & { readonly wasCold: boolean })[]
 }
 
 /** One failover or failback. */
@@ -98,32 +105,60 @@ export function recordRun(
 /** Adds a run to a drill's record, or begins a record with it. */
 export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
   const earlier = record === null ? [] : [...record.earlier, withoutHistory(record)]
-  const runs = [...earlier, run].filter(({ reason }) => reason === run.reason)
-  const sightings = runs
-    .flatMap(({ families }) => families)
-    .flatMap(({ family, regions }) => regions.map((region) => ({ family, ...region })))
-  const byRegion = groupBy(sightings, ({ family, region }) => `${family} ${region}`)
-  const overall = [...byRegion.values()].map((seen) => {
-    const last = seen.at(-1) ?? seen[0]
-    const workingSince = seen[seen.findLastIndex(({ works }) => !works) + 1]
-    // AWS makes a new backup as a cold cluster starts, so only an earlier run has seen the one that counts.
-    const { backupAt } = seen.findLast(({ hsms }) => hsms === 0) ?? seen[0]
-    const region = { ...last, workedAt: workingSince?.workedAt ?? null, backupAt }
-    return { family: last.family, ...measure(region, (runs[0] ?? run).startedAt) }
-  })
-  return { ...run, overall, earlier }
+  const runs = runsOfDrill({ ...run, earlier })
+  const names = new Set(runs.flatMap(({ families }) => families.map(({ family }) => family)))
+  return { ...run, summary: [...names].map((name) => summarize(name, runs)), earlier }
 }
 
-function withoutHistory({ earlier: _, overall: __, ...run }: DrillRecord): RunRecord {
+/** Returns the runs that belong to the last run's drill: those with its reason, and no rehearsal. */
+export function runsOfDrill(last: Omit<DrillRecord, 'summary'>): RunRecord[] {
+  return [...last.earlier, last].filter(
+    ({ reason, simulated, dryRun }) =>
+      reason === last.reason && simulated === last.simulated && !dryRun,
+  )
+}
+
+function withoutHistory({ earlier: _, summary: __, ...run }: DrillRecord): RunRecord {
   return run
 }
 
+function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
+  function resultsOf(command: RunFacts['command']) {
+    return runs
+      .filter((run) => run.command === command)
+      .flatMap(({ families, startedAt }) => families.map((one) => ({ ...one, startedAt })))
+      .filter((one) => one.family === family)
+  }
+
+  const failovers = resultsOf('failover')
+  const startedAt = failovers[0]?.startedAt ?? ''
+  const sightings = groupBy(
+    failovers.flatMap(({ regions }) => regions),
+    ({ region }) => region,
+  )
+  const regions = [...sightings.values()].map((seen) => {
+    const [first] = seen
+    // A Region has recovered once it works in a run, and in all later ones.
+    const recovered = seen.find((_, index) => seen.slice(index).every(({ works }) => works))
+    // AWS makes a new backup as a cold cluster starts, so only the first run has seen the one that counts.
+    const region = {
+      ...(seen.at(-1) ?? first),
+      workedAt: recovered?.workedAt ?? null,
+      backupAt: first.backupAt,
+    }
+    return { ...measure(region, startedAt), wasCold: first.hsms === 0 }
+  })
+  const failback = resultsOf('failback').at(-1)?.outcome ?? null
+  return { family, failover: failovers.at(-1)?.outcome ?? null, failback, regions }
+}
+
 function measure(recovered: RecoveredRegion, startedAt: string): MeasuredRegion {
-  const { region, works, hsms, workedAt, backupAt } = recovered
+  const { region, works, hsms, keys, workedAt, backupAt } = recovered
   return {
     region,
     works,
     hsms,
+    keys,
     workedAt,
     secondsUntilWorking: workedAt === null ? null : secondsBetween(startedAt, workedAt),
     backupAt,

@@ -21,7 +21,9 @@ export interface RecoveredRegion {
   readonly works: boolean | null
   /** How many HSMs AWS lists: 0 in a cold Region, and null if it didn't answer. */
   readonly hsms: number | null
-  /** When the command first saw the Region work, or null if it doesn't in the end. */
+  /** How many keys the users see, if they were compared. */
+  readonly keys: number | null
+  /** When a failover first saw the Region work, or a failback's check ended. It's null unless it `works`. */
   readonly workedAt: string | null
   /** When the Region's newest backup was made. A cold Region would start from that one. */
   readonly backupAt: string | null

@@ -19,7 +19,7 @@ import { includedRegions, requireHsmsLeft, unknownPlace } from './skip.js'
 export interface NamedClusters {
   readonly aws: Aws
   readonly operator: Operator
-  /** One stands for itself and its clones, several for themselves, and none for the only group of clones. */
+  /** With one `--cluster`, use it and its clones. With several, use exactly those. With none, use the only group found. */
   readonly refs: readonly ClusterRef[]
   readonly profiles?: readonly string[] | undefined
   /** Only these Regions are searched, beside those of `refs`. */

@@ -65,7 +65,7 @@ export class Families {
   ) {}
 
   /** Does work that needs no admin, for several families at once. The results have the order of `names`. */
-  read<Result>(work: Work<Result>): Promise<FamilyEnd<Result>[]> {
+  atOnce<Result>(work: Work<Result>): Promise<FamilyEnd<Result>[]> {
     return this.#run(
       this.chosen.map((one) => [one]),
       READS_AT_ONCE,
@@ -73,8 +73,8 @@ export class Families {
     )
   }
 
-  /** Like `read`, but families that share a cluster take turns, because they usually share its admin. */
-  change<Result>(work: Work<Result>): Promise<FamilyEnd<Result>[]> {
+  /** Like `atOnce`, but families that share a cluster take turns, because they usually share its admin. */
+  inTurn<Result>(work: Work<Result>): Promise<FamilyEnd<Result>[]> {
     return this.#run(groupByClusters(this.chosen), CHANGES_AT_ONCE, work)
   }
 

@@ -30,6 +30,8 @@ export interface WhichPassword {
   readonly isNew?: boolean
   /** A prompt then takes an empty answer, and returns it. */
   readonly mayBeEmpty?: boolean
+  /** Throws a `LockstepError` for an answer that can't be right, so that a prompt asks again at once. */
+  readonly validate?: (answer: Secret) => void
 }
 
 /** A cluster that lockstep.yaml names, with the family's settings where it has none of its own. */
@@ -140,6 +142,8 @@ export interface OpenFamily {
   readAdminPassword(cluster: Omit<Member, 'role'>): Promise<Secret>
   /** Tells whether a person types that password, which allows a try after a refusal. */
   asksForAdminPassword(cluster: Omit<Member, 'role'>): boolean
+  /** Forgets the admins' passwords and their refusals in this command, so that a person is asked again. */
+  forgetAdminPasswords(): void
   /** Tells whether `--admin-password` names this cluster, and so comes before what `admin-state` knows. */
   wasGivenAdminPassword(clusterId: ClusterId): boolean
   /**

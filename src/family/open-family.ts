@@ -22,7 +22,7 @@ import { openClient } from '../hsm/open-client.js'
 import type { Transcript } from '../hsm/transcript.js'
 import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
-import { FileKey } from '../state/file-key.js'
+import { FileKey, requireNewStateKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
 import { type AdminCluster, AdminMemory, AdminPasswords } from './admin-passwords.js'
 import type {
@@ -199,6 +199,11 @@ class Family implements OpenFamily {
     return this.#adminPasswords.isTyped(cluster)
   }
 
+  forgetAdminPasswords(): void {
+    this.options.adminMemory.reads.clear()
+    for (const { clusterId } of this.settings.members) this.refusedAdmins.delete(clusterId)
+  }
+
   wasGivenAdminPassword(clusterId: ClusterId): boolean {
     return this.options.adminPasswords?.some((flag) => flag.clusterId === clusterId) ?? false
   }
@@ -270,9 +275,10 @@ class Family implements OpenFamily {
     const { name, stateKey, ofAdmins } = this.settings
     const key = ofAdmins ? 'admin-state' : 'state'
     const label = isNew
-      ? `a new passphrase, to encrypt the ${key} of ${name}`
+      ? `a new passphrase of 8 or more characters, to encrypt the ${key} of ${name}`
       : `the passphrase for the ${key} of ${name}`
-    return readSource(stateKey, { ...this.#readers, label, isNew, place }).catch((error) => {
+    const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
+    return readSource(stateKey, { ...this.#readers, ...rules, label, place }).catch((error) => {
       if (!hasCode(error, 'USAGE')) throw error
       throw new LockstepError('USAGE', `can't ask for the ${key}'s passphrase without a terminal`, {
         hints: ['In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.'],

@@ -110,16 +110,19 @@ export function parseSecretSource(value: string): {
  * @throws {LockstepError} `PASSWORD_UNUSABLE`, or what a prompt or AWS throws
  */
 export async function readPassword(source: PasswordSource, options: ReadOptions): Promise<Secret> {
-  const line = firstLine((await readSource(hideFromChildren(source), options)).reveal())
-  if (line === '') return new Secret(line)
-  const { user } = options
-  const password = new Secret(user ? withoutUserName(line, user) : line)
-  // A colon here means another user's PIN. Only an admin's old password may contain one.
-  if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
-    throw unreadable(options, "the secret has another user's PIN")
-  if (options.isNew) requireNewPassword(password, options.label)
-  else requireTypable(password, options.label)
-  return password
+  const { user, label, isNew, mayBeEmpty } = options
+  function parse(text: Secret): Secret {
+    const line = firstLine(text.reveal())
+    const password = new Secret(user ? withoutUserName(line, user) : line)
+    if (line === '' && mayBeEmpty) return password
+    // A colon here means another user's PIN. Only an admin's old password may contain one.
+    if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
+      throw unreadable(options, "the secret has another user's PIN")
+    if (isNew) requireNewPassword(password, label)
+    else requireTypable(password, label)
+    return password
+  }
+  return parse(await readSource(hideFromChildren(source), { ...options, validate: parse }))
 }
 
 /** Reads all lines of a source, of which the first isn't empty. It throws as `readPassword` does. */
@@ -138,9 +141,9 @@ const READERS = {
 }
 
 async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<string> {
-  const { operator, label, isNew: twice = false, mayBeEmpty = false } = options
+  const { operator, label, isNew: twice = false, mayBeEmpty, validate } = options
   const question = mayBeEmpty ? `Enter ${label}, or nothing if you don't know it` : `Enter ${label}`
-  return (await operator.askSecret(question, { twice, mayBeEmpty })).reveal()
+  return (await operator.askSecret(question, { twice, validate })).reveal()
 }
 
 function readVariable({ value: name }: PasswordSource, options: ReadOptions): string {

@@ -25,7 +25,10 @@ export function unknownPlace(word: string, families: readonly FamilySettings[]):
       'USAGE',
       `can't skip ${word}, which none of the remaining clusters has`,
       {
-        hints: ['To see the HSMs:', 'lockstep clusters list --verbose'],
+        hints: [
+          "You needn't skip the HSMs of a Region that is lost or skipped. To see the HSMs:",
+          'lockstep clusters list --verbose',
+        ],
       },
     )
   }

@@ -29,8 +29,8 @@ export interface ChangeRequest {
   readonly newPasswords?: readonly UserPasswordSource[] | undefined
   /** The run pauses before this Region's stage. */
   readonly pauseBefore?: RegionName | undefined
-  /** Whether a repair leaves pending Regions alone unless they refuse their password, as a failback does. */
-  readonly leavesPending?: boolean | undefined
+  /** A failback is a repair that leaves pending Regions alone, unless they refuse their password. */
+  readonly isFailback?: boolean | undefined
   /** Whether a repair runs the hooks in every Region, also where the password already works. */
   readonly restart?: boolean | undefined
   readonly reason?: string | undefined

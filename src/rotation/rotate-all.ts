@@ -22,7 +22,7 @@ export type FamilyResult = { readonly family: string } & (
 
 /** Rotates several families. With `due`, those without `every` are left alone. */
 export async function rotateAll(families: Families, request: AllRequest): Promise<FamilyResult[]> {
-  const ends = await families.change((family, skip) => rotateOne(family, skip, request))
+  const ends = await families.inTurn((family, skip) => rotateOne(family, skip, request))
   return ends.map(({ family, result }) =>
     result instanceof LockstepError ? failed(family, result) : result,
   )

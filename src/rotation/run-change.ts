@@ -1,9 +1,10 @@
 import { allSettled } from '../common/all-settled.js'
 import { LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { userKey } from '../common/hsm-user.js'
-import { rerunHints } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
+import { type Typo, withSecondTry } from '../common/typo.js'
 import type { OpenFamily } from '../family/family.js'
+import { skipFlags } from '../family/skip.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { readAdminPasswords } from '../regions/admins/admin-state.js'
 import { readableRegions, type Survey, surveyRegions } from '../regions/region.js'
@@ -46,12 +47,16 @@ export async function runChange(
     }
     // People redeploy when a secret is written, so this test has to wait for a yes.
     const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
-    const given = readPasswords(plan)
-    await allSettled<unknown>([...secrets.map((secret) => secret.requireWritable()), given])
-    // Without the current password, the other one of two alternating users changes. That is another plan.
-    if (family.settings.alternate && (await given).current.length < plan.currentSources.length)
-      return await runChange(family, { ...request, asksForCurrent: false })
-    return resultOf(plan, await converge(plan, await given))
+    const first = readPasswords(plan)
+    await allSettled<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
+    let given = await first
+    return await withSecondTry(family.operator, async (typo) => {
+      if (typo !== null) given = await askAgain(plan, given, typo)
+      // Without the current password, the other one of two alternating users changes. That is another plan.
+      if (family.settings.alternate && given.current.length < plan.currentSources.length)
+        return runChange(family, { ...request, asksForCurrent: false })
+      return resultOf(plan, await converge(plan, given))
+    })
   } finally {
     await sessions.close()
   }
@@ -71,7 +76,10 @@ function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResu
   // A failback may have left Regions pending or changing.
   const isUnfinished = status.state === 'pending' || status.state === 'changing'
   const isPartial = Boolean(request.skip?.length) || issues.length > 0 || isUnfinished
-  const rehearseAgain = rerunHints(family.operator, 'After you have fixed the cause, start again')
+  const rehearseAgain = [
+    'After you have fixed the cause, rehearse again:',
+    family.commandLine('repair', '--restart', ...skipFlags(request.skip ?? [])),
+  ]
   const outcome = isPartial ? 'partial' : 'done'
   return {
     outcome: error ? 'paused' : outcome,
@@ -85,15 +93,34 @@ function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResu
   }
 }
 
-/** Prompts come before the leases, so that a person who walks away blocks no other run. */
-async function readPasswords(plan: Plan): Promise<GivenPasswords> {
+async function askAgain(
+  plan: Plan,
+  { current, next }: GivenPasswords,
+  typo: Typo,
+): Promise<GivenPasswords> {
+  // The admin may still be logged in on some clusters.
+  await plan.sessions.close()
+  if (typo.code === 'LOGIN_REFUSED') return readPasswords(plan, { next })
+  plan.family.forgetAdminPasswords()
+  return readPasswords(plan, { current, next })
+}
+
+/**
+ * Prompts come before the leases, so that a person who walks away blocks no other run.
+ * @param known has the passwords that needn't be read again
+ */
+async function readPasswords(
+  plan: Plan,
+  known: Partial<GivenPasswords> = {},
+): Promise<GivenPasswords> {
   const { family, regions } = plan
   const region = regions[0]?.region.name
   const adminPasswords: Secret[] = []
   for (const { cluster, adminState } of regions.flatMap(({ listings }) => listings))
     adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
-  const current = await readLogins(family, plan.currentSources, 'current', region)
-  const next = await readLogins(family, plan.newSources, 'new', region)
+  const current =
+    known.current ?? (await readLogins(family, plan.currentSources, 'current', region))
+  const next = known.next ?? (await readLogins(family, plan.newSources, 'new', region))
 
   // The prompts follow each other, and the state keeps what is given here, even if it's refused.
   const mistaken = [...current, ...next].find(({ password }) =>

@@ -21,12 +21,12 @@ export class FileKey {
 
   /**
    * @param readStateKey returns a passphrase, or the text of an age identity file
-   * @param typist is the person who types the passphrase, and is asked again after a mistake
+   * @param person is given if the passphrase is typed, and is then asked again after a mistake
    */
   constructor(
     readonly path: string,
     private readonly readStateKey: (isNew: boolean) => Promise<Secret>,
-    private readonly typist?: Operator,
+    private readonly person?: Operator,
   ) {}
 
   /** Encrypts a text, and creates the key's file if there is none. */
@@ -46,9 +46,9 @@ export class FileKey {
       const stateKey = await this.readStateKey(isNew)
       const result = await orError(isNew ? this.#create(stateKey) : this.#open(stateKey))
       if (!(result instanceof LockstepError)) return result
-      const isMistyped = this.typist !== undefined && result.code === 'PASSWORD_UNUSABLE'
+      const isMistyped = this.person !== undefined && result.code === 'PASSWORD_UNUSABLE'
       if (!isMistyped || tries === TRIES_AT_A_PROMPT) throw result
-      this.typist.report({ type: 'warning', message: `${result.message}. Try again.` })
+      this.person.report({ type: 'warning', message: `${result.message}. Try again.` })
     }
   }
 
@@ -66,10 +66,7 @@ export class FileKey {
   }
 
   async #create(stateKey: Secret): Promise<Secret> {
-    if (!findIdentity(stateKey) && firstLine(stateKey.reveal()).length < MIN_PASSPHRASE_LENGTH) {
-      const message = `a new passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters`
-      throw new LockstepError('PASSWORD_UNUSABLE', message)
-    }
+    requireNewStateKey(stateKey)
     const { generateX25519Identity } = await import('age-encryption')
     const identity = new Secret(`${await generateX25519Identity()}\n`)
     const bytes = await encrypt(identity, stateKey).catch(() => {
@@ -85,6 +82,13 @@ export class FileKey {
       throw error
     }
   }
+}
+
+/** @throws {LockstepError} `PASSWORD_UNUSABLE` for a very short passphrase */
+export function requireNewStateKey(key: Secret): void {
+  if (findIdentity(key) || firstLine(key.reveal()).length >= MIN_PASSPHRASE_LENGTH) return
+  const message = `a new passphrase needs at least ${MIN_PASSPHRASE_LENGTH} characters`
+  throw new LockstepError('PASSWORD_UNUSABLE', message)
 }
 
 async function encrypt(text: Secret, key: Secret): Promise<Uint8Array> {

@@ -1,7 +1,7 @@
 import { extname } from 'node:path'
 import { Command, type Interfaces } from '@oclif/core'
 import { openAws } from '../aws/open-aws.js'
-import { EXIT, LockstepError } from '../common/errors.js'
+import { EXIT, hasCode, LockstepError } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
 import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
@@ -42,7 +42,7 @@ const EXTENSIONS = {
 }
 
 /** A command or an oddly named variable in a password's source may be the password itself. */
-const PRIVATE_SOURCE = /(command:|env:(?![A-Z_]+\d?$)).*/s
+const PRIVATE_SOURCE = /command:|env:(?![A-Z_]+\d?$)/
 
 /** What every command shares. The result goes to stdout, and with `--json` it's what `run` returns. */
 export abstract class BaseCommand extends Command {
@@ -52,8 +52,10 @@ export abstract class BaseCommand extends Command {
   protected readonly operator = new TerminalOperator(this.#stop.signal, (flag) => this.rerun(flag))
   /** All families share one sign-in, and so one MFA code and one wait for a silent Region. */
   protected readonly aws = openAws(this.operator)
-  /** The formats that `--out` can have. Without any, the command takes a file of any name. */
+  /** The formats that `--out` can have. Without any, that file isn't checked before the work. */
   protected readonly formats: readonly Format[] = []
+  /** Other commands refuse to overwrite the record of a drill. */
+  protected readonly continuesRecord: boolean = false
   /** After `parse`, the format that `--format` or the extension of `--out` asks for. */
   protected format: Format | undefined
   /** The transcript exists after `parse`, if `--transcript` was given. */
@@ -117,16 +119,16 @@ export abstract class BaseCommand extends Command {
     return openFamily(settings, operator, { ...shared, ...options })
   }
 
-  /** Writes this command's line again with a further flag, or returns null if it has no such flag. */
-  protected rerun(flag?: string): string | null {
+  /** Writes this command's line again with a further flag, as `Operator.rerun` does. */
+  protected rerun(flag?: string): string | null | undefined {
     const name = /^--(\S+)/.exec(flag ?? '')?.[1]
     if (name !== undefined && !(name in this.ctor.flags)) return null
-    const words = this.argv.map((word) => shellWord(word.replace(PRIVATE_SOURCE, '$1...')))
-    const line = ['lockstep', this.id?.replace(':', ' '), ...words].join(' ')
+    if (this.argv.some((word) => PRIVATE_SOURCE.test(word))) return undefined
+    const line = ['lockstep', this.id?.replace(':', ' '), ...this.argv.map(shellWord)].join(' ')
     return flag === undefined || `${line} `.includes(` ${flag} `) ? line : `${line} ${flag}`
   }
 
-  /** Ends a command whose question got a no. That isn't an error, but scripts must not take it for done. */
+  /** Ends a command after a no or a Ctrl-C. That isn't an error, but scripts must not take it for done. */
   protected cancel(): void {
     this.operator.note('Canceled. Nothing has changed.')
     process.exitCode = EXIT.nothingChanged
@@ -169,6 +171,8 @@ export abstract class BaseCommand extends Command {
     process.exitCode = exitCodeOf(error)
     if (this.jsonEnabled() || this.#flags.format === 'json')
       this.logJson({ error: reportOf(error) })
+    // Once a change has begun, a signal is a pause, and isn't thrown.
+    else if (hasCode(error, 'INTERRUPTED')) this.cancel()
     else this.operator.note(renderError(reportOf(error)))
   }
 
@@ -194,7 +198,8 @@ export abstract class BaseCommand extends Command {
   }
 
   async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
-    if (out !== undefined && this.formats.length > 0) await requireOutputPath(out)
+    if (out !== undefined && this.formats.length > 0)
+      await requireOutputPath(out, this.continuesRecord)
     if (events !== undefined) {
       this.#eventsFile = await openLogFile(events, this.operator)
       this.operator.on('event', (event) => {

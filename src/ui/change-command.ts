@@ -1,6 +1,7 @@
 import type { Interfaces } from '@oclif/core'
 import { EXIT, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
 import type { AdminPassword } from '../family/password-source.js'
@@ -59,8 +60,7 @@ export abstract class ChangeCommand extends BaseCommand {
     return families.only(async (family, skip) => {
       const result = await runChange(family, { ...request, skip, ...own })
       const output = await this.finishChange(result)
-      if (result.outcome === 'done' || result.outcome === 'partial')
-        this.#suggestDelivery(family, result)
+      if (result.outcome !== 'declined') this.#suggestDelivery(family, result)
       return output
     })
   }
@@ -79,7 +79,8 @@ export abstract class ChangeCommand extends BaseCommand {
       [...lost, ...skip],
       (own) => ({ adminPasswords: flags.all ? ownAdminPasswords(file, own, given) : given }),
     )
-    if (!flags['dry-run']) await families.read(async (family, own) => this.outbox.open(family, own))
+    if (!flags['dry-run'])
+      await families.atOnce(async (family, own) => this.outbox.open(family, own))
     const request = {
       retry: flags.retry,
       takeOver: flags['take-over'],
@@ -146,12 +147,18 @@ export abstract class ChangeCommand extends BaseCommand {
   /** Without a secret or a hook, a person has to give the password to the applications. */
   #suggestDelivery(family: OpenFamily, { status }: ChangeResult): void {
     const { secret, hooks, users, alternate } = family.settings
-    if (secret !== undefined || hooks['after-change'] !== undefined) return
+    const changed = status.regions
+      .filter(({ state }) => state === 'current')
+      .map(({ region }) => region)
+    if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0) return
     const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
     // Within seconds of a change, a read without the generation may still find the old password.
     const flags = [...user, `--generation ${status.wanted?.id}`, '--to file:app-password']
+    if (changed[0] !== status.regions[0]?.region) flags.unshift(`--region ${changed[0]}`)
     const command = family.commandLine('password get', ...flags)
-    this.log(`\nTo write the password to a file for your applications:\n  ${command}`)
+    this.log(
+      `\nApplications in ${formatList(changed)} need this password, or they lock their user. To write it to a file:\n  ${command}`,
+    )
   }
 }
 

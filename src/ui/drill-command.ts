@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { stripVTControlCharacters } from 'node:util'
 import { cached } from '../common/cached.js'
@@ -5,14 +6,7 @@ import { isoTime } from '../common/clock.js'
 import { EXIT, LockstepError, orError, parseJson, tryOrNull } from '../common/errors.js'
 import { readText } from '../common/files.js'
 import { formatJson } from '../common/printable.js'
-import {
-  addRun,
-  type DrillRecord,
-  identifyCaller,
-  type RunFacts,
-  type RunRecord,
-  recordRun,
-} from '../dr/record.js'
+import { addRun, type DrillRecord, identifyCaller, type RunFacts, recordRun } from '../dr/record.js'
 import type { Recovery } from '../dr/recovery.js'
 import type { Families, FamilyEnd } from '../family/families.js'
 import type { ChangeRequest, PlanSummary } from '../rotation/change.js'
@@ -30,7 +24,10 @@ interface DrillFlags extends ChangeFlags {
 
 /** What differs between a failover and a failback. */
 interface Procedure<Result extends Recovery> {
-  run(families: Families, request: Omit<ChangeRequest, 'action'>): Promise<FamilyEnd<Result>[]>
+  run(
+    families: Families,
+    request: Omit<ChangeRequest, 'action' | 'skip'>,
+  ): Promise<FamilyEnd<Result>[]>
   /** Renders the last screen for some families, or for one family's notification. */
   render(results: readonly Result[]): string
 }
@@ -38,6 +35,7 @@ interface Procedure<Result extends Recovery> {
 /** A failover or a failback. It keeps a record of itself, for `--out` and `--json`. */
 export abstract class DrillCommand extends ChangeCommand {
   protected override readonly formats = ['html', 'json'] as const
+  protected override readonly continuesRecord = true
   readonly #steps: RunFacts['steps'][number][] = []
 
   /** Carries out the procedure, shows its result, and writes the record whatever that is. */
@@ -47,27 +45,35 @@ export abstract class DrillCommand extends ChangeCommand {
     flags: DrillFlags,
     { run, render }: Procedure<Result>,
   ): Promise<DrillRecord> {
+    const earlier = flags.out === undefined ? null : await readRecord(flags.out)
     const { families, request } = await this.prepareChange(name, flags)
-    this.#recordEvents(flags.all ? null : families.names.join())
+    this.#recordEvents(flags.all ? undefined : families.names[0])
     // A private network may have no route to STS, so only a run whose record is wanted waits for it.
-    const callers = flags.out || this.jsonEnabled() ? families.read(identifyCaller) : []
+    const callers = flags.out || this.jsonEnabled() ? families.atOnce(identifyCaller) : []
     const confirm = async (plan: PlanSummary) => {
       const isConfirmed = await request.confirm(plan)
       this.recordStep(
         plan.family,
         `Plan ${isConfirmed ? 'confirmed' : 'shown'}: ${headlineOf(plan)}`,
       )
+      for (const holder of isConfirmed ? plan.takesOver : [])
+        this.recordStep(plan.family, `Taking over from another run (${holder})`)
       return isConfirmed
     }
     const ends = await run(families, { ...request, confirm })
     const endedAt = isoTime(Date.now())
-    const recoveries = await this.#showEnds(ends, render)
+    const recoveries = await this.#announceEnds(ends, render)
 
     const { reason = null, lost = [], skip: skipped = [], 'dry-run': dryRun } = flags
     const startedAt = isoTime(performance.timeOrigin)
     const facts = { command, reason, lost, skipped, dryRun, host: hostname(), startedAt, endedAt }
-    const record = recordRun({ ...facts, steps: this.#steps, callers: await callers }, recoveries)
-    return flags.out === undefined ? addRun(null, record) : this.#addToFile(record, flags.out)
+    const steps = this.#steps
+    const record = addRun(
+      earlier,
+      recordRun({ ...facts, steps, callers: await callers }, recoveries),
+    )
+    if (flags.out !== undefined) await this.#writeRecord(record)
+    return record
   }
 
   /** Adds a line to the record's steps. */
@@ -76,10 +82,10 @@ export abstract class DrillCommand extends ChangeCommand {
   }
 
   /** The steps have the words of `--verbose`. */
-  #recordEvents(onlyFamily: string | null): void {
+  #recordEvents(onlyFamily: string | undefined): void {
     const progresses = new Map<string | null, Progress>()
     this.operator.on('event', (event) => {
-      const family = event.family ?? onlyFamily
+      const family = event.family ?? onlyFamily ?? null
       const progress = cached(progresses, family, () => new Progress())
       progress.apply(event)
       // The next step shows that one has ended, and each verification has its login.
@@ -89,7 +95,8 @@ export abstract class DrillCommand extends ChangeCommand {
     })
   }
 
-  async #showEnds<Result extends Recovery>(
+  /** Prints each family's end, sends its notification, and sets the exit code. An error becomes a result. */
+  async #announceEnds<Result extends Recovery>(
     ends: readonly FamilyEnd<Result>[],
     render: Procedure<Result>['render'],
   ): Promise<Recovery[]> {
@@ -119,22 +126,27 @@ export abstract class DrillCommand extends ChangeCommand {
     return recoveries
   }
 
-  async #addToFile(run: RunRecord, out: string): Promise<DrillRecord> {
-    const write = this.format === 'html' ? renderDrillPage : formatJson
-    const text = await readText(out).catch(() => '')
-    // Anybody may have edited the file. If it has no record that can be continued, it's replaced.
-    const continued = tryOrNull(() => {
-      const record = addRun(parseJson(recordIn(text) ?? text) as DrillRecord | null, run)
-      renderDrillPage(record)
-      return record
-    })
-    const record = continued ?? addRun(null, run)
-    const error = await orError(this.writeDocument(write(record)))
-    if (error) {
-      // The work is done by now, so this must not pass for "nothing has changed".
-      this.operator.note(renderError(error))
-      process.exitCode ||= EXIT.doneWithIssues
-    }
-    return record
+  async #writeRecord(record: DrillRecord): Promise<void> {
+    const text = this.format === 'html' ? renderDrillPage(record) : formatJson(record)
+    const error = await orError(this.writeDocument(text))
+    if (error === undefined) return
+    // The work is done by now, so this must not pass for "nothing has changed".
+    this.operator.note(renderError(error))
+    process.exitCode ||= EXIT.doneWithIssues
   }
+}
+
+/**
+ * Reads the record that a run is to continue. A missing or empty file has none.
+ * @throws {LockstepError} `FILE_UNUSABLE` for any other content, which may be somebody's evidence
+ */
+async function readRecord(path: string): Promise<DrillRecord | null> {
+  const text = existsSync(path) ? await readText(path) : ''
+  if (text === '') return null
+  const record = parseJson(recordIn(text) ?? text) as DrillRecord
+  // Only the page ever uses what is read here, so whatever it can show is good enough.
+  if (tryOrNull(() => renderDrillPage(record)) !== null) return record
+  throw new LockstepError('FILE_UNUSABLE', `${path} exists, and isn't the record of a drill`, {
+    hints: ['In --out, name another file.'],
+  })
 }

@@ -94,19 +94,26 @@ function describeUnknownFlag(message: string, known: readonly string[]): string 
 export function unknownCommand([first = '', second = '']: string[], config: Config): LockstepError {
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
   const inTopic = names.filter((name) => name.startsWith(`${first} `))
-  if (inTopic.length > 0 && /^(-|$)/.test(second)) {
-    return new LockstepError('USAGE', `"${first}" needs one of its commands`, {
+  const typed = inTopic.length > 0 && /^\w/.test(second) ? [first, second] : [first]
+  const last = typed.at(-1) ?? ''
+  const words = names.flatMap((name) => name.split(' '))
+  const shown = isNoPassword(last, words) ? ` "${typed.join(' ')}"` : ''
+  const [inOwnTopic] = nearest(
+    last,
+    inTopic.map((name) => name.slice(first.length + 1)),
+  )
+  if (inTopic.length > 0 && inOwnTopic === undefined) {
+    return new LockstepError('USAGE', `"${first}" must be followed by one of its commands`, {
       hints: inTopic.map((name) => `lockstep ${name} --help`),
     })
   }
-  const typed = inTopic.length > 0 ? [first, second] : [first]
-  const [similar = mostSimilar(typed.at(-1) ?? '', names)] = nearest(`${first} ${second}`, names)
-  const words = names.flatMap((name) => name.split(' '))
-  const shown = typed.every((word) => isNoPassword(word, words)) ? ` "${typed.join(' ')}"` : ''
+  const similar = inOwnTopic
+    ? `${first} ${inOwnTopic}`
+    : (nearest(`${first} ${second}`, names)[0] ?? mostSimilar(first, names))
   return new LockstepError('USAGE', `unknown command${shown}`, {
     hints:
       similar === undefined
-        ? ['To list the commands:', ['lockstep', ...typed.slice(0, -1), '--help'].join(' ')]
+        ? ['To list the commands:', 'lockstep --help']
         : ['The nearest command is:', `lockstep ${similar} --help`],
   })
 }

@@ -1,15 +1,8 @@
 /** The style sheet of all pages. Their security policy has its hash, and allows no other. */
 export const STYLE = `
 :root {
-  color-scheme: light dark;
   --paper: #fff; --ink: #1a1f25; --soft: #586271; --line: #d9dee4; --faint: #f4f6f8;
   --ok: #0b6b4e; --warning: #8f5400; --failed: #b3261e; --unknown: #9a2b9e; --work: #2563a8;
-}
-@media screen and (prefers-color-scheme: dark) {
-  :root {
-    --paper: #14181d; --ink: #e7eaee; --soft: #a2adb9; --line: #323a44; --faint: #1c2229;
-    --ok: #5fcaa2; --warning: #e8b15c; --failed: #ff9d92; --unknown: #e5a1ea; --work: #78b0ee;
-  }
 }
 * { box-sizing: border-box; }
 body {
@@ -73,34 +66,17 @@ a { color: inherit; text-underline-offset: .15em; }
 
 .glance tr:has(th time) > * { padding-block: .15rem; }
 .glance th:has(time) { width: 11rem; }
-.run + .run { break-before: auto; }
+article + section[aria-labelledby^="run"] { break-before: page; }
+h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
+.facts + table, table + table { margin-top: .9rem; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
 .runbook ul { padding-left: 1.5rem; list-style: disc; }
 
-@media screen and (max-width: 58rem) {
-  .glance thead { display: none; }
-  .glance tr { display: block; padding: .55rem 0; border-bottom: 1px solid var(--line); }
-  .glance tbody th { display: block; padding: 0 0 .2rem; border: 0; }
-  .glance td { display: grid; grid-template-columns: 8.5rem minmax(0, 1fr); padding: .05rem 0; border: 0; }
-  .glance td::before { content: attr(data-label); color: var(--soft); font-size: .8667rem; }
-}
-
-@media screen and (max-width: 44rem) {
-  main { padding: 1.5rem 1rem 3rem; }
-  h1 { font-size: 1.32rem; gap: .75rem; }
-  h1 .sign { width: 1.65rem; height: 1.65rem; }
-  .remarks { margin-left: 0; }
-  .facts { gap: .7rem 1.5rem; }
-  section { margin-top: 2.25rem; }
-  .legend div { grid-template-columns: 1fr; gap: 0; margin-top: .4rem; }
-  .findings li { grid-template-columns: minmax(0, 1fr); gap: 0; }
-}
-
 @media print {
   @page { margin: 16mm 14mm 18mm; @bottom-right { content: counter(page) " / " counter(pages); font: 8pt sans-serif; color: #586271; } }
-  :root { color-scheme: light; font-size: 10pt; }
+  :root { font-size: 10pt; }
   body { font-size: 9pt; }
   main { max-width: none; padding: 0; }
   h1 { font-size: 16pt; }

@@ -18,12 +18,11 @@ export type Content = Markup | string | number | false | readonly Content[]
 export type Fact = readonly [string, Content]
 
 /**
- * Renders a page for auditors, with its title, the program's version and the explanation of its terms.
+ * Renders a page for auditors, with its title and the program's version.
  * @param about.kind is for example `password report`, and `names` has its families
  */
 export function renderReport(
   { kind, names, at, simulated }: { kind: string; names: string; at: string; simulated: boolean },
-  terms: readonly Fact[],
   content: Content,
 ): string {
   return renderPage(`${simulated ? 'SIMULATOR ' : ''}${formatDay(at)}: ${kind} of ${names}`, [
@@ -31,8 +30,12 @@ export function renderReport(
       markup`<p class="simulator">SIMULATOR: this ran on simulated HSMs, and not on AWS.</p>`,
     markup`<p class="over">AWS CloudHSM ${kind}, written by lockstep ${VERSION}</p>\n`,
     content,
-    section('terms', 'How to read this page', factList(terms, 'legend')),
   ])
+}
+
+/** Makes the section that explains a page's terms. */
+export function legend(terms: readonly Fact[]): Markup {
+  return section('terms', 'How to read this page', factList(terms, 'legend'))
 }
 
 /** Makes a page's first heading, with the sign of its verdict. */
@@ -85,13 +88,11 @@ export function factList(facts: readonly Fact[], style: 'facts' | 'legend' = 'fa
   return markup`<dl class="${style}">${items}</dl>`
 }
 
-/** Makes a table whose first column names the rows. On a narrow screen, each row becomes a list. */
+/** Makes a table whose first column names the rows. */
 export function table(head: readonly string[], rows: readonly (readonly Content[])[]): Markup {
   const titles = head.map((title) => markup`<th scope="col">${title}</th>`)
   const body = rows.map(([name = '', ...values]) => {
-    const cells = values.map(
-      (value, index) => markup`<td data-label="${head[index + 1] ?? ''}"><div>${value}</div></td>`,
-    )
+    const cells = values.map((value) => markup`<td>${value}</td>`)
     return markup`<tr><th scope="row">${name}</th>${cells}</tr>\n`
   })
   return markup`<table class="glance"><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>`

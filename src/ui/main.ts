@@ -16,12 +16,13 @@ export async function main(argv: string[]): Promise<never> {
     process.exit(EXIT.bug)
   })
   const config = await loadConfig()
+  const words = argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv
   try {
     refuseDiagnostics()
-    await run(argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv, config)
+    await run(words, config)
   } catch (thrown) {
     // Our commands report their own errors. What oclif throws repeats what was typed.
-    reportError(thrown instanceof Errors.CLIError ? unknownCommand(argv, config) : thrown, argv)
+    reportError(thrown instanceof Errors.CLIError ? unknownCommand(words, config) : thrown, argv)
   }
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))

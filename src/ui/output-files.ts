@@ -1,5 +1,7 @@
 import { accessSync, closeSync, constants, openSync, writeFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { LockstepError } from '../common/errors.js'
 import { fileError, requireReplaceable } from '../common/files.js'
 import type { Operator } from '../common/operator.js'
 
@@ -9,6 +11,9 @@ export interface LogFile {
   append(text: string): void
   close(): void
 }
+
+/** A drill's record has this line, also inside its page. */
+const DRILL_RECORD = /^ {2}"earlier": \[/m
 
 /** The process's own descriptors, such as a shell makes for `>(jq)`. */
 const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
@@ -42,9 +47,13 @@ export async function openLogFile(path: string, operator: Operator): Promise<Log
  * Checks, before the work, that the file of `--out` can be written after it.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
-export async function requireOutputPath(path: string): Promise<void> {
+export async function requireOutputPath(path: string, mayBeRecord: boolean): Promise<void> {
   try {
-    await requireReplaceable(path)
+    const exists = (await requireReplaceable(path)) !== null
+    if (exists && !mayBeRecord && DRILL_RECORD.test(await readFile(path, 'utf8'))) {
+      const hints = ['In --out, name another file.']
+      throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, { hints })
+    }
     accessSync(dirname(path), constants.W_OK)
   } catch (error) {
     throw fileError(error, 'write', path)

@@ -5,7 +5,7 @@ import type { PlanSummary } from '../rotation/change.js'
 import { marks } from './style.js'
 
 const TITLES: Record<Step, string> = {
-  prepare: 'Test the passwords before any change',
+  prepare: 'Try the passwords before any change',
   'before-change': 'Stop applications (before-change)',
   set: 'Set the password',
   publish: "Put the password into the applications' secret",
@@ -121,7 +121,8 @@ export class Progress {
   /** Returns the title of what is running, and then its latest details. */
   runningLines(): string[] {
     const waits = [...this.#waits].map(([what, until]) => describeWait(what, until))
-    const step = this.#step === null ? [] : [TITLES[this.#step]]
+    // Not every family has a secret to publish to.
+    const step = this.#step === null || this.#step === 'publish' ? [] : [TITLES[this.#step]]
     const targets = [...this.#latest.values()].map((event) => this.#describe(event))
     const lines = [...(this.#stage?.lines ?? []), ...step, ...targets, ...waits]
     const [title, ...details] = this.#stage ? [this.#stage.title, ...lines] : lines

@@ -1,10 +1,10 @@
 // Questions go to stderr, so that stdout stays free for the command's result.
 import { createInterface } from 'node:readline/promises'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, orError } from '../common/errors.js'
 import type { SecretQuestion } from '../common/operator.js'
 import { printable } from '../common/printable.js'
 import { Secret } from '../common/secret.js'
-import { canRedraw } from './style.js'
+import { canRedraw, formatFor } from './style.js'
 
 /** Tells whether a person can be asked. */
 export function hasTerminal(): boolean {
@@ -27,7 +27,7 @@ export async function askYesNo(message: string, signal: AbortSignal): Promise<bo
  */
 export async function askSecret(
   question: string,
-  { twice, mayBeEmpty }: SecretQuestion,
+  { twice, validate }: SecretQuestion,
   signal: AbortSignal,
 ): Promise<Secret> {
   requireTerminal(
@@ -36,7 +36,12 @@ export async function askSecret(
   )
   while (true) {
     const answer = await askHidden(printable(question), signal)
-    if (answer === '' && !mayBeEmpty) continue
+    if (answer === '' && validate === undefined) continue
+    const fault = await orError(Promise.resolve(new Secret(answer)).then(validate))
+    if (fault instanceof LockstepError) {
+      process.stderr.write(formatFor(process.stderr, `Try again: ${fault.message}.`))
+      continue
+    }
     if (!twice || answer === (await askHidden('Type it again:', signal))) return new Secret(answer)
     process.stderr.write("They don't match.\n")
   }

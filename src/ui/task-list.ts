@@ -1,16 +1,22 @@
 import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
 import type { Progress } from './progress.js'
 
-/** listr2 itself asks only whether stdout is a terminal. */
-class StderrRenderer extends DefaultRenderer {
-  static override nonTTY = true
-}
-
 /**
  * Draws a task for each stage on stderr. The running one has its HSMs, their commands and any countdown.
  * @returns a function that takes the list off the screen
  */
 export function showTaskList(progress: Progress): () => Promise<void> {
+  let isRemoved = false
+  class StderrRenderer extends DefaultRenderer {
+    // listr2 itself asks only whether stdout is a terminal.
+    static override nonTTY = true
+
+    // Removing the list ends its tasks, which would get their ticks for a moment.
+    override update(): void {
+      if (!isRemoved) super.update()
+    }
+  }
+
   let remove: () => void
   const removed = new Promise<void>((resolve) => {
     remove = resolve
@@ -30,8 +36,7 @@ export function showTaskList(progress: Progress): () => Promise<void> {
       clearInterval(timer)
     },
   }
-  // These must not get a tick when the list is removed.
-  const upcoming = progress.upcomingTitles().map((title) => ({ title, skip: true, task() {} }))
+  const upcoming = progress.upcomingTitles().map((title) => ({ title, task() {} }))
   const processOutput = new ProcessOutput(process.stderr, process.stderr)
   const ended = new Listr([running, ...upcoming], {
     renderer: StderrRenderer,
@@ -40,6 +45,7 @@ export function showTaskList(progress: Progress): () => Promise<void> {
     registerSignalListeners: false,
   }).run()
   return async () => {
+    isRemoved = true
     remove()
     await ended
   }

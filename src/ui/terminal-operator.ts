@@ -7,7 +7,7 @@ import { askSecret, askYesNo } from './prompts.js'
 import { canRedraw, formatFor, widthOf } from './style.js'
 
 const EMPTY_SCREEN_MS = 1500
-const WORKING = "Working... If a Region doesn't answer, this takes half a minute."
+const PLEASE_WAIT = "Working... If a Region doesn't answer, this takes half a minute."
 
 /** The operator of the command line. Text, questions and the task list take turns on the screen. */
 export class TerminalOperator
@@ -21,11 +21,11 @@ export class TerminalOperator
   #removeList: (() => Promise<void>) | null = null
   /** Until the first output, this is the timer of the line that says that lockstep is working. */
   #silence: NodeJS.Timeout | undefined
-  #isWorkingShown = false
+  #mustEraseLine = false
 
   constructor(
     readonly signal: AbortSignal,
-    readonly rerun: (flag?: string) => string | null = () => null,
+    readonly rerun: NonNullable<Operator['rerun']> = () => undefined,
   ) {
     super()
     // Every session and every call of AWS listens to it.
@@ -41,8 +41,8 @@ export class TerminalOperator
     const { stderr } = process
     if (!stderr.isTTY) return
     this.#silence = setTimeout(() => {
-      this.#isWorkingShown = canRedraw(stderr) && widthOf(stderr) > WORKING.length
-      stderr.write(this.#isWorkingShown ? WORKING : `${WORKING}\n`)
+      this.#mustEraseLine = canRedraw(stderr) && widthOf(stderr) > PLEASE_WAIT.length
+      stderr.write(this.#mustEraseLine ? PLEASE_WAIT : `${PLEASE_WAIT}\n`)
     }, EMPTY_SCREEN_MS)
   }
 
@@ -107,8 +107,8 @@ export class TerminalOperator
 
   #endSilence(): void {
     clearTimeout(this.#silence)
-    if (this.#isWorkingShown) process.stderr.write('\r\x1b[K')
-    this.#isWorkingShown = false
+    if (this.#mustEraseLine) process.stderr.write('\r\x1b[K')
+    this.#mustEraseLine = false
   }
 
   /** listr2 holds back other output, so its list leaves the screen until nothing else is queued. */

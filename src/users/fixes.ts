@@ -1,3 +1,4 @@
+import { showCluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import {
@@ -11,7 +12,7 @@ import {
 } from '../common/hsm-user.js'
 import { cutShort, shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
-import type { OpenFamily } from '../family/family.js'
+import type { FamilySettings, OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import type { Listing } from '../hsm/hsm-client.js'
 import { canSyncUser, isLocked, lacksUser } from '../hsm/listed-users.js'
@@ -116,17 +117,25 @@ export async function suggestFix(scope: FixScope, difference: Difference): Promi
     from ? syncCommand(scope, user, from, to) : null,
   )
   if (syncs.every((sync) => sync !== null))
-    return [`To copy ${user.name}, unless it was deleted or changed on purpose:`, ...syncs]
+    return [`Unless this difference is on purpose, copy ${user.name} from a good HSM:`, ...syncs]
 
+  const [reason = `A sync can't fix ${user.name}.`] = describeLock(user, wrong)
   // A repair adopts only a password that some target accepts.
   const repair = right.length > 0 && withPassword(scope, 'repair', user, [...right, ...wrong])
-  if (repair)
-    return ["A sync can't fix that. To set the password on every HSM, and store it:", ...repair]
-
-  const reason = `A sync can't fix ${user.name}.`
+  if (repair) return [reason, 'To set the password on every HSM, and store it:', ...repair]
   const lacking = wrong.filter(({ users }) => lacksUser(users, user))
   if (lacking.length > 0) return byHand(scope, 'create', user, lacking, reason)
   return byHand(scope, 'change-password', user, wrong, reason)
+}
+
+/** Returns a sentence if a user may be locked on some of these targets. */
+export function describeLock(user: HsmUserRef, listings: readonly Listing[]): string[] {
+  const locked = listings.filter((listing) => mayBeLocked(listing, user))
+  if (locked.length === 0) return []
+  const where = cutShort(locked.map(({ target }) => target.id))
+  return [
+    `Failed logins have probably locked ${user.name} on ${where}, and a sync doesn't unlock a user.`,
+  ]
 }
 
 /** Tells whether a user on these targets is the one of a family's two that a repair wouldn't set. */
@@ -137,11 +146,8 @@ async function isStandby(
   skip: readonly string[],
 ): Promise<boolean> {
   const { settings } = family
-  const isMember = listings.some(({ target }) =>
-    settings.members.some(({ clusterId }) => clusterId === target.clusterId),
-  )
-  if (!settings.alternate || !isMember || !settings.users.some((own) => sameUser(own, user)))
-    return false
+  const isOwn = hasAny(settings, listings) && settings.users.some((own) => sameUser(own, user))
+  if (!settings.alternate || !isOwn) return false
   const survey = await orError(surveyRegions(family, skip))
   const regions = survey instanceof LockstepError ? [] : readableRegions(survey)
   const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
@@ -196,14 +202,32 @@ function withPassword(
   user: HsmUserRef,
   listings: readonly Listing[],
 ): string[] | null {
-  if (family?.settings.users.some((own) => sameUser(own, user)))
-    return [family.commandLine(command, promptFlag(family, user), ...skipFlags(skip))]
-  if (families.length > 0 || user.type !== 'CU' || !hasUsualAdmin(null, user, listings)) return null
+  const owner = families.find(
+    ({ settings }) =>
+      settings.users.some((own) => sameUser(own, user)) && hasAny(settings, listings),
+  )
+  if (owner?.settings.ofAdmins) return null
+  if (owner) return [owner.commandLine(command, promptFlag(owner, user), ...skipFlags(skip))]
+  // `init` would know neither a family's role nor its profile.
+  const hasIdentity = family?.settings.members.some(({ profile, roleArn }) => profile || roleArn)
+  if (user.type !== 'CU' || hasIdentity || !hasUsualAdmin(null, user, listings)) return null
+
+  // The user gets a family of its own, so that it doesn't rotate together with others.
   const name = shellWord(user.name)
+  const clusters = family?.settings.members.map((member) => `--cluster ${showCluster(member)}`)
+  const init = clusters
+    ? ['lockstep init', name, '--user', name, ...clusters].join(' ')
+    : commandLine('init', name, '--user', name)
   return [
-    commandLine('init', name, '--user', name),
+    init,
     [`lockstep ${command} ${name} --current-password prompt`, ...skipFlags(skip)].join(' '),
   ]
+}
+
+function hasAny({ members }: FamilySettings, listings: readonly Listing[]): boolean {
+  return listings.some(({ target }) =>
+    members.some(({ clusterId }) => clusterId === target.clusterId),
+  )
 }
 
 /** Writes the flag that asks for a family's passwords. Of two users who alternate, it must name one. */

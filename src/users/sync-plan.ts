@@ -4,7 +4,7 @@ import { hasAddress, readClusterRef, showCluster } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user.js'
 import { looksLikePlace } from '../common/ids.js'
-import { counted, cutShort } from '../common/text.js'
+import { cutShort } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Listing } from '../hsm/hsm-client.js'
 import { canSyncUser, lacksUser, requireRotatable, similarUsers } from '../hsm/listed-users.js'
@@ -32,8 +32,10 @@ export function findTargets(clones: Clones, name: string): Target[] {
 
   if (client.utility === 'cmu' && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
   const wanted = readClusterRef(name)?.clusterId ?? name
-  const found = targets.filter(({ id, clusterId, region }) =>
-    [region, clusterId, id].some((place) => place === wanted),
+  const found = targets.filter(
+    ({ id, clusterId, region, hsms }) =>
+      [region, clusterId, id].some((place) => place === wanted) ||
+      (client.utility === 'cmu' && hsms.some((hsm) => hasAddress(hsm, name))),
   )
   if (found.length > 0) return found
   const shown = looksLikePlace(name) ? name : 'that place'
@@ -44,22 +46,21 @@ export function findTargets(clones: Clones, name: string): Target[] {
 }
 
 /** A server ID is that of the host's config. lockstep never numbers the HSMs itself. */
-function findServer({ host, targets }: Clones, serverId: number): Target {
+function findServer({ host, targets, commandLine }: Clones, serverId: number): Target {
   const hostname = host.servers[serverId]
   const [found, ...others] = targets.filter(({ hsms }) =>
     hsms.some((hsm) => hasAddress(hsm, hostname ?? '')),
   )
   if (found !== undefined && others.length === 0) return found
 
-  let reason = `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
-  if (hostname === undefined)
-    reason = `${host.path} begins with ${counted(host.servers.length, 'enabled server')}, counted from 0.`
-  if (host.content === null) reason = `Server IDs come from ${host.path}, which doesn't exist.`
+  const reason =
+    hostname === undefined
+      ? `Server IDs come from ${host.path}, which is missing or has no such server.`
+      : `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
   throw new LockstepError('USAGE', `can't tell which HSM is server ${serverId}\n${reason}`, {
     hints: [
-      `If you start CMU with another file, put its path into ${LOCATIONS.cmu.configVariable}.`,
-      "Or use the HSM's ID. To see each HSM's ID and address:",
-      'lockstep clusters list --verbose',
+      `If you start CMU with another file, put its path into ${LOCATIONS.cmu.configVariable}. To write a merged file, and see its server IDs:`,
+      commandLine('config generate', '--out merged.cfg'),
     ],
   })
 }
@@ -87,11 +88,11 @@ export function findOrigin(
   }
   const searched = cutShort(listings.map(({ target }) => target.id))
   if (typeof user === 'number') {
+    const names = listings[0]?.users.map(({ name, userId }) =>
+      userId === null ? name : `${name} (ID ${userId})`,
+    )
     throw new LockstepError('USER_NOT_FOUND', `found no user with the ID ${user} on ${searched}`, {
-      hints: [
-        "Only CMU shows users' IDs. To see the users and their names:",
-        'lockstep users list',
-      ],
+      hints: [`In --user, name one of these: ${cutShort(names ?? [], ', ', 20)}`],
     })
   }
   throw new LockstepError('USER_NOT_FOUND', `found no user ${userKey(user)} on ${searched}`, {

@@ -3,13 +3,14 @@ import { accountOf, findCaller } from '../aws/caller.js'
 import { serverIdOf } from '../client-config/host-config.js'
 import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmUser, type HsmUserRef, isReserved, sameName, userKey } from '../common/hsm-user.js'
+import { withSecondTry } from '../common/typo.js'
 import { describeNeeds, type Need } from '../hsm/approvals/needs.js'
 import { type HsmSession, type Listing, readListings } from '../hsm/hsm-client.js'
 import { lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import type { Clones } from './clones.js'
-import { suggestLogin } from './fixes.js'
+import { describeLock, suggestLogin } from './fixes.js'
 import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {
   findOrigin,
@@ -66,36 +67,44 @@ export interface SyncResult {
  */
 export async function syncUser(clones: Clones, request: SyncRequest): Promise<SyncResult> {
   const sessions = new SessionPool(clones.client, clones.operator.signal)
-  const admins = new SyncAdmins(clones, request)
   try {
-    const { plan } = await planSync(clones, request, sessions, admins)
+    const { plan } = await planSync(clones, request, sessions, new SyncAdmins(clones, request))
     await sessions.close()
     if (!(await request.confirm(plan)))
       return { outcome: 'declined', plan, sent: {}, error: null, next: [] }
-    const targets = [plan.from, ...writtenTargets(plan.to)]
-    for (const target of targets) await admins.readPassword(target)
-
-    // The question and the prompts may have taken hours.
-    const { plan: current, session, listings } = await planSync(clones, request, sessions, admins)
-    if (
-      !isDeepStrictEqual(
-        [userKey(current.user), current.from, current.to],
-        [userKey(plan.user), plan.from, plan.to],
-      )
-    ) {
-      throw new LockstepError('IN_USE', 'the users have changed since the plan', {
-        hints: ['Try again.'],
-      })
-    }
-    await admins.logIn(session, targets)
-    const sent: SyncResult['sent'] = {}
-    const error = await orError(replicate(clones, session, current, sent))
-    if (error && Object.keys(sent).length === 0) throw error
-    const next = suggestLogin(clones, current.user, listings)
-    return { outcome: error ? 'partial' : 'done', plan: current, sent, error: error ?? null, next }
+    return await withSecondTry(clones.operator, () => carryOut(clones, request, sessions, plan))
   } finally {
     await sessions.close()
   }
+}
+
+/** Asks for the admins' passwords, and sends the commands of a plan that was confirmed. */
+async function carryOut(
+  clones: Clones,
+  request: SyncRequest,
+  sessions: SessionPool,
+  confirmed: SyncPlan,
+): Promise<SyncResult> {
+  // After a typo, the admin may still be logged in on some HSMs.
+  await sessions.close()
+  const admins = new SyncAdmins(clones, request)
+  const targets = [confirmed.from, ...writtenTargets(confirmed.to)]
+  for (const target of targets) await admins.readPassword(target)
+
+  // The question and the prompts may have taken hours.
+  const { plan, session, listings } = await planSync(clones, request, sessions, admins)
+  const [before, now] = [confirmed, plan].map(({ user, from, to }) => [userKey(user), from, to])
+  if (!isDeepStrictEqual(before, now)) {
+    throw new LockstepError('IN_USE', 'the users have changed since the plan', {
+      hints: ['Try again.'],
+    })
+  }
+  await admins.logIn(session, targets)
+  const sent: SyncResult['sent'] = {}
+  const error = (await orError(replicate(clones, session, plan, sent))) ?? null
+  if (error && Object.keys(sent).length === 0) throw error
+  const next = suggestLogin(clones, plan.user, listings)
+  return { outcome: error ? 'partial' : 'done', plan, sent, error, next }
 }
 
 /** Returns the destinations that the command is sent to. */
@@ -155,7 +164,13 @@ async function planSync(
     clientConfig: clones.host.path,
     account: accountOf(await findCaller(clones.aws, place)),
     simulated: await clones.aws.isSimulated(place),
-    notes: describeNeeds(needs, 1),
+    notes: [
+      ...describeLock(
+        row,
+        listings.filter(({ target }) => used.includes(target)),
+      ),
+      ...describeNeeds(needs, 1),
+    ],
   }
   return { plan, session, listings }
 }

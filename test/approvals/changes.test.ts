@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { failOver } from '../../src/dr/failover.js'
 import type { Signers } from '../../src/hsm/approvals/needs.js'
 import { readStatus } from '../../src/regions/status.js'
 import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
@@ -9,6 +8,7 @@ import { openClones } from '../../src/users/clones.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
+import { failOverOne } from '../world/failover.js'
 import {
   A,
   ADMIN,
@@ -43,7 +43,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a failover creates a missing user with signatures', async () => {
     const world = await rotated({ ...SIGNED, utility })
     world.hsms.deleteUser(USER, EU)
-    await world.run((family) => failOver(family, { lost: [US], confirm: world.confirm }))
+    await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
     expect(world.works(EU)).toBe(true)
   })
 

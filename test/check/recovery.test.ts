@@ -5,8 +5,14 @@ import { isoTime } from '../../src/common/clock.js'
 import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import { failBack } from '../../src/dr/failback.js'
-import { type Failover, type FailoverRequest, failOver } from '../../src/dr/failover.js'
-import { addRun, identifyCaller, type RunFacts, recordRun } from '../../src/dr/record.js'
+import type { Failover } from '../../src/dr/failover.js'
+import {
+  addRun,
+  type DrillRecord,
+  identifyCaller,
+  type RunFacts,
+  recordRun,
+} from '../../src/dr/record.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { recordIn, renderDrillPage } from '../../src/ui/views/drill-page.js'
@@ -18,6 +24,7 @@ import { lockstep, startProgram } from '../helpers/lockstep.js'
 import { expectScreen } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { HSM_WRITES } from '../world/calls.js'
+import { type FailoverFlags, failOverOne } from '../world/failover.js'
 import {
   A,
   ADMIN,
@@ -51,11 +58,11 @@ const COLD: Layout = {
 }
 
 /** Loses the source's Region, and fails over. No call may go there. */
-async function loseSource(world: World, request: Partial<FailoverRequest> = {}): Promise<Failover> {
+async function loseSource(world: World, request: Partial<FailoverFlags> = {}): Promise<Failover> {
   world.setLost(US)
   world.calls.all.length = 0
   const failover = await world.run((family) =>
-    failOver(family, { lost: [US], confirm: world.confirm, ...request }),
+    failOverOne(family, { lost: [US], confirm: world.confirm, ...request }),
   )
   expect(world.calls.matching({ region: US })).toEqual([])
   return failover
@@ -151,7 +158,7 @@ describe('dr failover', () => {
     await world.time.pass(MINUTE)
     const reported: (boolean | null)[] = []
     const failover = await world.run((family) =>
-      failOver(family, {
+      failOverOne(family, {
         lost: [US],
         confirm: world.confirm,
         onRegion: ({ works }) => reported.push(works),
@@ -276,13 +283,6 @@ describe('dr failover', () => {
     expect(world.cloud.read(EU, STATE) === 'damaged').toBe(true)
   })
 
-  test("--skip for an HSM of the lost Region doesn't stop a failover's repair", async () => {
-    const world = await rotated()
-    world.hsms.lock(USER, EU)
-    await loseSource(world, { skip: world.hsms.in(US).map(({ hsmId }) => hsmId) })
-    expect(world.works(EU)).toBe(true)
-  })
-
   test('a failover sets nothing in a Region whose secret has an unknown password, and names the repair', async () => {
     const world = await rotated()
     world.overwriteSecret(EU, OTHER)
@@ -345,11 +345,22 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   )
   expectScreen('failback.txt', renderFailbacks([back.result]))
 
-  const drill = addRun(addRun(addRun(null, first.run), second.run), back.run)
-  const [warm, cold] = drill.overall
+  const rehearsal = { ...first.run, dryRun: true, startedAt: isoTime(0) }
+  const runs = [rehearsal, first.run, second.run]
+  const drill = addRun(runs.reduce<DrillRecord | null>(addRun, null), back.run)
+  const [warm, cold] = drill.summary[0]?.regions ?? []
   expect(warm?.secondsUntilWorking).toBeLessThan(10)
   expect(cold?.secondsUntilWorking).toBeGreaterThan(600)
   expect(cold?.backupAt).toBe(first.result.regions[1]?.backupAt)
+  const failed = {
+    family: 'cards',
+    outcome: 'failed',
+    error: null,
+    regions: [],
+    findings: [],
+  } as const
+  const hidden = addRun(addRun(drill, { ...back.run, families: [failed] }), back.run)
+  expect(/<h1>.*?<\/h1>/.exec(renderDrillPage(hidden))?.[0]).toContain('failback of cards failed')
   const page = renderDrillPage(drill)
   expect(JSON.parse(recordIn(page) ?? '')).toEqual(JSON.parse(JSON.stringify(drill)))
   expectScreen(

@@ -3,13 +3,13 @@ import type { LockstepError } from '../../src/common/errors.js'
 import { type ClusterId, isHsmId, isRegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import { failBack } from '../../src/dr/failback.js'
-import { failOver } from '../../src/dr/failover.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { noticeOf } from '../../src/ui/views/results.js'
+import { failOverOne } from '../world/failover.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import type { Log } from './log.js'
@@ -87,7 +87,7 @@ export async function runCommand(
     }
     case 'failover': {
       const places = { lost: skip.filter(isRegionName), skip: skip.filter(isHsmId) }
-      const { outcome, error, regions } = await failOver(family, { ...request, ...places })
+      const { outcome, error, regions } = await failOverOne(family, { ...request, ...places })
       const done = outcome === 'done'
       const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
       return {

@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
-import { failOver } from '../../src/dr/failover.js'
 import type { Member, PasswordSource } from '../../src/family/family.js'
 import type { OpenOptions } from '../../src/family/open-family.js'
 import { type AdminRequest, rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
@@ -10,6 +9,7 @@ import { openClones } from '../../src/users/clones.js'
 import { getPassword, type PasswordRequest } from '../../src/users/get-password.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
+import { failOverOne } from '../world/failover.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
@@ -230,7 +230,7 @@ describe('after the admins were rotated', () => {
     world.setLost(US)
     world.setLost(EU)
     world.hsms.add(C)
-    await world.run((family) => failOver(family, { lost: [US, EU], confirm: world.confirm }))
+    await world.run((family) => failOverOne(family, { lost: [US, EU], confirm: world.confirm }))
     expect(world.works(AP)).toBe(true)
     expect(await findingsOf(world, [US, EU])).toContain('note BEHIND')
     expect(failedLogins(world)).toBe(0)

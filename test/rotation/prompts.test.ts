@@ -8,11 +8,12 @@ import { rotated, World } from '../world/world.js'
 
 const TYPO = new Secret('TEST-mistyped')
 const NOTHING = new Secret('')
+const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT }] }
 const AT_A_TERMINAL = { asksForCurrent: true }
 
-test("a typo in the admin's password blocks neither the next prompt nor a job", async () => {
+test("the admin's password gets two tries at a prompt, and typos don't block a job", async () => {
   const world = await rotated()
-  world.typed.push(TYPO)
+  world.typed.push(TYPO, TYPO, ADMIN_PASSWORD)
   expect((await errorOf(repairAtPrompt(world))).hints.join()).not.toMatch(/admin-password|retry/)
   expect((await world.change('repair')).outcome).toBe('done')
 })
@@ -33,13 +34,32 @@ test.each([
 test('the first rotation asks for the current password, again after a typo, and can be rolled back', async () => {
   const world = new World({ secrets: 'none' })
   world.typed.push(TYPO, FIRST_PASSWORD)
-  expect((await errorOf(world.change('rotate', AT_A_TERMINAL))).code).toBe('LOGIN_REFUSED')
-  expect(JSON.stringify(world.state(US))).not.toContain(TYPO.reveal())
   await world.change('rotate', AT_A_TERMINAL)
   await world.change('rollback')
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   // A further prompt would fail, since nothing is left to type.
   expect((await world.change('rotate', AT_A_TERMINAL)).outcome).toBe('done')
+})
+
+test('after a typo in both passwords, one run succeeds', async () => {
+  const world = new World({ secrets: 'none' })
+  world.typed.push(TYPO, new Secret('TEST-mistyped-too'), FIRST_PASSWORD, ADMIN_PASSWORD)
+  const request = { action: 'rotate', confirm: world.confirm, ...AT_A_TERMINAL } as const
+  expect((await world.run((family) => runChange(family, request), TYPED_ADMIN)).outcome).toBe(
+    'done',
+  )
+  expect(world.plans).toHaveLength(1)
+  expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
+})
+
+test('a typo stays out of the state, but an earlier refusal stays in it', async () => {
+  const world = new World({ secrets: 'none' })
+  const stored = new Secret('TEST-outdated')
+  const currentPasswords = [{ user: null, source: world.sourceOf(stored) }]
+  await errorOf(world.change('rotate', { currentPasswords }))
+  world.typed.push(TYPO, stored)
+  await errorOf(world.change('rotate', AT_A_TERMINAL))
+  expect(JSON.stringify(world.state(US)).match(/TEST-\w+/g)).toEqual([stored.reveal()])
 })
 
 test('an empty answer rotates without a rollback', async () => {
@@ -58,7 +78,6 @@ test('an empty answer changes the other alternating user, so that plan is shown 
 })
 
 function repairAtPrompt(world: World) {
-  return world.run((family) => runChange(family, { action: 'repair', confirm: world.confirm }), {
-    adminPasswords: [{ clusterId: null, source: PROMPT }],
-  })
+  const request = { action: 'repair', confirm: world.confirm } as const
+  return world.run((family) => runChange(family, request), TYPED_ADMIN)
 }

@@ -2,8 +2,9 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
+import { failOver } from '../../src/dr/failover.js'
 import { Families } from '../../src/family/families.js'
-import type { FamilySettings, Member } from '../../src/family/family.js'
+import type { FamilySettings, Member, OpenFamily } from '../../src/family/family.js'
 import { type OpenOptions, openFamily } from '../../src/family/open-family.js'
 import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
@@ -212,6 +213,19 @@ describe('--all', () => {
     expect((await run({ skip: [EU] })).map(({ outcome }) => outcome)).toEqual(['partial', 'done'])
   })
 
+  test('a failover of all families leaves the rotation of one that has lost no Region alone', async () => {
+    const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
+    world.calls.at({ name: 'setPassword', user: 'b' }, 'suspend')
+    await run({}, ['a'])
+    const rotation = world.start(async (whole) =>
+      rotateAll(await open(whole, ['b']), { confirm: world.confirm }),
+    )
+    await rotation.stopped()
+    const request = { lost: [EU], confirm: world.confirm }
+    await world.run(async (whole) => failOver(await open(whole, ['a', 'b'], [EU]), request))
+    expect(await rotation.resume().result()).toMatchObject([{ outcome: 'done' }])
+  })
+
   test("each family has its own result, and one's mistake stops no other", async () => {
     const clusters = { payments: [0], billing: [1], signing: [2], tokens: [3], manual: [4] }
     const { world, run } = manyFamilies(clusters)
@@ -278,23 +292,24 @@ function manyFamilies(clustersOf: Record<string, number[]>) {
     }
   }
 
-  function run(request: Partial<AllRequest> & { skip?: string[] } = {}, names = all) {
-    return world.run(async (whole) => {
-      async function open(name: string, shared: OpenOptions) {
-        const services = { aws: whole.aws, clock: whole.clock }
-        const neighbors = all.filter((other) => other !== name).map(settingsOf)
-        const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, {
-          services,
-          ...shared,
-        })
-        family.openClient = (listed) => whole.openClient(listed)
-        return family
-      }
-      return rotateAll(await Families.open(names, open, request.skip), {
-        confirm: world.confirm,
-        ...request,
+  function open(whole: OpenFamily, names: readonly string[], skip?: readonly string[]) {
+    async function openOne(name: string, shared: OpenOptions) {
+      const services = { aws: whole.aws, clock: whole.clock }
+      const neighbors = all.filter((other) => other !== name).map(settingsOf)
+      const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, {
+        services,
+        ...shared,
       })
-    })
+      family.openClient = (listed) => whole.openClient(listed)
+      return family
+    }
+    return Families.open(names, openOne, skip)
   }
-  return { world, run }
+
+  function run(request: Partial<AllRequest> & { skip?: string[] } = {}, names = all) {
+    return world.run(async (whole) =>
+      rotateAll(await open(whole, names, request.skip), { confirm: world.confirm, ...request }),
+    )
+  }
+  return { world, run, open }
 }

@@ -178,6 +178,8 @@ describe('disaster recovery', () => {
   test('--out has the record also after a failure, and adds the next run to it', async () => {
     const out = join(fleet.dir, 'drill.json')
     await writeFile(out, '{"earlier": [{"families": 7}]}')
+    expect((await run(failover, '--out', out)).stderr).toContain('FILE_UNUSABLE')
+    await writeFile(out, '')
     await run('repair payments -y')
     await fleet.fault('failures', '--user=CU:app_crypto', '--count=5', '--region=eu-west-1')
     const drill = `${failover} --reason DR-1 --out ${out}`
@@ -185,6 +187,7 @@ describe('disaster recovery', () => {
     const events = join(fleet.dir, 'drill.jsonl')
     const { stdout } = await run(drill, '--json', '--events', events)
 
+    expect((await run('status payments --out', out)).exitCode).toBe(3)
     expect(await readFile(out, 'utf8')).toBe(stdout)
     expect(JSON.parse(stdout)).toMatchObject({
       outcome: 'done',
@@ -199,6 +202,15 @@ describe('disaster recovery', () => {
     })
     expect(await readFile(events, 'utf8')).toMatch(/"logged-in","user":"CO:admin"/)
     expect(stdout).not.toContain('TEST-')
+  })
+
+  test('after a dead HSM, the printed failover skips it', async () => {
+    const [{ hsmId = '' } = {}] = (await fleet.state()).hsms.filter(
+      ({ region }) => region === 'eu-west-1',
+    )
+    await fleet.fault('unreachable', '--hsm', hsmId)
+    expect((await run(failover)).stdout).toContain(`--lost us-east-1 --skip ${hsmId}`)
+    await fleet.fault('unreachable', '--off')
   })
 
   test('a failover exits with 6 if no Region is known to work', async () => {
@@ -317,10 +329,12 @@ describe('a typo', () => {
     expect((await lockstep(['rotate', 'strat'])).stderr).toMatch(/rotate strat.*rotate start/s)
   })
 
-  test("in the admin's stored password gets the whole command, without a source's secret", async () => {
+  test("in the admin's stored password gets the whole command, unless that may have a password", async () => {
     const { stderr } = await run('repair payments -y --admin-password', 'command:echo hunter22')
-    expect(stderr).toMatch(/^ {2}lockstep repair payments -y .* --admin-password prompt$/m)
     expect(stderr).not.toContain('hunter22')
+    expect((await run('repair payments -y')).stderr).toContain(
+      '\n  lockstep repair payments -y --retry',
+    )
   })
 })
 

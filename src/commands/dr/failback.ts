@@ -19,7 +19,7 @@ export default class FailBack extends DrillCommand {
     const { args, flags } = await this.parse(FailBack)
     return this.drill('failback', args.family, flags, {
       run: (families, request) =>
-        families.change((family, skip) => failBack(family, { ...request, skip })),
+        families.inTurn((family, skip) => failBack(family, { ...request, skip })),
       render: renderFailbacks,
     })
   }

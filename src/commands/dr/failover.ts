@@ -1,6 +1,7 @@
 import { shellWord } from '../../common/text.js'
-import { failOverAll, type RemainingRegion } from '../../dr/failover.js'
+import { failOver, type RemainingRegion } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record.js'
+import { skipFlags } from '../../family/skip.js'
 import { DrillCommand } from '../../ui/drill-command.js'
 import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
 import { marks } from '../../ui/style.js'
@@ -27,12 +28,18 @@ export default class FailOver extends DrillCommand {
 
   async run(): Promise<DrillRecord> {
     const { args, flags } = await this.parse(FailOver)
-    const { lost, all, reason, out, file, verbose } = flags
+    const { lost, skip = [], all, reason, out, file, verbose } = flags
     const kept = Object.entries({ reason, out, file }).map(
       ([name, value]) => value && `--${name} ${shellWord(value)}`,
     )
-    const failback = ['lockstep dr failback', all ? '--all' : args.family, ...kept]
-    const commands = { again: this.rerun() ?? '', failback: failback.filter(Boolean).join(' ') }
+    function commandLine(command: string, ...own: string[]): string {
+      const words = ['lockstep dr', command, all ? '--all' : args.family, ...own, ...kept]
+      return words.filter(Boolean).join(' ')
+    }
+    const commands = {
+      again: commandLine('failover', `--lost ${lost}`, ...skipFlags(skip)),
+      failback: commandLine('failback'),
+    }
 
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
@@ -40,7 +47,7 @@ export default class FailOver extends DrillCommand {
       this.recordStep(family, text)
     }
     return this.drill('failover', args.family, flags, {
-      run: (families, request) => failOverAll(families, { ...request, lost, onRegion }),
+      run: (families, request) => failOver(families, { ...request, lost, onRegion }),
       render: (failovers) => renderFailovers(failovers, commands, verbose),
     })
   }

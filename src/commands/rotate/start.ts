@@ -74,7 +74,7 @@ export default class Start extends ChangeCommand {
     })
   }
 
-  protected override rerun(flag?: string): string | null {
+  protected override rerun(flag?: string): string | null | undefined {
     const isRefused = this.#isRepeated && FOR_ONE_ROTATION.some((name) => flag === `--${name}`)
     return isRefused ? null : super.rerun(flag)
   }

@@ -30,7 +30,7 @@ export default class UsersSync extends ClustersCommand {
   static override summary =
     "Copy one user, with whatever password it has, to other HSMs (AWS's syncUser)."
   static override description =
-    "With CMU, it runs syncUser, which creates or overwrites the user. With CloudHSM CLI, it runs user replicate, which only creates it, and works on whole clusters. Server IDs are those of this host's client config. You don't need a lockstep.yaml. If lockstep has stored the user's password, use lockstep repair instead."
+    "With CMU, it runs syncUser, which creates or overwrites the user. With CloudHSM CLI, it runs user replicate, which works on whole clusters, and is only for a user that is missing. Server IDs are those of this host's client config. You don't need a lockstep.yaml. If lockstep has stored the user's password, use lockstep repair instead."
   static override examples = [
     'lockstep users sync --user 6 --from 0 --to 1',
     'lockstep users sync payments --user app_batch --from us-east-1',

@@ -5,6 +5,7 @@ import { sameUser, userKey } from '../../common/hsm-user.js'
 import { type Operator, rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import type { Secret } from '../../common/secret.js'
+import { Typo } from '../../common/typo.js'
 import type { OpenFamily } from '../../family/family.js'
 import { asksForPassphrase } from '../../family/settings.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
@@ -46,11 +47,16 @@ export class AdminGuard {
    */
   requireAllowed(cluster: AdminScope): void {
     const { family } = this
-    const isTyped = family.asksForAdminPassword(cluster)
     const refused = family.refusedAdmins.get(cluster.clusterId) ?? []
     const hasJustFailed = refused.some(({ user }) => sameUser(user, cluster.admin))
-    if (hasJustFailed || (isAdminRefused(cluster) && !this.retry && !isTyped))
-      throw adminRefusedError({ family, operator: family.operator }, cluster, isTyped)
+    if (hasJustFailed) {
+      const hints = [
+        "Another family has just tried this admin's password, so lockstep didn't try it again.",
+      ]
+      throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), { hints })
+    }
+    if (isAdminRefused(cluster) && !this.retry && !family.asksForAdminPassword(cluster))
+      throw adminRefusedError({ family, operator: family.operator }, cluster, false)
   }
 
   /**
@@ -125,7 +131,7 @@ export class AdminGuard {
 
 /**
  * Logs a cluster's admin in on these targets. The state remembers that a stored password was refused,
- * until all targets of the cluster accept the admin. A typo mustn't block other runs, so it's forgotten.
+ * until all targets of the cluster accept the admin. A typo mustn't block other runs, so it isn't written.
  * @throws {LockstepError} `ADMIN_REFUSED`
  */
 export async function sendAdminLogins(
@@ -185,11 +191,13 @@ export function adminRefusedError(
   const warning = "The admin's password is wrong, and about five failed logins lock the admin."
   if (isTyped) {
     const hints = [warning, ...rerunHints(operator, 'To type it again')]
-    return new LockstepError('ADMIN_REFUSED', message, { hints })
+    return new Typo('ADMIN_REFUSED', message, { hints })
   }
   const scope = family?.wasGivenAdminPassword(cluster.clusterId) ? `${cluster.clusterId}=` : ''
   const hints = [
-    `${warning} So lockstep won't try the stored password again by itself.`,
+    cluster.state
+      ? `${warning} So lockstep won't try the stored password again by itself.`
+      : warning,
     ...rerunHints(operator, 'To type the password instead', `--admin-password ${scope}prompt`),
   ]
   if (family) {

@@ -210,7 +210,7 @@ export function isLeftPending(
   wanted: Generation | undefined,
 ): boolean {
   const state = listed.region.state.document
-  if (!request.leavesPending || !isUnfinished(state) || state.serving === wanted?.id) return false
+  if (!request.isFailback || !isUnfinished(state) || state.serving === wanted?.id) return false
   return !isDown(listed, servedLogins(settings, listed.region))
 }
 

@@ -35,7 +35,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     users: [...new Set(users.map(userKey))],
     password: describePassword(plan),
     finishes: findFinished(plan, stages.flat()),
-    isFailback: request.leavesPending ?? false,
+    isFailback: request.isFailback ?? false,
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),

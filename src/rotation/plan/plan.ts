@@ -344,12 +344,16 @@ function usersInUse({ alternate, users }: FamilySettings, [current]: readonly Lo
 }
 
 function withSkipHint(
-  { family, survey }: PlanInput,
+  { family, request, survey }: PlanInput,
   region: RegionName,
   error: LockstepError,
 ): LockstepError {
   const canSkip = survey.size > 1 && !family.settings.ofAdmins
   if (!canSkip || !hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')) return error
+  if (request.isFailback)
+    return error.withHints(
+      `${region} isn't back yet. Keep using the other Regions, and fail back when it answers.`,
+    )
   return error.withHints(
     ...rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`),
   )

@@ -5,13 +5,19 @@ import { userKey } from '../../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
+import { Typo } from '../../common/typo.js'
 import type { Target } from '../../hsm/target.js'
 import { remember } from '../../regions/logins/login.js'
 import type { Attempt, LoginGuard } from '../../regions/logins/login-guard.js'
 import { historyOf, type Region, servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, includesLogins, loginsOf } from '../../regions/slots.js'
 import type { RunningCluster } from '../../regions/targets.js'
-import type { Decision, Generation, RegionState } from '../../state/document.js'
+import {
+  type Decision,
+  type Generation,
+  type RegionState,
+  wasRefused,
+} from '../../state/document.js'
 import {
   generationById,
   generationWith,
@@ -191,10 +197,11 @@ async function sourceAccepts(context: Context, current: readonly Login[]): Promi
   const [source] = regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const login of current) {
+    const fresh = withoutRefusal([source], login)
     const { accepted } = await guard.tryPassword(source, login)
     if (accepted.length > 0) continue
     const refusal = `${showCluster(source)} refused the current password of ${userKey(login.user)}`
-    if (includesLogin(given.current, login)) await rejectCurrent(context, [source], login, refusal)
+    if (includesLogin(given.current, login)) await rejectCurrent(context, fresh, login, refusal)
     family.operator.report({
       type: 'warning',
       message: `${refusal}, so you can't roll back to it.`,
@@ -213,15 +220,23 @@ async function requireAdoptable(context: Context, login: Login): Promise<void> {
   const served = regions.flatMap(({ region }) => servedLogins(family.settings, region))
   if (includesLogin(given.current, login) && includesLogin(served, login)) return
   const all = regions.flatMap(({ clusters }) => clusters)
+  const fresh = withoutRefusal(all, login)
   for (const cluster of all) {
     const { accepted } = await guard.tryPassword(cluster, login)
     if (accepted.length > 0) return
   }
   const refusal = `every cluster has refused the current password of ${userKey(login.user)}`
-  await rejectCurrent(context, all, login, refusal)
+  await rejectCurrent(context, fresh, login, refusal)
 }
 
-/** Ends the run at a current password that these clusters have refused. A typo leaves no trace in the state. */
+function withoutRefusal(clusters: readonly RunningCluster[], login: Login): RunningCluster[] {
+  return clusters.filter(({ state, clusterId }) => !wasRefused(state.document, clusterId, login))
+}
+
+/**
+ * Ends the run at a current password that was refused. A typo leaves no trace in the state.
+ * @param clusters have refused it for the first time
+ */
 async function rejectCurrent(
   { family, request, given }: Context,
   clusters: readonly RunningCluster[],
@@ -234,9 +249,10 @@ async function rejectCurrent(
     ? rerunHints(family.operator, 'To type the password again')
     : rerunHints(family.operator, 'To try the same password once more', '--retry')
   const otherWays = request.action === 'repair' && !isTyped ? adoptionHints(family, login.user) : []
-  throw new LockstepError('LOGIN_REFUSED', refusal, {
+  const Refusal = isTyped ? Typo : LockstepError
+  throw new Refusal('LOGIN_REFUSED', refusal, {
     hints: [
-      'Nothing has changed, but about five failed logins lock a user.',
+      'No password has changed, but about five failed logins lock a user.',
       ...again,
       ...otherWays,
     ],

@@ -8,6 +8,7 @@ import {
   heading,
   hintList,
   label,
+  legend,
   markup,
   renderReport,
   section,
@@ -51,9 +52,10 @@ export function renderCheckPage({ checkedAt, families }: CheckReport): string {
   const sorted = worstLast(families).reverse()
   const simulated = families.some((family) => family.simulated)
   const names = families.map(({ family }) => family).join(', ')
-  return renderReport({ kind: 'readiness check', names, at: checkedAt, simulated }, TERMS, [
+  return renderReport({ kind: 'readiness check', names, at: checkedAt, simulated }, [
     families.length > 1 && overviewArticle(sorted),
     sorted.map((family) => familyArticle(family, checkedAt)),
+    legend(TERMS),
   ])
 }
 

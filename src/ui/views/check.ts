@@ -56,7 +56,7 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
   const { state, regions, findings, password, notChecked } = check
   const lines = [`${marks()[READINESS[state].tone]} ${headlineOf(check)} ${when}`.trimEnd()]
   const working = workingRegions(check)
-  if (state !== 'ready' && working !== '') lines.push(`${marks().ok} It works now in ${working}`)
+  if (state !== 'ready' && working !== '') lines.push(`${marks().ok} Logins work in ${working}`)
 
   const rows = regions.map((region) => [
     region.region,

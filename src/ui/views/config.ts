@@ -40,7 +40,13 @@ function usageHints(
   utilityPath?: string,
 ): string[] {
   const program = shellWord(programPath(config.utility, utilityPath))
-  if (config.utility === 'cmu') return ['Try it with CMU:', `  ${program} ${shellWord(path)}`]
+  if (config.utility === 'cmu')
+    return [
+      'Try it with CMU:',
+      `  ${program} ${shellWord(path)}`,
+      'To use its server IDs in "lockstep users sync":',
+      `  export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`,
+    ]
   // A version that reads only its own file has no such option.
   const isOwnFile = resolve(path) === LOCATIONS[config.utility].config
   const option = isOwnFile ? '' : ` --config ${shellWord(path)}`

@@ -6,13 +6,21 @@ import {
   formatMinute,
   formatSecond,
 } from '../../common/text.js'
-import type { DrillRecord, FamilyRecord, MeasuredRegion, RunRecord } from '../../dr/record.js'
+import {
+  type DrillRecord,
+  type FamilyRecord,
+  type FamilySummary,
+  type MeasuredRegion,
+  type RunRecord,
+  runsOfDrill,
+} from '../../dr/record.js'
 import {
   type Content,
   type Fact,
   factList,
   heading,
   label,
+  legend,
   Markup,
   markup,
   renderReport,
@@ -34,32 +42,32 @@ const TERMS: readonly Fact[] = [
   ['Works', "A login with the applications' password succeeded on each of the Region's clusters."],
   [
     'Recovery time',
-    "From the start of the command, or in a summary from the start of the first command, until lockstep saw the Region work. This is the HSMs' part of the RTO. It leaves out noticing the outage, and moving traffic.",
+    "From the start of the first failover until lockstep saw the Region work. This is the HSMs' part of the RTO. It leaves out noticing the outage, and moving traffic.",
   ],
   [
     'Backup',
-    "The Region's newest backup. A cold Region starts from it, and lacks all newer keys, so its age is that Region's RPO. A summary shows the backup that a cold Region had before it was started. A running Region keeps the keys that it has.",
+    "The Region's newest backup at the first failover. A cold Region starts from it, and lacks all newer keys, so its age is that Region's RPO. A running Region keeps the keys that it has.",
+  ],
+  [
+    'Declared lost',
+    "The operator named this Region. lockstep didn't call it, or test whether it was down.",
   ],
 ]
-
-const COLUMNS = ['Region', 'Result', 'HSMs', 'Recovery time', 'Backup']
 
 /** Renders the record of a drill as one HTML file. The page also has the record as JSON, for the next run. */
 export function renderDrillPage(record: DrillRecord): string {
   const runs = [...record.earlier, record]
   const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
+  const names = namesOf(runs.flatMap(({ families }) => families))
   const simulated = runs.some((run) => run.simulated)
-  const about = {
-    kind: 'disaster recovery record',
-    names: namesOf(record),
-    at: record.startedAt,
-    simulated,
-  }
-  return renderReport(about, TERMS, [
-    runs.length > 1 && summaryArticle(record, runs),
-    runs.map(runArticle),
-    markup`<script type="application/json">${json}</script>\n`,
-  ])
+  return renderReport(
+    { kind: 'disaster recovery record', names, at: record.startedAt, simulated },
+    [
+      record.summary.length > 0 && summaryArticle(record),
+      runs.map(runArticle),
+      markup`<script type="application/json">${json}</script>\n`,
+    ],
+  )
 }
 
 /** Returns the JSON of a page that `renderDrillPage` has made. */
@@ -67,31 +75,64 @@ export function recordIn(page: string): string | undefined {
   return /<script type="application\/json">(.*?)<\/script>/s.exec(page)?.[1]
 }
 
-function summaryArticle(record: DrillRecord, runs: readonly RunRecord[]): Content {
-  const hasSeveral = new Set(record.overall.map(({ family }) => family)).size > 1
-  const regions = record.overall.map((one) => regionRow(one, hasSeveral && one.family))
-  const commands = runs.map((run) => [
-    markup`<time>${formatSecond(run.startedAt)}</time>`,
-    label(OUTCOMES[run.outcome].tone, headlineOf(run)),
-    run.reason ?? '',
+function summaryArticle(record: DrillRecord): Content {
+  const { summary } = record
+  const results = summary.flatMap((one) =>
+    (['failover', 'failback'] as const).flatMap((command) => {
+      const outcome = one[command]
+      return outcome === null ? [] : { ...OUTCOMES[outcome], command, family: one.family }
+    }),
+  )
+  const open = results.find(({ tone }) => tone !== 'ok')
+  const commands = formatList([...new Set(results.map(({ command }) => command))])
+  const headline = open
+    ? heading(open.tone, `The last ${open.command} of ${open.family} ${open.text}`)
+    : heading('ok', `The ${commands} of ${namesOf(summary)} succeeded`)
+  return markup`<article><header>${headline}\n${factsOf(runsOfDrill(record))}</header>
+${summary.map(summarySection)}${legend(TERMS)}</article>\n`
+}
+
+function summarySection({ family, failover, failback, regions }: FamilySummary): Content {
+  const [over, back] = [failover, failback].map((outcome) =>
+    outcome === null ? 'not in this record' : label(OUTCOMES[outcome].tone, OUTCOMES[outcome].text),
+  )
+  const rows = regions.map((region) => {
+    const { workedAt, secondsUntilWorking, backupAt, backupAgeSeconds, wasCold } = region
+    const backup =
+      backupAt && `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
+    return [
+      markup`<b>${region.region}</b>${wasCold && ', cold at first'}`,
+      resultOf(region),
+      workedAt === null
+        ? '-'
+        : `${formatSeconds(secondsUntilWorking)}, at ${workedAt.slice(11, 19)} UTC`,
+      wasCold && backup ? markup`<b>RPO:</b> ${backup}` : (backup ?? '-'),
+    ]
+  })
+  return section(`summary-${family}`, `Family ${family}`, [
+    factList([
+      ['Failover', over ?? ''],
+      ['Failback', back ?? ''],
+    ]),
+    rows.length > 0 && table(['Region', 'After the failover', 'Recovery time', 'Backup'], rows),
   ])
-  const own = runs.filter(({ reason }) => reason === record.reason)
-  return markup`<article><header>${heading(OUTCOMES[record.outcome].tone, `Summary of ${record.reason ?? 'this recovery'}`)}
-${factsOf(own)}</header>
-${section('overall', 'Regions', table(COLUMNS, regions))}
-${section('commands', 'Commands, whose details follow', table(['Started (UTC)', 'Result', 'Reason'], commands))}</article>\n`
 }
 
 function runArticle(run: RunRecord, index: number): Content {
-  const { families, steps } = run
+  const { command, dryRun, families, steps } = run
   const timeline = steps.map(({ at, family, text }) => [
     markup`<time>${at.slice(11, 21)}</time>`,
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])
-  return markup`<article class="run"><header>${heading(OUTCOMES[run.outcome].tone, headlineOf(run))}
-${factsOf([run])}</header>
-${families.map((family) => familySection(family, index))}
-${section(`steps-${index}`, 'Steps', table(['Time (UTC)', 'What happened'], timeline))}</article>\n`
+  return section(
+    `run-${index + 1}`,
+    `Command ${index + 1}: ${command}${dryRun ? ' (dry run)' : ''}`,
+    [
+      factsOf([run]),
+      families.map(familyResult),
+      timeline.length > 0 && table(['Time (UTC)', 'Step'], timeline),
+    ],
+  )
 }
 
 /** Says who ran some commands, when and why. */
@@ -101,7 +142,7 @@ function factsOf(runs: readonly RunRecord[]): Content {
   }
   const facts: Fact[] = [
     ['Reason', all('reason') || 'none given'],
-    ['Lost', all('lost')],
+    ['Declared lost', all('lost')],
     ['Skipped', all('skipped')],
     ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
     ['Ended (UTC)', formatSecond(runs.at(-1)?.endedAt ?? '')],
@@ -112,42 +153,25 @@ function factsOf(runs: readonly RunRecord[]): Content {
   return factList(facts.filter(([, value]) => value !== ''))
 }
 
-function headlineOf(run: RunRecord): string {
-  const kind = run.dryRun ? `dry run of the ${run.command}` : run.command
-  return `The ${kind} of ${namesOf(run)} ${OUTCOMES[run.outcome].text}`
+function namesOf(families: readonly { readonly family: string }[]): string {
+  const names = [...new Set(families.map(({ family }) => family))]
+  return names.length > 3 ? `${names.length} families` : formatList(names)
 }
 
-function namesOf({ families }: RunRecord): string {
-  return families.length > 3
-    ? `${families.length} families`
-    : formatList(families.map(({ family }) => family))
-}
-
-function familySection({ family, error, regions, findings }: FamilyRecord, run: number): Content {
-  return section(`family-${family}-${run}`, `Family ${family}`, [
-    error !== null &&
-      markup`<p>${label('failed', `${error.code}:`)} ${firstLine(error.message)}</p>`,
-    regions.length > 0 &&
-      table(
-        COLUMNS,
-        regions.map((region) => regionRow(region, false)),
-      ),
-    findings.length > 0 && findingList(findings),
+function familyResult({ family, outcome, error, regions, findings }: FamilyRecord): Content {
+  const { tone, text } = OUTCOMES[outcome]
+  const rows = regions.map((one) => [
+    one.region,
+    resultOf(one),
+    one.hsms ?? '-',
+    one.keys ?? 'not compared',
   ])
-}
-
-function regionRow(measured: MeasuredRegion, family: string | false): Content[] {
-  const { region, hsms, workedAt, secondsUntilWorking, backupAt, backupAgeSeconds } = measured
   return [
-    markup`<b>${region}</b><code>${family}</code>`,
-    resultOf(measured),
-    hsms ?? '-',
-    workedAt === null
-      ? '-'
-      : `${formatSeconds(secondsUntilWorking)}, at ${workedAt.slice(11, 19)} UTC`,
-    backupAt === null
-      ? '-'
-      : `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`,
+    markup`<h3>${label(tone, `${family}: ${text}`)}</h3>`,
+    error !== null && markup`<p>${firstLine(error.message)} (${error.code})</p>`,
+    rows.length > 0 && table(['Region', 'Result', 'HSMs', 'Keys'], rows),
+    // An auditor has no use for the commands that fix a finding.
+    findings.length > 0 && findingList(findings.map((finding) => ({ ...finding, next: [] }))),
   ]
 }
 

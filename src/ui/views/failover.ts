@@ -1,4 +1,4 @@
-import { formatList } from '../../common/text.js'
+import { firstLine, formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
 import type { Failover, RemainingRegion } from '../../dr/failover.js'
 import { renderError, renderHints } from '../errors.js'
@@ -37,7 +37,7 @@ export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
 
 /**
  * Renders the last screen of a failover. The verdicts come last, so that they can't scroll away.
- * @param verbose shows how to start a cold Region even if another Region works
+ * @param verbose shows how to start a cold Region even if another Region has HSMs
  */
 export function renderFailovers(
   failovers: readonly Failover[],
@@ -45,16 +45,19 @@ export function renderFailovers(
   verbose = false,
 ): string {
   const unfinished = failovers.filter(({ outcome }) => outcome !== 'done')
-  const starts = (verbose ? failovers : unfinished).flatMap(({ regions }) => regions)
-  const cold = failovers.flatMap(({ regions }) => regions).filter(({ start }) => start.length > 0)
+  // A cold Region has older keys, so it's the way out only if no Region has HSMs.
+  const starts = failovers
+    .filter(({ regions }) => verbose || regions.every(({ hsms }) => hsms === 0))
+    .flatMap(({ regions }) => regions.map(({ start }) => renderHints(start)))
+  const hasCold = failovers.some(({ regions }) => regions.some(({ start }) => start.length > 0))
   const findings = failovers.flatMap(({ findings, error }) =>
     findings.filter(({ code }) => code !== error?.code),
   )
 
   const next: string[] = []
-  if (unfinished.length > 0 || (verbose && cold.length > 0))
+  if (unfinished.length > 0 || (verbose && hasCold))
     next.push('After you have started or fixed a Region, and before its applications start:', again)
-  else if (cold.length > 0)
+  if (hasCold && starts.length === 0)
     next.push(
       "If you need a cold Region too, get AWS's commands that start it:",
       `${again} --verbose`,
@@ -63,7 +66,7 @@ export function renderFailovers(
     next.push('When the lost Region is back, and before applications start there:', failback)
 
   return joinParagraphs([
-    ...starts.map(({ start }) => renderHints(start)),
+    ...starts,
     renderFindings(findings),
     ...unfinished.map((failover) => renderTrouble(failover, failovers.length > 1)),
     renderHints(next),
@@ -80,8 +83,13 @@ export function renderFailbacks(failbacks: readonly Failback[]): string {
     const working = workingRegions(failback)
     if (outcome === 'done')
       return `${ok} The failback of ${family} is complete: you can use ${working}`
+    const { findings, error } = failback
+    const problem = error ?? findings.find(({ severity }) => severity !== 'note')
+    const reason = firstLine(
+      problem?.message ?? "a Region or an HSM was skipped, or wasn't checked",
+    )
     const usable = working && `You can use ${working}. `
-    return `${warning} ${usable}To complete the failback of ${family}, do the above, and fail back again.`
+    return `${warning} ${usable}The failback of ${family} isn't complete: ${reason}. Once you have dealt with that, fail back again.`
   })
   return joinParagraphs([...shown.map(renderFailback), verdicts])
 }

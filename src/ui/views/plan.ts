@@ -39,7 +39,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'Other run'),
-        `${holder}.${settings.hooks['before-change'] ? ' If its before-change hook is still running, that can stop applications again.' : ''}`,
+        `${holder}.${plan.isFailback ? ' It may be the run that the outage interrupted.' : ''}${settings.hooks['before-change'] ? ' If its before-change hook is still running, that can stop applications again.' : ''}`,
       ]),
     ]),
   ].join('\n')
@@ -48,7 +48,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
 /** Returns the question that follows a plan. */
 export function questionOf({ action, takesOver, stages, restart, finishes }: PlanSummary): string {
   if (takesOver.length > 0)
-    return 'Another run was interrupted, or is still going. Stop it and continue here?'
+    return 'Another run was interrupted, or is still going. Take over from it?'
   if (stages.length === 0) return 'Continue?'
   if (restart) return 'Restart the applications?'
   if (action === 'rollback') return 'Roll back?'

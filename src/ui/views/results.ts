@@ -34,7 +34,7 @@ function describeRegions({ working, stopped, undone, status, error }: ChangeResu
   function say(tone: Tone, regions: readonly string[], words: (names: string) => string): void {
     if (regions.length > 0) lines.push({ tone, text: words(formatList(regions)) })
   }
-  say('ok', working, (names) => `Applications can work in ${names}.`)
+  say('ok', working, (names) => `Logins work in ${names}.`)
   say('failed', stopped, (names) =>
     mayRun
       ? `A hook failed, so applications in ${names} may be down, or have the wrong password.`

@@ -8,6 +8,7 @@ import {
   heading,
   hintList,
   label,
+  legend,
   markup,
   renderReport,
   section,
@@ -47,12 +48,13 @@ const TERMS: readonly Fact[] = [
 /** Renders the auditor's report as one HTML file. */
 export function renderStatusPage({ readAt, simulated, families, errors }: StatusReport): string {
   const names = families.map(({ family }) => family).join(', ')
-  return renderReport({ kind: 'password report', names, at: readAt, simulated }, TERMS, [
+  return renderReport({ kind: 'password report', names, at: readAt, simulated }, [
     errors.map(
       ({ message }) =>
         markup`<p>${label('failed', 'Left out:')} ${message.replaceAll('\n', ' ')}</p>`,
     ),
     families.map((status) => familyArticle(status, readAt)),
+    legend(TERMS),
   ])
 }
 

@@ -64,7 +64,7 @@ export function renderPause({ message, hints }: LockstepError): string {
 }
 
 /** Says in one line what matters most. */
-export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
+export function verdictOn({ family, state, regions, wanted, history }: Status): Verdict {
   const tone = TONES[state]
   const where = nameRegions(regions, (region) => region.state === state)
   if (state === 'unknown') return { tone, text: `Can't read the status of ${family} in ${where}` }
@@ -91,7 +91,8 @@ export function verdictOn({ family, state, regions, wanted }: Status): Verdict {
   if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
   const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
   const verified = `verified ${formatUsers(wanted.users)} on ${hsms} (${formatDay(oldest)})`
-  return { tone, text: `${family} is up to date: ${verified}` }
+  const fact = history.at(-1)?.kind === 'rollback' ? 'was rolled back' : 'is up to date'
+  return { tone, text: `${family} ${fact}: ${verified}` }
 }
 
 /** Says which password a login has last shown a cluster to have. */

@@ -41,7 +41,6 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
     ),
     '',
     renderTable(['  USER', ...titles], rows),
-    "This list can't show whether the HSMs have the same passwords. docs/sync-user.md says how to test that.",
     '',
     ...errors.map(
       ({ message }) => `${marks().failed} Not listed: ${message.replaceAll('\n', '\n  ')}`,
@@ -59,7 +58,10 @@ export function renderSyncPlan(plan: SyncPlan): string {
   const hasServerIds = Object.values(plan.serverIds).some((serverId) => serverId !== null)
   const actions = {
     create: 'create',
-    overwrite: paint('warning', 'overwrite'),
+    overwrite: paint(
+      'warning',
+      command === 'syncUser' ? 'overwrite' : 'create if missing; may overwrite',
+    ),
     keep: 'has the user already',
   }
   const hsms = writtenTargets(to).flatMap((target) => target.hsms)
@@ -105,7 +107,8 @@ export function renderSyncResult({ plan, sent, error, next }: SyncResult): strin
 }
 
 function verdictOn({ length }: readonly string[]): string {
-  if (length === 0) return `${marks().ok} These HSMs list the same users.`
+  if (length === 0)
+    return `${marks().ok} These HSMs list the same users. Their passwords may still differ: only a login can tell.`
   const verdict = `${marks().warning} The HSMs differ in ${counted(length, 'user')}.`
   return length > MAX_FIXES ? `${verdict} Fix these ${MAX_FIXES}, and list again.` : verdict
 }
