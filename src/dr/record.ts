@@ -21,7 +21,7 @@ export interface DrillRecord extends RunRecord {
 /** What a whole drill has shown of a family. An outcome is that of the last such command, or null without one. */
 export interface FamilySummary extends Record<RunFacts['command'], Recovery['outcome'] | null> {
   readonly family: string
-  /** The Regions of its failovers, measured from the start of the first one. */
+  /** The Regions of its failovers, or else of its failbacks, measured from the start of the first one. */
   readonly regions: readonly (MeasuredRegion & { readonly wasCold: boolean })[]
 }
 
@@ -131,9 +131,11 @@ function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
   }
 
   const failovers = resultsOf('failover')
-  const startedAt = failovers[0]?.startedAt ?? ''
+  const failbacks = resultsOf('failback')
+  const measured = failovers.length > 0 ? failovers : failbacks
+  const startedAt = measured[0]?.startedAt ?? ''
   const sightings = groupBy(
-    failovers.flatMap(({ regions }) => regions),
+    measured.flatMap(({ regions }) => regions),
     ({ region }) => region,
   )
   const regions = [...sightings.values()].map((seen) => {
@@ -148,7 +150,7 @@ function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
     }
     return { ...measure(region, startedAt), wasCold: first.hsms === 0 }
   })
-  const failback = resultsOf('failback').at(-1)?.outcome ?? null
+  const failback = failbacks.at(-1)?.outcome ?? null
   return { family, failover: failovers.at(-1)?.outcome ?? null, failback, regions }
 }
 

@@ -153,12 +153,10 @@ export const changeFlags = {
   transcript: transcriptFlag,
 }
 
-export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
-
 /** A failover and a failback have these flags. */
 export const drillFlags = {
   ...changeFlags,
-  all: allFlag,
+  all: Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' }),
   reason: Flags.string({ summary: 'Say why in the record, e.g. DR-2027-Q1', helpValue: 'TEXT' }),
   out: Flags.string({
     summary: 'Add this run to a record for auditors, in a .html or .json file',

@@ -30,6 +30,8 @@ import {
 import { findingList } from './check-page.js'
 import type { Verdict } from './status.js'
 
+const COMMANDS = ['failover', 'failback'] as const
+
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
   partial: { tone: 'warning', text: 'left work to do' },
@@ -42,11 +44,11 @@ const TERMS: readonly Fact[] = [
   ['Works', "A login with the applications' password succeeded on each of the Region's clusters."],
   [
     'Recovery time',
-    "From the start of the first failover until lockstep saw the Region work. This is the HSMs' part of the RTO. It leaves out noticing the outage, and moving traffic.",
+    "From the start of the first failover, or without one of the failback, until lockstep saw the Region work. This is the HSMs' part of the RTO. It leaves out noticing the outage, and moving traffic.",
   ],
   [
     'Backup',
-    "The Region's newest backup at the first failover. A cold Region starts from it, and lacks all newer keys, so its age is that Region's RPO. A running Region keeps the keys that it has.",
+    "The Region's newest backup at that start. A cold Region starts from it, and lacks all newer keys, so its age is that Region's RPO. A running Region keeps the keys that it has.",
   ],
   [
     'Declared lost',
@@ -78,16 +80,16 @@ export function recordIn(page: string): string | undefined {
 function summaryArticle(record: DrillRecord): Content {
   const { summary } = record
   const results = summary.flatMap((one) =>
-    (['failover', 'failback'] as const).flatMap((command) => {
+    COMMANDS.flatMap((command) => {
       const outcome = one[command]
       return outcome === null ? [] : { ...OUTCOMES[outcome], command, family: one.family }
     }),
   )
   const open = results.find(({ tone }) => tone !== 'ok')
-  const commands = formatList([...new Set(results.map(({ command }) => command))])
+  const commands = formatList(COMMANDS.filter((command) => summary.every((one) => one[command])))
   const headline = open
     ? heading(open.tone, `The last ${open.command} of ${open.family} ${open.text}`)
-    : heading('ok', `The ${commands} of ${namesOf(summary)} succeeded`)
+    : heading('ok', `The ${commands || 'recovery'} of ${namesOf(summary)} succeeded`)
   return markup`<article><header>${headline}\n${factsOf(runsOfDrill(record))}</header>
 ${summary.map(summarySection)}${legend(TERMS)}</article>\n`
 }
@@ -101,7 +103,7 @@ function summarySection({ family, failover, failback, regions }: FamilySummary):
     const backup =
       backupAt && `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
     return [
-      markup`<b>${region.region}</b>${wasCold && ', cold at first'}`,
+      markup`<b>${region.region}</b>${wasCold && markup`<br>was cold`}`,
       resultOf(region),
       workedAt === null
         ? '-'
@@ -114,7 +116,7 @@ function summarySection({ family, failover, failback, regions }: FamilySummary):
       ['Failover', over ?? ''],
       ['Failback', back ?? ''],
     ]),
-    rows.length > 0 && table(['Region', 'After the failover', 'Recovery time', 'Backup'], rows),
+    rows.length > 0 && table(['Region', 'Result', 'Recovery time', 'Backup'], rows),
   ])
 }
 
