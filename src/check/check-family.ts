@@ -81,7 +81,10 @@ export async function checkFamilies(
 
   if (families.names.length === 1) return [await families.only(check)]
   if (options.currentPasswords?.length)
-    throw new LockstepError('USAGE', '--current-password is for one family, so name the family')
+    throw new LockstepError(
+      'USAGE',
+      `--current-password is for one family, so name one of these: ${cutShort(families.names)}`,
+    )
   const ends = await (options.adminLogin ? families.inTurn(check) : families.atOnce(check))
   return ends.map(({ family, result }) => {
     if (hasCode(result, 'INTERRUPTED')) throw result

@@ -78,12 +78,12 @@ function replicationHints(
       '--region',
       to.cluster.region,
       '--to',
-      'file:app-password',
+      'file:key-owner-password',
     ),
-    `export {,DESTINATION_}CLOUDHSM_ROLE=crypto-user {,DESTINATION_}CLOUDHSM_PIN="${name}:$(cat app-password)"`,
+    `export {,DESTINATION_}CLOUDHSM_ROLE=crypto-user {,DESTINATION_}CLOUDHSM_PIN="${name}:$(cat key-owner-password)"`,
     probe.commandLine('config generate', '--out', 'clones.cfg'),
     ...commands.slice(0, SHOWN_COMMANDS),
-    'unset {,DESTINATION_}CLOUDHSM_PIN; rm app-password',
+    'unset {,DESTINATION_}CLOUDHSM_PIN; rm key-owner-password',
   ]
 }
 

@@ -1,6 +1,8 @@
 import { groupBy } from '../common/group-by.js'
 import { findUser, userKey } from '../common/hsm-user.js'
-import { similarUsers } from '../hsm/listed-users.js'
+import type { Listing } from '../hsm/hsm-client.js'
+import { mayBeLocked, similarUsers } from '../hsm/listed-users.js'
+import { overwriteHints } from '../regions/region.js'
 import { promptFlag, suggestFix } from '../users/fixes.js'
 import type { Probe, Trial } from './probe.js'
 
@@ -36,21 +38,24 @@ async function suggestForTrials(
     const fix = await suggestFix(scope, { user, right, wrong })
     if (wrong.length < right.length) return fix
     return [
-      "Make sure that you didn't give an old password: the command below overwrites the other HSMs' password for good.",
+      `Only ${countHsms(right)} of ${countHsms([...right, ...wrong])} HSMs accepted this password, so it may be an old one. Make sure that your applications use it, because the next step replaces the other HSMs' password for good.`,
       ...fix,
     ]
   }
 
   if (!wrong.some(({ users }) => findUser(users, user)))
     return [...similarUsers(user, wrong[0]?.users ?? []), 'Check "users" in lockstep.yaml.']
+  const isLocked = wrong.every((listing) => mayBeLocked(listing, user))
+  const set = overwriteHints(family, isLocked, skip)
+  if (isLocked) return set
   const retype = [
     'If you may have mistyped it, try again. A few failed logins lock a user:',
     probe.commandLine('check', promptFlag(family, user)),
   ]
-  const set = [
-    "If you're sure of the password, set it on every HSM:",
-    probe.commandLine('rotate start', '--new-password', 'prompt'),
-  ]
   // The likelier cure comes last. With CloudHSM CLI, one HSM is enough to make its cluster refuse.
   return wrong.length > 1 ? [...set, ...retype] : [...retype, ...set]
+}
+
+function countHsms(listings: readonly Listing[]): number {
+  return listings.flatMap(({ target }) => target.hsms).length
 }

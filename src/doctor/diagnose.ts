@@ -47,7 +47,7 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   return {
     checks: [...alike.values()].map(([first]) => first),
     next: [
-      'No login was tried. To see whether the passwords work in each Region:',
+      'No login was tried. To try the password in each Region, run this. If neither lockstep nor a secret has the password yet, add --current-password prompt:',
       family.commandLine('check'),
     ],
   }

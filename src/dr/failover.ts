@@ -12,6 +12,7 @@ import type { OpenFamily } from '../family/family.js'
 import { includedRegions, skipFlags } from '../family/skip.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { runChange } from '../rotation/run-change.js'
+import { isPending } from '../state/history.js'
 import { coldStartSteps } from './cold-start.js'
 import type { RecoveredRegion, Recovery } from './recovery.js'
 
@@ -122,12 +123,23 @@ async function probeOne(
   const listed = await orError(family.listClusters(name))
   const keys = family.settings.alternate
   const probe = await probeRegion(family, name, { listed, skip, keys, isFailover: true })
-  if (probe.works && family.settings.secret === undefined) {
+  if (probe.works && family.settings.secret === undefined) noteOwnCopy(probe)
+  return { ...probe, workedAt: probe.works ? isoTime(family.clock.now()) : null }
+}
+
+/** Without a secret, lockstep can't see which password the applications have. */
+function noteOwnCopy({ family, name, region, findings }: Probe): void {
+  if (region && isPending(region.state.document)) {
+    const message = `${name} still has the password from before the unfinished change`
+    findings.add('note', 'BEHIND', message, [
+      'Applications there need that password, or they lock their user. To write it to a file:',
+      family.commandLine('password get', `--region ${name} --to file:app-password`),
+    ])
+  } else {
     const message =
       "lockstep tried its own copy of the password, and can't see your applications' copy"
-    probe.findings.add('note', 'NOT_CHECKED', message)
+    findings.add('note', 'NOT_CHECKED', message)
   }
-  return { ...probe, workedAt: probe.works ? isoTime(family.clock.now()) : null }
 }
 
 function summarize(probe: TimedProbe, backups: readonly RestorePoint[]): RemainingRegion {

@@ -19,6 +19,8 @@ export class AdminMemory {
 
 /** Reads the admins' passwords of one run. Clusters that share an admin and a source share one read or prompt. */
 export class AdminPasswords {
+  readonly #keys = new Set<string>()
+
   /** @param name is what a prompt calls all of the clusters together */
   constructor(
     private readonly name: string,
@@ -45,9 +47,16 @@ export class AdminPasswords {
     const scope = sharing.length === this.clusters.length ? this.name : cutShort(sharing)
     const label = `the password of ${cluster.admin.name} (${scope})`
     const key = JSON.stringify([cluster.admin.name, source, sharing])
+    this.#keys.add(key)
     return cached(this.memory.reads, key, () =>
       readPassword(source, { label, user: cluster.admin, ...this.readers, place: cluster }),
     )
+  }
+
+  /** Forgets what was read for these clusters and what they refused, so that a person can type it again. */
+  forget(): void {
+    for (const key of this.#keys) this.memory.reads.delete(key)
+    for (const { clusterId } of this.clusters) this.memory.refused.delete(clusterId)
   }
 
   #sourceOf(cluster: AdminCluster): PasswordSource {

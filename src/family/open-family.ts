@@ -200,8 +200,7 @@ class Family implements OpenFamily {
   }
 
   forgetAdminPasswords(): void {
-    this.options.adminMemory.reads.clear()
-    for (const { clusterId } of this.settings.members) this.refusedAdmins.delete(clusterId)
+    this.#adminPasswords.forget()
   }
 
   wasGivenAdminPassword(clusterId: ClusterId): boolean {
@@ -275,7 +274,7 @@ class Family implements OpenFamily {
     const { name, stateKey, ofAdmins } = this.settings
     const key = ofAdmins ? 'admin-state' : 'state'
     const label = isNew
-      ? `a new passphrase of 8 or more characters, to encrypt the ${key} of ${name}`
+      ? `a new passphrase of 8 or more characters, to encrypt the ${key} of ${name} (keep it safe)`
       : `the passphrase for the ${key} of ${name}`
     const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
     return readSource(stateKey, { ...this.#readers, ...rules, label, place }).catch((error) => {

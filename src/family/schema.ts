@@ -119,7 +119,11 @@ export const familySchema = z.strictObject({
   'before-change': text.optional().describe('A shell command that stops applications.'),
   'after-change': text.optional().describe('A shell command that starts them again.'),
   stages: z
-    .array(z.array(region).min(1, 'must have a Region in each stage'))
+    .array(
+      z
+        .array(region, 'must be a list of lists, such as [[eu-west-1], [us-east-1]]')
+        .min(1, 'must have a Region in each stage'),
+    )
     .min(1, 'must have a stage')
     .optional()
     .describe(

@@ -48,7 +48,10 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
   const named = namedFile(path)
   const file = named || SETTINGS_FILE
   const text = await readText(file).catch(({ message, cause }: LockstepError) => {
-    const hints = ['Name your settings with --file, or create them:', 'lockstep init NAME']
+    const hints = [
+      'Name your settings with --file, or create them:',
+      'lockstep init NAME --user USER',
+    ]
     throw new LockstepError('SETTINGS_INVALID', message, { hints, cause })
   })
   if (!named) await requireTrusted(file)

@@ -16,6 +16,12 @@ import { formatWhere, whereOf } from './target.js'
 const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
 
 /**
+ * CMU shows no lock, only failed logins. From this many on, the next one may lock the user.
+ * Source: AWS CloudHSM User Guide, `loginLogout`.
+ */
+const NEARLY_LOCKED = 4
+
+/**
  * Checks that an admin exists, and can change users with its password and these signers.
  * @param quorum how many admins must approve
  * @returns who must sign
@@ -112,6 +118,12 @@ export function listedFault(listings: readonly Listing[], user: HsmUserRef): str
 export function isLocked({ users }: Listing, user: HsmUserRef): boolean {
   const row = findUser(users, user)
   return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
+}
+
+/** Like `isLocked`, but it also counts a user with so many failed logins that CMU may have locked it. */
+export function mayBeLocked(listing: Listing, user: HsmUserRef): boolean {
+  const failures = findUser(listing.users, user)?.loginFailureCount ?? 0
+  return isLocked(listing, user) || failures >= NEARLY_LOCKED
 }
 
 /** Tells whether an HSM of the listed target lacks a user. */

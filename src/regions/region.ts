@@ -152,3 +152,21 @@ export function choiceOfPasswordHints(
     repair(own.user, 'file:app-password'),
   ]
 }
+
+/**
+ * Returns hints for a password that every HSM refuses, so that a repair can't adopt it.
+ * @param isLocked tells whether the listings show why
+ */
+export function overwriteHints(
+  family: OpenFamily,
+  isLocked: boolean,
+  skip: readonly string[] = [],
+): string[] {
+  const purpose = isLocked
+    ? "Failed logins have probably locked the user on every cluster, so its password can't be tested. To unlock it, set"
+    : "If you're sure of the password, set"
+  return [
+    `${purpose} your applications' password as the new one. If lockstep asks for the current password, just press Enter:`,
+    family.commandLine('rotate start', '--new-password prompt', ...skipFlags(skip)),
+  ]
+}

@@ -49,17 +49,29 @@ export async function runChange(
     const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
     const first = readPasswords(plan)
     await allSettled<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
-    let given = await first
-    return await withSecondTry(family.operator, async (typo) => {
-      if (typo !== null) given = await askAgain(plan, given, typo)
-      // Without the current password, the other one of two alternating users changes. That is another plan.
-      if (family.settings.alternate && given.current.length < plan.currentSources.length)
-        return runChange(family, { ...request, asksForCurrent: false })
-      return resultOf(plan, await converge(plan, given))
-    })
+    const ending = await convergeWithSecondTry(plan, await first)
+    if (ending !== null) return resultOf(plan, ending)
   } finally {
     await sessions.close()
   }
+  return runChange(family, { ...request, asksForCurrent: false })
+}
+
+/**
+ * Carries out a plan, and asks again for a password that was mistyped.
+ * @returns null if a person has left the current password of two alternating users empty. Then the other
+ * user changes, which takes another plan.
+ */
+function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Ending | null> {
+  const { family } = plan
+  let given = first
+  return withSecondTry(family.operator, async (typo) => {
+    if (typo !== null) given = await askAgain(plan, given, typo)
+    if (family.settings.alternate && given.current.length < plan.currentSources.length) return null
+    // The admin logs in last, so the users' refused passwords have had their one more try by now.
+    const retry = plan.request.retry && typo?.code !== 'ADMIN_REFUSED'
+    return converge({ ...plan, request: { ...plan.request, retry } }, given)
+  })
 }
 
 function resultOf({ family, request, survey }: Plan, ending: Ending): ChangeResult {
@@ -102,7 +114,8 @@ async function askAgain(
   await plan.sessions.close()
   if (typo.code === 'LOGIN_REFUSED') return readPasswords(plan, { next })
   plan.family.forgetAdminPasswords()
-  return readPasswords(plan, { current, next })
+  const tried = current.map((login) => ({ ...login, isTyped: false }))
+  return readPasswords(plan, { current: tried, next })
 }
 
 /**

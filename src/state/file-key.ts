@@ -60,7 +60,10 @@ export class FileKey {
     return decrypt(bytes, stateKey).catch(() => {
       const which = findIdentity(stateKey) ? 'key' : 'passphrase'
       throw new LockstepError('PASSWORD_UNUSABLE', `that ${which} doesn't open ${this.path}`, {
-        hints: [`Use the ${which} that the state was created with. It isn't an HSM's password.`],
+        hints: [
+          `Use the ${which} that the state was created with. It isn't an HSM's password.`,
+          "If you have lost it, move that file's folder away. The HSMs keep their passwords, and the next rotation begins a new state.",
+        ],
       })
     })
   }

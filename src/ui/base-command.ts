@@ -171,8 +171,7 @@ export abstract class BaseCommand extends Command {
     process.exitCode = exitCodeOf(error)
     if (this.jsonEnabled() || this.#flags.format === 'json')
       this.logJson({ error: reportOf(error) })
-    // Once a change has begun, a signal is a pause, and isn't thrown.
-    else if (hasCode(error, 'INTERRUPTED')) this.cancel()
+    else if (hasCode(error, 'INTERRUPTED') && !this.operator.progress.hasBegun) this.cancel()
     else this.operator.note(renderError(reportOf(error)))
   }
 

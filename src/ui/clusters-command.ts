@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core'
-import { type ClusterRef, showCluster } from '../clusters/cluster.js'
+import type { ClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
@@ -49,19 +49,9 @@ export abstract class ClustersCommand extends BaseCommand {
         hints: [`A family's clusters and profile are in ${SETTINGS_FILE}.`],
       })
     }
-    if (namesFamily || (hasSettingsFile() && !hasFlags))
-      return this.openFamily(name ?? (await this.#anyFamily()), options)
+    if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
     const { aws, operator } = this
     return { aws, operator, refs: cluster ?? [], profiles: profile }
-  }
-
-  /** These commands are about clusters, so any family will do if all have the same ones. */
-  async #anyFamily(): Promise<string | undefined> {
-    const file = await this.readSettings()
-    const clusters = file.names.map((name) =>
-      file.family(name).members.map(showCluster).sort().join(),
-    )
-    return new Set(clusters).size === 1 ? file.names[0] : undefined
   }
 
   /** Opens the families of lockstep.yaml that `openClusters` hasn't, if there is such a file. */

@@ -45,7 +45,7 @@ export abstract class DrillCommand extends ChangeCommand {
     flags: DrillFlags,
     { run, render }: Procedure<Result>,
   ): Promise<DrillRecord> {
-    const earlier = flags.out === undefined ? null : await readRecord(flags.out)
+    const earlier = await readRecord(flags.out)
     const { families, request } = await this.prepareChange(name, flags)
     this.#recordEvents(flags.all ? undefined : families.names[0])
     // A private network may have no route to STS, so only a run whose record is wanted waits for it.
@@ -68,10 +68,9 @@ export abstract class DrillCommand extends ChangeCommand {
     const startedAt = isoTime(performance.timeOrigin)
     const facts = { command, reason, lost, skipped, dryRun, host: hostname(), startedAt, endedAt }
     const steps = this.#steps
-    const record = addRun(
-      earlier,
-      recordRun({ ...facts, steps, callers: await callers }, recoveries),
-    )
+    const own = recordRun({ ...facts, steps, callers: await callers }, recoveries)
+    // Another command may have added itself meanwhile.
+    const record = addRun(await readRecord(flags.out).catch(() => earlier), own)
     if (flags.out !== undefined) await this.#writeRecord(record)
     return record
   }
@@ -140,8 +139,8 @@ export abstract class DrillCommand extends ChangeCommand {
  * Reads the record that a run is to continue. A missing or empty file has none.
  * @throws {LockstepError} `FILE_UNUSABLE` for any other content, which may be somebody's evidence
  */
-async function readRecord(path: string): Promise<DrillRecord | null> {
-  const text = existsSync(path) ? await readText(path) : ''
+async function readRecord(path: string | undefined): Promise<DrillRecord | null> {
+  const text = path !== undefined && existsSync(path) ? await readText(path) : ''
   if (text === '') return null
   const record = parseJson(recordIn(text) ?? text) as DrillRecord
   // Only the page ever uses what is read here, so whatever it can show is good enough.

@@ -53,9 +53,9 @@ export function isCommand(hint: string): boolean {
 export function usageError(error: Error, command: Command.Class): LockstepError {
   const ownHints = error instanceof LockstepError ? error.hints : []
   const help = ['For the arguments and flags:', `lockstep ${command.id.replace(':', ' ')} --help`]
-  return new LockstepError('USAGE', describeMistake(error, command), {
-    hints: ownHints.length > 0 ? ownHints : help,
-  })
+  const message = describeMistake(error, command)
+  if (message.startsWith('missing')) help.unshift('For example:', String(command.examples[0]))
+  return new LockstepError('USAGE', message, { hints: ownHints.length > 0 ? ownHints : help })
 }
 
 function describeMistake(error: Error, { flags = {}, args }: Command.Class): string {
@@ -118,14 +118,13 @@ export function unknownCommand([first = '', second = '']: string[], config: Conf
   })
 }
 
-/** Finds a name with few wrong letters, or else one that shares a word with what was typed. */
+/** Finds a name with few wrong letters, or else the one that shares most words with what was typed. */
 function mostSimilar(typed: string, names: readonly string[]): string | undefined {
-  const parts = typed.toLowerCase().split('-')
-  const sharing = names.filter((name) =>
-    name
-      .split(/[ -]/)
-      .some((word) => word.length > 2 && parts.some((part) => part.startsWith(word))),
-  )
+  function sharedWords(name: string): number {
+    const words = name.split(/[ -]/)
+    return words.filter((word) => word.length > 2 && typed.toLowerCase().includes(word)).length
+  }
+  const sharing = names.filter(sharedWords).sort((a, b) => sharedWords(b) - sharedWords(a))
   return nearest(typed, names)[0] ?? sharing[0]
 }
 

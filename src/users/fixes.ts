@@ -15,18 +15,12 @@ import type { UtilityName } from '../common/utility.js'
 import type { FamilySettings, OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import type { Listing } from '../hsm/hsm-client.js'
-import { canSyncUser, isLocked, lacksUser } from '../hsm/listed-users.js'
+import { canSyncUser, lacksUser, mayBeLocked } from '../hsm/listed-users.js'
 import { historyOf, readableRegions, servedLogins, surveyRegions } from '../regions/region.js'
 import { loginsOf } from '../regions/slots.js'
 import { wantedGeneration } from '../state/history.js'
 import { adminOf, type Clones } from './clones.js'
 import { requireUnmanaged } from './sync-plan.js'
-
-/**
- * CMU shows no lock, only failed logins. From this many on, the next one may lock the user.
- * Source: AWS CloudHSM User Guide, `loginLogout`.
- */
-const NEARLY_LOCKED = 4
 
 /** What a fix needs to know of the command that has found the difference. */
 export interface FixScope extends Pick<Clones, 'family' | 'families' | 'skip' | 'commandLine'> {
@@ -91,6 +85,16 @@ export function suggestLogin(
   return [`To confirm that the password works, log in as ${user.name} with AWS's utility.`]
 }
 
+/** Returns hints on how to set a password that a person knows, or null if no family could do that. */
+export function suggestRepair(
+  scope: Omit<FixScope, 'utility'>,
+  user: HsmUserRef,
+  listings: readonly Listing[],
+): string[] | null {
+  const commands = withPassword(scope, 'repair', user, listings)
+  return commands && ['To set the password on every HSM, and store it:', ...commands]
+}
+
 /**
  * Returns hints that end with the command for a user who is missing, locked or refused. That is the
  * first of these that can work: a repair, a sync, a repair with a typed password, and AWS's own command.
@@ -119,10 +123,11 @@ export async function suggestFix(scope: FixScope, difference: Difference): Promi
   if (syncs.every((sync) => sync !== null))
     return [`Unless this difference is on purpose, copy ${user.name} from a good HSM:`, ...syncs]
 
-  const [reason = `A sync can't fix ${user.name}.`] = describeLock(user, wrong)
+  const locks = describeLock(user, wrong)
   // A repair adopts only a password that some target accepts.
-  const repair = right.length > 0 && withPassword(scope, 'repair', user, [...right, ...wrong])
-  if (repair) return [reason, 'To set the password on every HSM, and store it:', ...repair]
+  const repair = right.length > 0 ? suggestRepair(scope, user, [...right, ...wrong]) : null
+  if (repair) return [...locks, ...repair]
+  const [reason = `A sync can't fix ${user.name}.`] = locks
   const lacking = wrong.filter(({ users }) => lacksUser(users, user))
   if (lacking.length > 0) return byHand(scope, 'create', user, lacking, reason)
   return byHand(scope, 'change-password', user, wrong, reason)
@@ -212,15 +217,16 @@ function withPassword(
   const hasIdentity = family?.settings.members.some(({ profile, roleArn }) => profile || roleArn)
   if (user.type !== 'CU' || hasIdentity || !hasUsualAdmin(null, user, listings)) return null
 
-  // The user gets a family of its own, so that it doesn't rotate together with others.
+  // The user gets a file of its own, so that a family that rotates stays as it is.
   const name = shellWord(user.name)
+  const file = `--file ${name}.yaml`
   const clusters = family?.settings.members.map((member) => `--cluster ${showCluster(member)}`)
   const init = clusters
-    ? ['lockstep init', name, '--user', name, ...clusters].join(' ')
-    : commandLine('init', name, '--user', name)
+    ? ['lockstep init', name, '--user', name, file, ...clusters].join(' ')
+    : commandLine('init', name, '--user', name, file)
   return [
     init,
-    [`lockstep ${command} ${name} --current-password prompt`, ...skipFlags(skip)].join(' '),
+    [`lockstep ${command} --current-password prompt`, file, ...skipFlags(skip)].join(' '),
   ]
 }
 
@@ -297,9 +303,4 @@ function whereRow(
 
 function canLogIn(listing: Listing, user: HsmUserRef): boolean {
   return !lacksUser(listing.users, user) && !mayBeLocked(listing, user)
-}
-
-function mayBeLocked(listing: Listing, user: HsmUserRef): boolean {
-  const failures = findUser(listing.users, user)?.loginFailureCount ?? 0
-  return isLocked(listing, user) || failures >= NEARLY_LOCKED
 }

@@ -4,6 +4,7 @@ import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { type HsmUser, userKey } from '../common/hsm-user.js'
 import type { HsmClient, Listing } from '../hsm/hsm-client.js'
+import { mayBeLocked } from '../hsm/listed-users.js'
 import { type Target, type Where, whereOf } from '../hsm/target.js'
 import { stateKey } from '../state/document.js'
 import type { Clones } from './clones.js'
@@ -22,7 +23,7 @@ export interface UserReport {
     readonly serverId: number | null
     readonly users: readonly HsmUser[]
   })[]
-  /** The users, such as `CU:app_crypto`, who are missing or different on some of the listed HSMs. */
+  /** The users, such as `CU:app_crypto`, who are missing, locked or different on some of the listed HSMs. */
   readonly differing: readonly string[]
   /** The errors say why other HSMs aren't listed. */
   readonly errors: readonly LockstepError[]
@@ -46,7 +47,12 @@ export async function listUsers(clones: Clones): Promise<UserReport> {
   if (listings.length === 0 && errors[0]) throw errors[0]
 
   const differing = rowsByUser(listings)
-    .filter((rows) => rows.length < listings.length || !areAlike(rows))
+    .filter(
+      (rows) =>
+        rows.length < listings.length ||
+        !areAlike(rows) ||
+        listings.some((listing) => mayBeLocked(listing, rows[0])),
+    )
     .map(([first]) => first)
   return {
     listings: listings.map(({ target, users }) => ({

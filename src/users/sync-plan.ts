@@ -14,6 +14,8 @@ import { readSecrets } from '../regions/served-secret.js'
 import { hasUser } from '../state/history.js'
 import type { Clones } from './clones.js'
 
+const FROM_HINT = '--from must name a place that has the user, and --to one that needs it.'
+
 /** What a sync would do to one target. */
 export interface SyncDestination {
   readonly target: Target
@@ -40,8 +42,9 @@ export function findTargets(clones: Clones, name: string): Target[] {
   if (found.length > 0) return found
   const shown = looksLikePlace(name) ? name : 'that place'
   const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
-  if (client.utility !== 'cmu') hints.unshift('CloudHSM CLI replicates between whole clusters.')
-  hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
+  if (client.utility === 'cmu')
+    hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
+  else hints.unshift('CloudHSM CLI replicates between whole clusters.')
   throw new LockstepError('USAGE', `can't copy from or to ${shown}`, { hints })
 }
 
@@ -53,13 +56,14 @@ function findServer({ host, targets, commandLine }: Clones, serverId: number): T
   )
   if (found !== undefined && others.length === 0) return found
 
-  const reason =
-    hostname === undefined
-      ? `Server IDs come from ${host.path}, which is missing or has no such server.`
-      : `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
+  let reason = `Server IDs come from ${host.path}, which is missing or has no servers.`
+  if (hostname !== undefined)
+    reason = `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
+  else if (host.servers.length > 0)
+    reason = `The server IDs of ${host.path} go from 0 to ${host.servers.length - 1}.`
   throw new LockstepError('USAGE', `can't tell which HSM is server ${serverId}\n${reason}`, {
     hints: [
-      `If you start CMU with another file, put its path into ${LOCATIONS.cmu.configVariable}. To write a merged file, and see its server IDs:`,
+      `If you start CMU with another file, put its path into ${LOCATIONS.cmu.configVariable}. If you have no merged file yet, write one:`,
       commandLine('config generate', '--out merged.cfg'),
     ],
   })
@@ -92,14 +96,11 @@ export function findOrigin(
       userId === null ? name : `${name} (ID ${userId})`,
     )
     throw new LockstepError('USER_NOT_FOUND', `found no user with the ID ${user} on ${searched}`, {
-      hints: [`In --user, name one of these: ${cutShort(names ?? [], ', ', 20)}`],
+      hints: [FROM_HINT, `The users there are ${cutShort(names ?? [], ', ', 20)}.`],
     })
   }
   throw new LockstepError('USER_NOT_FOUND', `found no user ${userKey(user)} on ${searched}`, {
-    hints: [
-      ...similarUsers(user, listings[0]?.users ?? []),
-      '--from must name a place that has the user.',
-    ],
+    hints: [...similarUsers(user, listings[0]?.users ?? []), FROM_HINT],
   })
 }
 

@@ -10,7 +10,7 @@ import { lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { formatWhere, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import type { Clones } from './clones.js'
-import { describeLock, suggestLogin } from './fixes.js'
+import { describeLock, suggestLogin, suggestRepair } from './fixes.js'
 import { type AdminOptions, SyncAdmins } from './sync-admins.js'
 import {
   findOrigin,
@@ -135,7 +135,7 @@ async function planSync(
     .filter(({ target }) => target !== from && destinations.includes(target))
     .map((listing) => planDestination(clones, listing, row))
   for (const family of clones.families) await requireUnmanaged(family, row, from, to)
-  requireWork(to, row, request)
+  requireWork(to, row, request, suggestRepair(clones, row, listings) ?? [])
 
   const used = [from, ...writtenTargets(to)]
   const needs: Need[] = []
@@ -199,15 +199,17 @@ function requireOrdinaryUser(user: HsmUserRef, admins: readonly HsmUserRef[]): v
 }
 
 /** A cluster that has the user is passed over only if it wasn't named, and another one needs the user. */
-function requireWork(to: readonly SyncDestination[], user: HsmUser, request: SyncRequest): void {
+function requireWork(
+  to: readonly SyncDestination[],
+  user: HsmUser,
+  request: SyncRequest,
+  repair: readonly string[],
+): void {
   if (to.length === 0) throw new LockstepError('USAGE', 'there is no destination other than --from')
   const kept = to.find(({ action }) => action === 'keep')
   if (kept === undefined || (request.to === undefined && writtenTargets(to).length > 0)) return
   throw new LockstepError('USER_NOT_ROTATABLE', `${kept.target.id} already has ${userKey(user)}`, {
-    hints: [
-      "AWS doesn't say that user replicate changes an existing user's password.",
-      'To set the password everywhere, list the user in lockstep.yaml, and rotate or repair it.',
-    ],
+    hints: ["AWS doesn't say that user replicate changes an existing user's password.", ...repair],
   })
 }
 

@@ -157,6 +157,9 @@ function notesOnRollback({
       ? ['This finishes an earlier run, with the passwords that it has generated.']
       : ['There is no rollback. If it stops, run it again.']
   }
+  const history = historyOf(regions)
+  if (request.action === 'rollback' && history.decisions.at(-1)?.kind === 'rollback')
+    return ['The last rotation was rolled back before. This goes no further back.']
   if (request.action !== 'rotate') return []
   if (emptySlots(settings, current).length > 0)
     return [
@@ -164,7 +167,6 @@ function notesOnRollback({
     ]
   if (currentSources.some(({ mayBeEmpty }) => mayBeEmpty))
     return ["lockstep will ask for the current password. Without it, you can't roll back."]
-  const history = historyOf(regions)
   if (current.every((login) => isKnown(history, login))) return []
   return ['lockstep tests the current password, and keeps it so that you can roll back.']
 }

@@ -6,10 +6,11 @@ import type { ClusterId, RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Typo } from '../../common/typo.js'
+import { mayBeLocked } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
 import { remember } from '../../regions/logins/login.js'
 import type { Attempt, LoginGuard } from '../../regions/logins/login-guard.js'
-import { historyOf, type Region, servedLogins } from '../../regions/region.js'
+import { historyOf, overwriteHints, type Region, servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, includesLogins, loginsOf } from '../../regions/slots.js'
 import type { RunningCluster } from '../../regions/targets.js'
 import {
@@ -238,17 +239,24 @@ function withoutRefusal(clusters: readonly RunningCluster[], login: Login): Runn
  * @param clusters have refused it for the first time
  */
 async function rejectCurrent(
-  { family, request, given }: Context,
+  { family, request, given, regions }: Context,
   clusters: readonly RunningCluster[],
   login: Login,
   refusal: string,
 ): Promise<never> {
   const isTyped = given.current.some((one) => one.isTyped && includesLogin([one], login))
   if (isTyped) for (const cluster of clusters) await remember(cluster, login, false)
+  if (regions.every(({ listings }) => listings.every((one) => mayBeLocked(one, login.user)))) {
+    const hints = overwriteHints(family, true, request.skip)
+    throw new LockstepError('LOGIN_REFUSED', refusal, { hints })
+  }
   const again = isTyped
     ? rerunHints(family.operator, 'To type the password again')
     : rerunHints(family.operator, 'To try the same password once more', '--retry')
-  const otherWays = request.action === 'repair' && !isTyped ? adoptionHints(family, login.user) : []
+  const isAdoptable = request.action === 'repair' && !isTyped
+  const otherWays = isAdoptable
+    ? adoptionHints(family, login.user)
+    : overwriteHints(family, false, request.skip)
   const Refusal = isTyped ? Typo : LockstepError
   throw new Refusal('LOGIN_REFUSED', refusal, {
     hints: [

@@ -34,8 +34,8 @@ const COMMANDS = ['failover', 'failback'] as const
 
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
-  partial: { tone: 'warning', text: 'left work to do' },
-  declined: { tone: 'warning', text: 'was only planned' },
+  partial: { tone: 'warning', text: "isn't complete" },
+  declined: { tone: 'warning', text: "wasn't carried out" },
   paused: { tone: 'failed', text: 'paused at an error' },
   failed: { tone: 'failed', text: 'failed' },
 }
@@ -44,7 +44,7 @@ const TERMS: readonly Fact[] = [
   ['Works', "A login with the applications' password succeeded on each of the Region's clusters."],
   [
     'Recovery time',
-    "From the start of the first failover, or without one of the failback, until lockstep saw the Region work. This is the HSMs' part of the RTO. It leaves out noticing the outage, and moving traffic.",
+    "The time from the start of the first failover until lockstep saw the Region work. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic. A record without a failover measures the failback.",
   ],
   [
     'Backup',
@@ -90,11 +90,42 @@ function summaryArticle(record: DrillRecord): Content {
   const headline = open
     ? heading(open.tone, `The last ${open.command} of ${open.family} ${open.text}`)
     : heading('ok', `The ${commands || 'recovery'} of ${namesOf(summary)} succeeded`)
-  return markup`<article><header>${headline}\n${factsOf(runsOfDrill(record))}</header>
-${summary.map(summarySection)}${legend(TERMS)}</article>\n`
+  const runs = runsOfDrill(record)
+  const signatures = ['Reviewed by', 'Date', 'Signature'].map(
+    (name): Fact => [name, '_'.repeat(24)],
+  )
+  return markup`<article><header>${headline}\n${factsOf(runs)}</header>
+${summary.map((family) => summarySection(family, runs))}${commandsSection(record)}${legend(TERMS)}
+${section('sign-off', 'Sign-off', factList(signatures))}</article>\n`
 }
 
-function summarySection({ family, failover, failback, regions }: FamilySummary): Content {
+/** Lists every command of the record, so that the first page hides no failed attempt. */
+function commandsSection(record: DrillRecord): Content {
+  const rows = [...record.earlier, record].map((run, index) => {
+    const { tone, text } = OUTCOMES[run.outcome]
+    const findings = run.families.flatMap((family) => family.findings)
+    const cause = run.error ?? findings.find(({ severity }) => severity !== 'note')
+    return [
+      `${index + 1}: ${titleOf(run)}`,
+      markup`<time>${formatSecond(run.startedAt)}</time>`,
+      label(tone, text),
+      run.outcome === 'done' ? '' : firstLine(cause?.message ?? ''),
+    ]
+  })
+  return section('commands', 'Commands', table(['Command', 'Started (UTC)', 'Result', 'Why'], rows))
+}
+
+function titleOf({ command, dryRun }: RunRecord): string {
+  return dryRun ? `${command} (dry run)` : command
+}
+
+function summarySection(
+  { family, failover, failback, regions }: FamilySummary,
+  runs: readonly RunRecord[],
+): Content {
+  const lastFailback = runs
+    .flatMap(({ command, families }) => (command === 'failback' ? families : []))
+    .findLast((one) => one.family === family)
   const [over, back] = [failover, failback].map((outcome) =>
     outcome === null ? 'not in this record' : label(OUTCOMES[outcome].tone, OUTCOMES[outcome].text),
   )
@@ -117,24 +148,21 @@ function summarySection({ family, failover, failback, regions }: FamilySummary):
       ['Failback', back ?? ''],
     ]),
     rows.length > 0 && table(['Region', 'Result', 'Recovery time', 'Backup'], rows),
+    regionTable('After the failback', lastFailback?.regions ?? []),
   ])
 }
 
 function runArticle(run: RunRecord, index: number): Content {
-  const { command, dryRun, families, steps } = run
+  const { families, steps } = run
   const timeline = steps.map(({ at, family, text }) => [
     markup`<time>${at.slice(11, 21)}</time>`,
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])
-  return section(
-    `run-${index + 1}`,
-    `Command ${index + 1}: ${command}${dryRun ? ' (dry run)' : ''}`,
-    [
-      factsOf([run]),
-      families.map(familyResult),
-      timeline.length > 0 && table(['Time (UTC)', 'Step'], timeline),
-    ],
-  )
+  return section(`run-${index + 1}`, `Command ${index + 1}: ${titleOf(run)}`, [
+    factsOf([run]),
+    families.map(familyResult),
+    timeline.length > 0 && table(['Time (UTC)', 'Step'], timeline),
+  ])
 }
 
 /** Says who ran some commands, when and why. */
@@ -162,24 +190,28 @@ function namesOf(families: readonly { readonly family: string }[]): string {
 
 function familyResult({ family, outcome, error, regions, findings }: FamilyRecord): Content {
   const { tone, text } = OUTCOMES[outcome]
+  return [
+    markup`<h3>${label(tone, `${family}: ${text}`)}</h3>`,
+    error !== null && markup`<p>${firstLine(error.message)} (${error.code})</p>`,
+    regionTable('Region', regions),
+    // An auditor has no use for the commands that fix a finding.
+    findings.length > 0 && findingList(findings.map((finding) => ({ ...finding, next: [] }))),
+  ]
+}
+
+function regionTable(title: string, regions: readonly MeasuredRegion[]): Content {
   const rows = regions.map((one) => [
     one.region,
     resultOf(one),
     one.hsms ?? '-',
     one.keys ?? 'not compared',
   ])
-  return [
-    markup`<h3>${label(tone, `${family}: ${text}`)}</h3>`,
-    error !== null && markup`<p>${firstLine(error.message)} (${error.code})</p>`,
-    rows.length > 0 && table(['Region', 'Result', 'HSMs', 'Keys'], rows),
-    // An auditor has no use for the commands that fix a finding.
-    findings.length > 0 && findingList(findings.map((finding) => ({ ...finding, next: [] }))),
-  ]
+  return rows.length > 0 && table([title, 'Result', 'HSMs', 'Keys'], rows)
 }
 
 function resultOf({ works, hsms }: MeasuredRegion): Content {
   if (works !== null) return works ? label('ok', 'works') : label('failed', "doesn't work")
-  return hsms === 0 ? label('cold', 'cold') : label('unknown', 'not known')
+  return hsms === 0 ? label('cold', 'cold, not started') : label('unknown', 'not known')
 }
 
 function formatSeconds(seconds: number | null): string {

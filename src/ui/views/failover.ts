@@ -50,8 +50,11 @@ export function renderFailovers(
     .filter(({ regions }) => verbose || regions.every(({ hsms }) => hsms === 0))
     .flatMap(({ regions }) => regions.map(({ start }) => renderHints(start)))
   const hasCold = failovers.some(({ regions }) => regions.some(({ start }) => start.length > 0))
+  // After an error, its own advice is the only way on.
   const findings = failovers.flatMap(({ findings, error }) =>
-    findings.filter(({ code }) => code !== error?.code),
+    findings
+      .filter(({ code }) => code !== error?.code)
+      .map((one) => (error && one.severity === 'error' ? { ...one, next: [] } : one)),
   )
 
   const next: string[] = []
@@ -88,8 +91,18 @@ export function renderFailbacks(failbacks: readonly Failback[]): string {
     const reason = firstLine(
       problem?.message ?? "a Region or an HSM was skipped, or wasn't checked",
     )
-    const usable = working && `You can use ${working}. `
-    return `${warning} ${usable}The failback of ${family} isn't complete: ${reason}. Once you have dealt with that, fail back again.`
+    const lacking = new Set(
+      findings.flatMap(({ code, region }) => (code === 'KEYS_MISSING' && region) || []),
+    )
+    return [
+      `${warning} The failback of ${family} isn't complete: ${reason}.`,
+      working && `Logins work in ${working}.`,
+      lacking.size > 0 &&
+        `Don't move traffic to ${formatList([...lacking])} before the keys are there.`,
+      'Once you have dealt with that, fail back again.',
+    ]
+      .filter(Boolean)
+      .join(' ')
   })
   return joinParagraphs([...shown.map(renderFailback), verdicts])
 }

@@ -71,7 +71,8 @@ export function headlineOf(plan: PlanSummary): string {
   if (finishes) return `Finish the interrupted password change in ${where}`
   if (restart) return `Rehearse the hooks: restart the applications of ${users}`
   if (action === 'failover') return `Set the applications' password again in ${where}`
-  return `Repair ${users}: set the current password on ${hsms}`
+  if (plan.password === 'current') return `Repair ${users}: set the current password on ${hsms}`
+  return `No change is unfinished, so repair ${users}: set its latest password on ${hsms}`
 }
 
 function rowsOfRegion(

@@ -159,7 +159,7 @@ function remarksOnRegion(
   const remarks: string[] = []
   if (inUse !== null)
     remarks.push(
-      `a run is still going, or was killed (${inUse.holder}). It blocks jobs until ${formatMinute(inUse.until)}`,
+      `a run is still going, or was killed (${inUse.holder}). Scheduled rotations can't start before ${formatMinute(inUse.until)}`,
     )
   else if (pausedBy !== null && pausedBy !== 'INTERRUPTED')
     remarks.push(`the change paused at the error ${pausedBy}`)

@@ -109,7 +109,7 @@ export function renderSyncResult({ plan, sent, error, next }: SyncResult): strin
 function verdictOn({ length }: readonly string[]): string {
   if (length === 0)
     return `${marks().ok} These HSMs list the same users. Their passwords may still differ: only a login can tell.`
-  const verdict = `${marks().warning} The HSMs differ in ${counted(length, 'user')}.`
+  const verdict = `${marks().warning} Found ${counted(length, 'missing, locked or differing user')}.`
   return length > MAX_FIXES ? `${verdict} Fix these ${MAX_FIXES}, and list again.` : verdict
 }
 
