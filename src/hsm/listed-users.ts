@@ -115,7 +115,7 @@ export function listedFault(listings: readonly Listing[], user: HsmUserRef): str
 }
 
 /** Tells whether a listing shows that a user is locked on any of its HSMs. */
-export function isLocked({ users }: Listing, user: HsmUserRef): boolean {
+function isLocked({ users }: Listing, user: HsmUserRef): boolean {
   const row = findUser(users, user)
   return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
 }

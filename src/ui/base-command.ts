@@ -130,7 +130,13 @@ export abstract class BaseCommand extends Command {
 
   /** Ends a command after a no or a Ctrl-C. That isn't an error, but scripts must not take it for done. */
   protected cancel(): void {
-    this.operator.note('Canceled. Nothing has changed.')
+    // A run that has begun may have taken over from another one.
+    if (this.operator.progress.hasBegun)
+      this.operator.note(
+        'Canceled before any password was set. To see what is left to do:',
+        '  lockstep status',
+      )
+    else this.operator.note('Canceled. Nothing has changed.')
     process.exitCode = EXIT.nothingChanged
   }
 
@@ -171,7 +177,8 @@ export abstract class BaseCommand extends Command {
     process.exitCode = exitCodeOf(error)
     if (this.jsonEnabled() || this.#flags.format === 'json')
       this.logJson({ error: reportOf(error) })
-    else if (hasCode(error, 'INTERRUPTED') && !this.operator.progress.hasBegun) this.cancel()
+    // Once a password may have changed, a signal is a pause, and isn't thrown.
+    else if (hasCode(error, 'INTERRUPTED')) this.cancel()
     else this.operator.note(renderError(reportOf(error)))
   }
 

@@ -320,6 +320,12 @@ test("a failover's screen warns of a cluster with one HSM, and of a copy that it
   expectScreen('failover-notes.txt', renderFailovers([failover], NEXT))
 })
 
+test('without a secret, a failover says which Region still has the old password', async () => {
+  const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
+  await world.change('rotate', { pauseBefore: EU })
+  expect(renderFailovers([await loseSource(world)], NEXT)).toContain(`get payments --region ${EU}`)
+})
+
 test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
   const world = await rotated({ clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
   const caller = await world.run((family) => identifyCaller(family, [US]))
@@ -413,7 +419,11 @@ describe('dr failback', () => {
     const world = await rotated({ utility, keys: [{ label: 'new', owner: USER }] })
     await world.change('rotate', { skip: [US] })
     for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
-    const { check } = await world.run((family) => failBack(family, { confirm: world.confirm }))
+    const failback = await world.run((family) => failBack(family, { confirm: world.confirm }))
+    const { check } = failback
+    expect(renderFailbacks([failback]).includes(`Don't move traffic to ${US}`)).toBe(
+      codes.length > 0,
+    )
     expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
       true,
     ])

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
+import type { ChangeRequest } from '../../src/rotation/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
 import { errorOf } from '../helpers/errors.js'
 import { ADMIN, ADMIN_PASSWORD, FIRST_PASSWORD, STANDBY, US, USER } from '../world/layout.js'
@@ -14,7 +15,7 @@ const AT_A_TERMINAL = { asksForCurrent: true }
 test("the admin's password gets two tries at a prompt, and typos don't block a job", async () => {
   const world = await rotated()
   world.typed.push(TYPO, TYPO, ADMIN_PASSWORD)
-  expect((await errorOf(repairAtPrompt(world))).hints.join()).not.toMatch(/admin-password|retry/)
+  expect((await errorOf(changeAtPrompt(world))).hints.join()).not.toMatch(/admin-password|retry/)
   expect((await world.change('repair')).outcome).toBe('done')
 })
 
@@ -28,7 +29,7 @@ test.each([
   world.hsms.setPassword(ADMIN, ADMIN_PASSWORD)
   expect((await errorOf(world.change('repair'))).code).toBe('ADMIN_REFUSED')
   world.typed.push(ADMIN_PASSWORD)
-  expect((await repairAtPrompt(world)).outcome).toBe('done')
+  expect((await changeAtPrompt(world)).outcome).toBe('done')
 })
 
 test('the first rotation asks for the current password, again after a typo, and can be rolled back', async () => {
@@ -44,12 +45,25 @@ test('the first rotation asks for the current password, again after a typo, and 
 test('after a typo in both passwords, one run succeeds', async () => {
   const world = new World({ secrets: 'none' })
   world.typed.push(TYPO, new Secret('TEST-mistyped-too'), FIRST_PASSWORD, ADMIN_PASSWORD)
-  const request = { action: 'rotate', confirm: world.confirm, ...AT_A_TERMINAL } as const
-  expect((await world.run((family) => runChange(family, request), TYPED_ADMIN)).outcome).toBe(
-    'done',
-  )
+  const { outcome } = await changeAtPrompt(world, { action: 'rotate', ...AT_A_TERMINAL })
+  expect(outcome).toBe('done')
   expect(world.plans).toHaveLength(1)
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
+})
+
+test("an admin's typo doesn't cost a user another failed login", async () => {
+  const world = await rotated({ clusters: [{ region: US, hsms: 1 }] })
+  world.hsms.setPassword(USER, TYPO)
+  world.typed.push(TYPO, ADMIN_PASSWORD)
+  expect((await changeAtPrompt(world, { action: 'repair', retry: true })).outcome).toBe('done')
+  expect(world.calls.matching({ user: USER, outcome: 'login-refused' })).toHaveLength(1)
+})
+
+test("a user that is locked everywhere isn't taken for a typo", async () => {
+  const world = new World({ secrets: 'none' })
+  for (const region of world.settings.regions) world.hsms.lock(USER, region)
+  world.typed.push(FIRST_PASSWORD)
+  expect((await errorOf(world.change('rotate', AT_A_TERMINAL))).hints[0]).toMatch(/locked.*Enter/)
 })
 
 test('a typo stays out of the state, but an earlier refusal stays in it', async () => {
@@ -77,7 +91,19 @@ test('an empty answer changes the other alternating user, so that plan is shown 
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
 })
 
-function repairAtPrompt(world: World) {
-  const request = { action: 'repair', confirm: world.confirm } as const
-  return world.run((family) => runChange(family, request), TYPED_ADMIN)
+test('that second plan gives the admin no further tries', async () => {
+  const world = new World({ alternate: true, secrets: 'empty' })
+  world.typed.push(TYPO, NOTHING, TYPO, TYPO, TYPO)
+  await errorOf(changeAtPrompt(world, { action: 'rotate', ...AT_A_TERMINAL }))
+  expect(world.calls.matching({ user: ADMIN, outcome: 'login-refused' })).toHaveLength(2)
+})
+
+function changeAtPrompt(
+  world: World,
+  request: Omit<ChangeRequest, 'confirm'> = { action: 'repair' },
+) {
+  return world.run(
+    (family) => runChange(family, { ...request, confirm: world.confirm }),
+    TYPED_ADMIN,
+  )
 }

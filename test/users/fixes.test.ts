@@ -83,6 +83,11 @@ describe('users list', () => {
     expect(await lockstep('users list')).toContain('the same users')
   })
 
+  test('a user that every HSM has locked gets no tick', async () => {
+    await start(CMU, { ...HSMS.map(() => [LOCKED]) })
+    expect(await lockstep(`users list ${CLUSTERS}`)).toMatch(/! CU:app .*changePswd CU app/s)
+  })
+
   test('its command unlocks the alternating user that applications have switched away from', async () => {
     await start(CLI, {})
     await lockstep(`init main --user app,batch ${CLUSTERS}`)
