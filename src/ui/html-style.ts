@@ -66,7 +66,6 @@ a { color: inherit; text-underline-offset: .15em; }
 
 .glance tr:has(th time) > * { padding-block: .15rem; }
 .glance th:has(time) { width: 11rem; }
-article + section[aria-labelledby^="run"] { break-before: page; }
 h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
 .facts + table, table + table { margin-top: .9rem; }
 
@@ -82,8 +81,8 @@ h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
   h1 { font-size: 16pt; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }
-  header, h2, h3, thead, p:has(+ pre) { break-after: avoid; }
-  header, tr, li, pre, dl div, .runbook table { break-inside: avoid; }
+  header, h2, h3, thead, p:has(+ pre), .facts:has(+ h3) { break-after: avoid; }
+  header, tr, li, pre, dl, .runbook table { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
 }
 `

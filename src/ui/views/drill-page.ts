@@ -95,8 +95,8 @@ function summaryArticle(record: DrillRecord): Content {
     (name): Fact => [name, '_'.repeat(24)],
   )
   return markup`<article><header>${headline}\n${factsOf(runs)}</header>
-${summary.map((family) => summarySection(family, runs))}${commandsSection(record)}${legend(TERMS)}
-${section('sign-off', 'Sign-off', factList(signatures))}</article>\n`
+${summary.map((family) => summarySection(family, runs))}${commandsSection(record)}
+${section('sign-off', 'Sign-off', factList(signatures))}${legend(TERMS)}</article>\n`
 }
 
 /** Lists every command of the record, so that the first page hides no failed attempt. */

@@ -95,11 +95,10 @@ export function renderFailbacks(failbacks: readonly Failback[]): string {
       findings.flatMap(({ code, region }) => (code === 'KEYS_MISSING' && region) || []),
     )
     return [
-      `${warning} The failback of ${family} isn't complete: ${reason}.`,
+      `${warning} The failback of ${family} isn't complete: ${reason}. Deal with that, and fail back again.`,
       working && `Logins work in ${working}.`,
       lacking.size > 0 &&
         `Don't move traffic to ${formatList([...lacking])} before the keys are there.`,
-      'Once you have dealt with that, fail back again.',
     ]
       .filter(Boolean)
       .join(' ')
