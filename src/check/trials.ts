@@ -1,7 +1,6 @@
 import { groupBy } from '../common/group-by.js'
 import { findUser, userKey } from '../common/hsm-user.js'
-import type { Listing } from '../hsm/hsm-client.js'
-import { mayBeLocked, similarUsers } from '../hsm/listed-users.js'
+import { describeTotalLock, similarUsers } from '../hsm/listed-users.js'
 import { overwriteHints } from '../regions/region.js'
 import { promptFlag, suggestFix } from '../users/fixes.js'
 import type { Probe, Trial } from './probe.js'
@@ -37,25 +36,22 @@ async function suggestForTrials(
     const scope = { family, families: [family], skip, utility, commandLine }
     const fix = await suggestFix(scope, { user, right, wrong })
     if (wrong.length < right.length) return fix
+    const targets = utility === 'cmu' ? 'HSMs' : 'clusters'
     return [
-      `Only ${countHsms(right)} of ${countHsms([...right, ...wrong])} HSMs accepted this password, so it may be an old one. Make sure that your applications use it, because the next step replaces the other HSMs' password for good.`,
+      `This password works on ${right.length} of ${right.length + wrong.length} ${targets}. Make sure that it's the one that your applications use, because the next step replaces the others' password for good.`,
       ...fix,
     ]
   }
 
   if (!wrong.some(({ users }) => findUser(users, user)))
     return [...similarUsers(user, wrong[0]?.users ?? []), 'Check "users" in lockstep.yaml.']
-  const isLocked = wrong.every((listing) => mayBeLocked(listing, user))
-  const set = overwriteHints(family, isLocked, skip)
-  if (isLocked) return set
+  const set = overwriteHints(family, skip)
+  const lock = describeTotalLock(wrong, user)
+  if (lock) return [lock, ...set]
   const retype = [
     'If you may have mistyped it, try again. A few failed logins lock a user:',
     probe.commandLine('check', promptFlag(family, user)),
   ]
   // The likelier cure comes last. With CloudHSM CLI, one HSM is enough to make its cluster refuse.
   return wrong.length > 1 ? [...set, ...retype] : [...retype, ...set]
-}
-
-function countHsms(listings: readonly Listing[]): number {
-  return listings.flatMap(({ target }) => target.hsms).length
 }

@@ -126,6 +126,12 @@ export function mayBeLocked(listing: Listing, user: HsmUserRef): boolean {
   return isLocked(listing, user) || failures >= NEARLY_LOCKED
 }
 
+/** Returns a sentence if all of these targets may have locked a user, and otherwise null. */
+export function describeTotalLock(listings: readonly Listing[], user: HsmUserRef): string | null {
+  if (!listings.every((listing) => mayBeLocked(listing, user))) return null
+  return `Failed logins have probably locked ${user.name} on every cluster, so its password can't be tested.`
+}
+
 /** Tells whether an HSM of the listed target lacks a user. */
 export function lacksUser(users: readonly HsmUser[], user: HsmUserRef): boolean {
   return findUser(users, user)?.inconsistent.includes('cluster-coverage') ?? true

@@ -153,20 +153,20 @@ export function choiceOfPasswordHints(
   ]
 }
 
-/**
- * Returns hints for a password that every HSM refuses, so that a repair can't adopt it.
- * @param isLocked tells whether the listings show why
- */
-export function overwriteHints(
-  family: OpenFamily,
-  isLocked: boolean,
-  skip: readonly string[] = [],
-): string[] {
-  const purpose = isLocked
-    ? "Failed logins have probably locked the user on every cluster, so its password can't be tested. To unlock it, set"
-    : "If you're sure of the password, set"
+/** Returns hints for a password that every HSM refuses, so that a repair can't adopt it. */
+export function overwriteHints(family: OpenFamily, skip: readonly string[] = []): string[] {
+  const { alternate, users } = family.settings
+  const noCurrent = 'If lockstep asks for the current password, just press Enter:'
+  if (alternate) {
+    const rotation = family.commandLine('rotate start', ...skipFlags(skip))
+    return [
+      `A rotation gives the applications a user and a password that work. ${noCurrent}`,
+      rotation,
+    ]
+  }
+  const which = users.length > 1 ? "each user's password" : 'the password'
   return [
-    `${purpose} your applications' password as the new one. If lockstep asks for the current password, just press Enter:`,
+    `If you're sure of ${which}, set it as the new one, which also unlocks the user. ${noCurrent}`,
     family.commandLine('rotate start', '--new-password prompt', ...skipFlags(skip)),
   ]
 }

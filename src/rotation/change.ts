@@ -31,6 +31,8 @@ export interface ChangeRequest {
   readonly pauseBefore?: RegionName | undefined
   /** A failback is a repair that leaves pending Regions alone, unless they refuse their password. */
   readonly isFailback?: boolean | undefined
+  /** Whether the repair is meant to finish a change. If there is none, its plan says so. */
+  readonly isResume?: boolean | undefined
   /** Whether a repair runs the hooks in every Region, also where the password already works. */
   readonly restart?: boolean | undefined
   readonly reason?: string | undefined

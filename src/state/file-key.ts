@@ -62,7 +62,7 @@ export class FileKey {
       throw new LockstepError('PASSWORD_UNUSABLE', `that ${which} doesn't open ${this.path}`, {
         hints: [
           `Use the ${which} that the state was created with. It isn't an HSM's password.`,
-          "If you have lost it, move that file's folder away. The HSMs keep their passwords, and the next rotation begins a new state.",
+          'docs/secrets.md says what to do if you have lost it.',
         ],
       })
     })

@@ -58,14 +58,9 @@ export abstract class ChangeCommand extends BaseCommand {
   ): Promise<ChangeOutput> {
     const { families, request } = await this.prepareChange(name, flags)
     return families.only(async (family, skip) => {
-      let needsDelivery = false
-      function confirm(plan: PlanSummary): Promise<boolean> {
-        needsDelivery = mayBeNewToApplications(plan)
-        return request.confirm(plan)
-      }
-      const result = await runChange(family, { ...request, skip, confirm, ...own })
+      const result = await runChange(family, { ...request, skip, ...own })
       const output = await this.finishChange(result)
-      if (needsDelivery && result.outcome !== 'declined') this.#suggestDelivery(family, result)
+      if (result.outcome !== 'declined') this.#suggestDelivery(family, result)
       return output
     })
   }
@@ -162,15 +157,9 @@ export abstract class ChangeCommand extends BaseCommand {
     if (changed[0] !== status.regions[0]?.region) flags.unshift(`--region ${changed[0]}`)
     const command = family.commandLine('password get', ...flags)
     this.log(
-      `\nApplications in ${formatList(changed)} need this password, or they lock their user. To write it to a file:\n  ${command}`,
+      `\nApplications in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:\n  ${command}`,
     )
   }
-}
-
-/** A repair usually sets a password that the applications have, or that a person has just typed. */
-function mayBeNewToApplications({ action, finishes, password, stages }: PlanSummary): boolean {
-  if (action !== 'repair' || finishes !== null) return true
-  return password !== 'current' && stages.flat().some(({ stops }) => stops)
 }
 
 /** Leaves out the `--admin-password` flags for clusters of other families. One for no family's stays, and is refused. */

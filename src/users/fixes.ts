@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { showCluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
@@ -225,7 +226,7 @@ function withPassword(
     ? ['lockstep init', name, '--user', name, file, ...clusters].join(' ')
     : commandLine('init', name, '--user', name, file)
   return [
-    init,
+    ...(existsSync(`${user.name}.yaml`) ? [] : [init]),
     [`lockstep ${command} --current-password prompt`, file, ...skipFlags(skip)].join(' '),
   ]
 }

@@ -44,7 +44,10 @@ export function findTargets(clones: Clones, name: string): Target[] {
   const hints = [`In --from and --to, name one of these: ${cutShort(targets.map(({ id }) => id))}`]
   if (client.utility === 'cmu')
     hints.push("To see each HSM's ID and address:", 'lockstep clusters list --verbose')
-  else hints.unshift('CloudHSM CLI replicates between whole clusters.')
+  else
+    hints.unshift(
+      'CloudHSM CLI replicates between whole clusters, and has no server IDs or user IDs.',
+    )
   throw new LockstepError('USAGE', `can't copy from or to ${shown}`, { hints })
 }
 
@@ -92,11 +95,15 @@ export function findOrigin(
   }
   const searched = cutShort(listings.map(({ target }) => target.id))
   if (typeof user === 'number') {
+    const hasIds = listings[0]?.users.some(({ userId }) => userId !== null)
     const names = listings[0]?.users.map(({ name, userId }) =>
       userId === null ? name : `${name} (ID ${userId})`,
     )
     throw new LockstepError('USER_NOT_FOUND', `found no user with the ID ${user} on ${searched}`, {
-      hints: [FROM_HINT, `The users there are ${cutShort(names ?? [], ', ', 20)}.`],
+      hints: [
+        hasIds ? FROM_HINT : 'CloudHSM CLI has no user IDs, so give the name.',
+        `The users there are ${cutShort(names ?? [], ', ', 20)}.`,
+      ],
     })
   }
   throw new LockstepError('USER_NOT_FOUND', `found no user ${userKey(user)} on ${searched}`, {

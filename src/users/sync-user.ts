@@ -135,7 +135,7 @@ async function planSync(
     .filter(({ target }) => target !== from && destinations.includes(target))
     .map((listing) => planDestination(clones, listing, row))
   for (const family of clones.families) await requireUnmanaged(family, row, from, to)
-  requireWork(to, row, request, suggestRepair(clones, row, listings) ?? [])
+  requireWork(to, row, request, suggestRepair(clones, row, listings))
 
   const used = [from, ...writtenTargets(to)]
   const needs: Need[] = []
@@ -203,13 +203,18 @@ function requireWork(
   to: readonly SyncDestination[],
   user: HsmUser,
   request: SyncRequest,
-  repair: readonly string[],
+  repair: readonly string[] | null,
 ): void {
   if (to.length === 0) throw new LockstepError('USAGE', 'there is no destination other than --from')
   const kept = to.find(({ action }) => action === 'keep')
   if (kept === undefined || (request.to === undefined && writtenTargets(to).length > 0)) return
   throw new LockstepError('USER_NOT_ROTATABLE', `${kept.target.id} already has ${userKey(user)}`, {
-    hints: ["AWS doesn't say that user replicate changes an existing user's password.", ...repair],
+    hints: [
+      "AWS doesn't say that user replicate changes an existing user's password.",
+      ...(repair ?? [
+        'To set the password everywhere, list the user in lockstep.yaml, and repair it.',
+      ]),
+    ],
   })
 }
 

@@ -63,7 +63,7 @@ test("a user that is locked everywhere isn't taken for a typo", async () => {
   const world = new World({ secrets: 'none' })
   for (const region of world.settings.regions) world.hsms.lock(USER, region)
   world.typed.push(FIRST_PASSWORD)
-  expect((await errorOf(world.change('rotate', AT_A_TERMINAL))).hints[0]).toMatch(/locked.*Enter/)
+  expect((await errorOf(world.change('rotate', AT_A_TERMINAL))).hints[0]).toContain('locked')
 })
 
 test('a typo stays out of the state, but an earlier refusal stays in it', async () => {

@@ -14,6 +14,10 @@ export default class Resume extends ChangeCommand {
 
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Resume)
-    return this.change(args.family, flags, { action: 'repair', pauseBefore: flags['pause-before'] })
+    return this.change(args.family, flags, {
+      action: 'repair',
+      isResume: true,
+      pauseBefore: flags['pause-before'],
+    })
   }
 }

@@ -188,16 +188,15 @@ export function adminRefusedError(
   isTyped: boolean,
   message = describeAdminRefusal(cluster),
 ): LockstepError {
-  const warning = "The admin's password is wrong, and about five failed logins lock the admin."
+  const warning =
+    "The admin's password is wrong, or is a different one there. About five failed logins lock the admin."
   if (isTyped) {
     const hints = [warning, ...rerunHints(operator, 'To type it again')]
     return new Typo('ADMIN_REFUSED', message, { hints })
   }
   const scope = family?.wasGivenAdminPassword(cluster.clusterId) ? `${cluster.clusterId}=` : ''
   const hints = [
-    cluster.state
-      ? `${warning} So lockstep won't try the stored password again by itself.`
-      : warning,
+    cluster.state ? `${warning} lockstep won't try the stored password again by itself.` : warning,
     ...rerunHints(operator, 'To type the password instead', `--admin-password ${scope}prompt`),
   ]
   if (family) {

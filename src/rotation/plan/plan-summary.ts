@@ -109,11 +109,23 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 /** @param changed has the Regions of all stages */
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
+    ...notesOnRepetition(plan),
     ...notesOnWait(plan),
     ...notesOnRollback(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
     ...notesOnSigners(changed),
   ]
+}
+
+function notesOnRepetition({ request, survey }: Plan): string[] {
+  const regions = readableRegions(survey)
+  if (regions.some(({ state }) => isUnfinished(state.document))) return []
+  if (request.isResume) return ['There is no unfinished change to resume, so this is a repair.']
+  if (request.action === 'rollback' && historyOf(regions).decisions.at(-1)?.kind === 'rollback')
+    return [
+      'You have already rolled back. This sets the same password again, and goes no further back.',
+    ]
+  return []
 }
 
 function notesOnWait({ family, request, regions, sessions }: Plan): string[] {
@@ -158,8 +170,6 @@ function notesOnRollback({
       : ['There is no rollback. If it stops, run it again.']
   }
   const history = historyOf(regions)
-  if (request.action === 'rollback' && history.decisions.at(-1)?.kind === 'rollback')
-    return ['The last rotation was rolled back before. This goes no further back.']
   if (request.action !== 'rotate') return []
   if (emptySlots(settings, current).length > 0)
     return [

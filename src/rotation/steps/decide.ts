@@ -6,7 +6,7 @@ import type { ClusterId, RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Typo } from '../../common/typo.js'
-import { mayBeLocked } from '../../hsm/listed-users.js'
+import { describeTotalLock } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
 import { remember } from '../../regions/logins/login.js'
 import type { Attempt, LoginGuard } from '../../regions/logins/login-guard.js'
@@ -246,23 +246,25 @@ async function rejectCurrent(
 ): Promise<never> {
   const isTyped = given.current.some((one) => one.isTyped && includesLogin([one], login))
   if (isTyped) for (const cluster of clusters) await remember(cluster, login, false)
-  if (regions.every(({ listings }) => listings.every((one) => mayBeLocked(one, login.user)))) {
-    const hints = overwriteHints(family, true, request.skip)
-    throw new LockstepError('LOGIN_REFUSED', refusal, { hints })
-  }
+  const otherWay =
+    request.action === 'rotate'
+      ? ['To rotate without a rollback, give no current password. That also unlocks the user.']
+      : overwriteHints(family, request.skip)
+  const lock = describeTotalLock(
+    regions.flatMap(({ listings }) => listings),
+    login.user,
+  )
+  if (lock) throw new LockstepError('LOGIN_REFUSED', refusal, { hints: [lock, ...otherWay] })
   const again = isTyped
     ? rerunHints(family.operator, 'To type the password again')
     : rerunHints(family.operator, 'To try the same password once more', '--retry')
   const isAdoptable = request.action === 'repair' && !isTyped
-  const otherWays = isAdoptable
-    ? adoptionHints(family, login.user)
-    : overwriteHints(family, false, request.skip)
   const Refusal = isTyped ? Typo : LockstepError
   throw new Refusal('LOGIN_REFUSED', refusal, {
     hints: [
       'No password has changed, but about five failed logins lock a user.',
       ...again,
-      ...otherWays,
+      ...(isAdoptable ? adoptionHints(family, login.user) : otherWay),
     ],
   })
 }

@@ -13,6 +13,9 @@ interface NextCommands {
   readonly failback: string
 }
 
+/** The findings that a failover's own repair deals with. */
+const REPAIRED = ['LOGIN_REFUSED', 'UNFINISHED_CHANGE']
+
 /** Says in one line whether applications can use a Region. */
 export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
   const { region, works, stopped, hsms, findings } = remaining
@@ -54,7 +57,7 @@ export function renderFailovers(
   const findings = failovers.flatMap(({ findings, error }) =>
     findings
       .filter(({ code }) => code !== error?.code)
-      .map((one) => (error && one.severity === 'error' ? { ...one, next: [] } : one)),
+      .map((one) => (error && REPAIRED.includes(one.code) ? { ...one, next: [] } : one)),
   )
 
   const next: string[] = []

@@ -72,7 +72,7 @@ export function headlineOf(plan: PlanSummary): string {
   if (restart) return `Rehearse the hooks: restart the applications of ${users}`
   if (action === 'failover') return `Set the applications' password again in ${where}`
   if (plan.password === 'current') return `Repair ${users}: set the current password on ${hsms}`
-  return `No change is unfinished, so repair ${users}: set its latest password on ${hsms}`
+  return `Repair ${users}: set its latest password on ${hsms}`
 }
 
 function rowsOfRegion(

@@ -46,7 +46,7 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
       ({ message }) => `${marks().failed} Not listed: ${message.replaceAll('\n', '\n  ')}`,
     ),
     ...renderHints([...new Set(errors.flatMap(({ hints }) => hints))]),
-    verdictOn(differing),
+    verdictOn(differing, errors.length === 0),
     ...columns(details),
     ...renderHints(next),
   ].join('\n')
@@ -106,7 +106,9 @@ export function renderSyncResult({ plan, sent, error, next }: SyncResult): strin
   ].join('\n')
 }
 
-function verdictOn({ length }: readonly string[]): string {
+function verdictOn({ length }: readonly string[], isComplete: boolean): string {
+  if (length === 0 && !isComplete)
+    return `${marks().unknown} The listed HSMs have the same users, but others weren't compared.`
   if (length === 0)
     return `${marks().ok} These HSMs list the same users. Their passwords may still differ: only a login can tell.`
   const verdict = `${marks().warning} Found ${counted(length, 'missing, locked or differing user')}.`
