@@ -49,9 +49,7 @@ export async function probeRegion(
   const probe = emptyProbe(family, name, request)
   const { findings } = probe
   if (listed instanceof LockstepError) {
-    const hints = request.isAllSilent
-      ? ["No Region answers, so check this host's network and HTTPS_PROXY first."]
-      : [`If ${name} is lost, fail over:`, probe.commandLine('dr failover', '--lost', name)]
+    const hints = hintsOnSilence(probe, request)
     findings.addError(listed.code === 'AWS_UNREACHABLE' ? listed.withHints(...hints) : listed)
     return probe
   }
@@ -73,6 +71,16 @@ export async function probeRegion(
   // Until after-change has succeeded, a login says nothing about the applications.
   if (probe.works && changing?.stopped) probe.works = null
   return probe
+}
+
+function hintsOnSilence({ name, commandLine }: Probe, request: ProbeRequest): string[] {
+  if (request.isAllSilent)
+    return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
+  if (request.isFailover)
+    return [
+      `If ${name} is lost, name it in --lost, and check the Regions that you have named there.`,
+    ]
+  return [`If ${name} is lost, fail over:`, commandLine('dr failover', '--lost', name)]
 }
 
 function reportUnfinished({ name, findings, commandLine }: Probe, isStopped: boolean): void {

@@ -274,7 +274,7 @@ class Family implements OpenFamily {
     const { name, stateKey, ofAdmins } = this.settings
     const key = ofAdmins ? 'admin-state' : 'state'
     const label = isNew
-      ? `a new passphrase of 8 or more characters, to encrypt the ${key} of ${name} (keep it safe)`
+      ? `a new passphrase to encrypt the ${key} of ${name} (keep it safe)`
       : `the passphrase for the ${key} of ${name}`
     const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
     return readSource(stateKey, { ...this.#readers, ...rules, label, place }).catch((error) => {

@@ -133,7 +133,7 @@ export abstract class BaseCommand extends Command {
     // A run that has begun may have taken over from another one.
     if (this.operator.progress.hasBegun)
       this.operator.note(
-        'Canceled before any password was set. To see what is left to do:',
+        'Canceled before any password was set. To see the state of each Region:',
         '  lockstep status',
       )
     else this.operator.note('Canceled. Nothing has changed.')

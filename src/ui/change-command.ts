@@ -147,8 +147,13 @@ export abstract class ChangeCommand extends BaseCommand {
   /** Without a secret or a hook, a person has to give the password to the applications. */
   #suggestDelivery(family: OpenFamily, { status }: ChangeResult): void {
     const { secret, hooks, users, alternate } = family.settings
+    // A Region may have the password although its stage has paused.
     const changed = status.regions
-      .filter(({ state }) => state === 'current')
+      .filter(
+        ({ state, serves }) =>
+          state === 'current' ||
+          (state === 'changing' && serves !== 'other' && serves?.id === status.wanted?.id),
+      )
       .map(({ region }) => region)
     if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0) return
     const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []

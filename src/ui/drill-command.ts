@@ -13,7 +13,7 @@ import type { ChangeRequest, PlanSummary } from '../rotation/change.js'
 import { ChangeCommand, type ChangeFlags } from './change-command.js'
 import { renderError } from './errors.js'
 import { Progress } from './progress.js'
-import { recordIn, renderDrillPage } from './views/drill-page.js'
+import { PLAN_CONFIRMED, recordIn, renderDrillPage } from './views/drill-page.js'
 import { headlineOf } from './views/plan.js'
 import { failureNotice } from './views/results.js'
 
@@ -54,7 +54,7 @@ export abstract class DrillCommand extends ChangeCommand {
       const isConfirmed = await request.confirm(plan)
       this.recordStep(
         plan.family,
-        `Plan ${isConfirmed ? 'confirmed' : 'shown'}: ${headlineOf(plan)}`,
+        `${isConfirmed ? PLAN_CONFIRMED : 'Plan shown'}: ${headlineOf(plan)}`,
       )
       for (const holder of isConfirmed ? plan.takesOver : [])
         this.recordStep(plan.family, `Taking over from another run (${holder})`)

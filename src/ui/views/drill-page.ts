@@ -1,5 +1,6 @@
 import { formatJson } from '../../common/printable.js'
 import {
+  cutShort,
   firstLine,
   formatDuration,
   formatList,
@@ -30,6 +31,9 @@ import {
 import { findingList } from './check-page.js'
 import type { Verdict } from './status.js'
 
+/** The step that says what a command was allowed to change begins with this. */
+export const PLAN_CONFIRMED = 'Plan confirmed'
+
 const COMMANDS = ['failover', 'failback'] as const
 
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
@@ -44,7 +48,7 @@ const TERMS: readonly Fact[] = [
   ['Works', "A login with the applications' password succeeded on each of the Region's clusters."],
   [
     'Recovery time',
-    "The time from the start of the first failover until lockstep saw the Region work. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic. A record without a failover measures the failback.",
+    "The time from the start of the first failover until lockstep saw the Region work, including the operator's answers. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic. A record without a failover measures the failback.",
   ],
   [
     'Backup',
@@ -103,16 +107,34 @@ ${section('sign-off', 'Sign-off', factList(signatures))}${legend(TERMS)}</articl
 function commandsSection(record: DrillRecord): Content {
   const rows = [...record.earlier, record].map((run, index) => {
     const { tone, text } = OUTCOMES[run.outcome]
-    const findings = run.families.flatMap((family) => family.findings)
-    const cause = run.error ?? findings.find(({ severity }) => severity !== 'note')
     return [
       `${index + 1}: ${titleOf(run)}`,
       markup`<time>${formatSecond(run.startedAt)}</time>`,
       label(tone, text),
-      run.outcome === 'done' ? '' : firstLine(cause?.message ?? ''),
+      remarkOn(run),
     ]
   })
-  return section('commands', 'Commands', table(['Command', 'Started (UTC)', 'Result', 'Why'], rows))
+  return section(
+    'commands',
+    'Commands',
+    table(['Command', 'Started (UTC)', 'Result', 'Remark'], rows),
+  )
+}
+
+/** Says what a command has repaired, or why it hasn't succeeded. */
+function remarkOn({ outcome, error, families, steps }: RunRecord): string {
+  if (outcome === 'done')
+    return steps.find(({ text }) => text.startsWith(PLAN_CONFIRMED))?.text ?? ''
+  const findings = families.flatMap((family) => family.findings)
+  const causes = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
+  const regions = families.flatMap((family) => family.regions)
+  if (causes.length === 0 && regions.length > 0 && regions.every(({ hsms }) => hsms === 0))
+    return 'only cold Regions were left'
+  return cutShort(
+    causes.map(({ message }) => firstLine(message)),
+    '; ',
+    2,
+  )
 }
 
 function titleOf({ command, dryRun }: RunRecord): string {
