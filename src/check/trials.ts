@@ -2,6 +2,7 @@ import { groupBy } from '../common/group-by.js'
 import { findUser, userKey } from '../common/hsm-user.js'
 import { describeTotalLock, similarUsers } from '../hsm/listed-users.js'
 import { overwriteHints, servedLogins } from '../regions/region.js'
+import { loginFor } from '../regions/slots.js'
 import { promptFlag, suggestFix } from '../users/fixes.js'
 import type { Probe, Trial } from './probe.js'
 
@@ -45,7 +46,7 @@ async function suggestForTrials(
 
   if (!wrong.some(({ users }) => findUser(users, user)))
     return [...similarUsers(user, wrong[0]?.users ?? []), 'Check "users" in lockstep.yaml.']
-  if (probe.region && servedLogins(family.settings, probe.region).length > 0) {
+  if (probe.region && loginFor([user], servedLogins(family.settings, probe.region))) {
     return [
       "lockstep has another password than you gave, so yours may be outdated. To test lockstep's:",
       probe.commandLine('check'),

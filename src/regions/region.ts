@@ -160,7 +160,7 @@ export function overwriteHints(family: OpenFamily, skip: readonly string[] = [])
   if (alternate) {
     const rotation = family.commandLine('rotate start', ...skipFlags(skip))
     return [
-      `A rotation gives the applications a user and a password that work. ${noCurrent}`,
+      `If you can't find a password that works, rotate, and give the applications the new one. ${noCurrent}`,
       rotation,
     ]
   }

@@ -212,7 +212,7 @@ function requireWork(
     hints: [
       "AWS doesn't say that user replicate changes an existing user's password.",
       ...(repair ?? [
-        'To set the password everywhere, list the user in lockstep.yaml, and repair it.',
+        'To set the password everywhere, list the user in lockstep.yaml, and repair it. For an admin, use rotate admin.',
       ]),
     ],
   })

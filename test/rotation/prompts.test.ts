@@ -66,6 +66,12 @@ test("a user that is locked everywhere isn't taken for a typo", async () => {
   expect((await errorOf(world.change('rotate', AT_A_TERMINAL))).hints[0]).toContain('locked')
 })
 
+test("if a secret's password is locked everywhere, a repair names the flag that adopts it", async () => {
+  const world = new World()
+  for (const region of world.settings.regions) world.hsms.lock(USER, region)
+  expect((await errorOf(world.change('repair'))).hints.join()).toContain('--current-password')
+})
+
 test('a typo stays out of the state, but an earlier refusal stays in it', async () => {
   const world = new World({ secrets: 'none' })
   const stored = new Secret('TEST-outdated')

@@ -239,17 +239,15 @@ function withoutRefusal(clusters: readonly RunningCluster[], login: Login): Runn
  * @param clusters have refused it for the first time
  */
 async function rejectCurrent(
-  { family, request, given, regions }: Context,
+  context: Context,
   clusters: readonly RunningCluster[],
   login: Login,
   refusal: string,
 ): Promise<never> {
+  const { family, given, regions } = context
   const isTyped = given.current.some((one) => one.isTyped && includesLogin([one], login))
   if (isTyped) for (const cluster of clusters) await remember(cluster, login, false)
-  const otherWay =
-    request.action === 'rotate'
-      ? ['To rotate without a rollback, give no current password. That also unlocks the user.']
-      : overwriteHints(family, request.skip)
+  const otherWay = waysPastRefusal(context, login, isTyped)
   const lock = describeTotalLock(
     regions.flatMap(({ listings }) => listings),
     login.user,
@@ -258,15 +256,27 @@ async function rejectCurrent(
   const again = isTyped
     ? rerunHints(family.operator, 'To type the password again')
     : rerunHints(family.operator, 'To try the same password once more', '--retry')
-  const isAdoptable = request.action === 'repair' && !isTyped
   const Refusal = isTyped ? Typo : LockstepError
   throw new Refusal('LOGIN_REFUSED', refusal, {
     hints: [
       'No password has changed, but about five failed logins lock a user.',
       ...again,
-      ...(isAdoptable ? adoptionHints(family, login.user) : otherWay),
+      ...otherWay,
     ],
   })
+}
+
+function waysPastRefusal(
+  { family, request }: Context,
+  { user }: Login,
+  isTyped: boolean,
+): string[] {
+  if (request.action === 'rotate')
+    return [
+      'A rotation also works if you give no current password, but then you may have no rollback.',
+    ]
+  // A repair adopts a secret's password without a login, once a person has given it too.
+  return isTyped ? overwriteHints(family, request.skip) : adoptionHints(family, user)
 }
 
 /** Finds out which passwords a Region's applications have, and whether its clusters accept them. */
