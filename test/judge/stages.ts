@@ -63,7 +63,7 @@ export class Stages {
   }
 
   /** If nothing but a logged-in client has made a stage fail, its applications run again. */
-  ended({ process: { pid }, skip }: Run, { error }: Claims): void {
+  ended({ process: { pid, hasMissedSigner }, skip }: Run, { error }: Claims): void {
     if (error?.code !== 'USER_LOGGED_IN' && error?.code !== 'WRITE_FAILED') return
     const calls = this.world.calls.matching({ pid })
     // Exempt: a run that has lost a lease of its stage, or can't write a state, undoes nothing.
@@ -74,6 +74,8 @@ export class Stages {
     )
       return
     if (skip.some((word) => word.startsWith('hsm-'))) return
+    // Exempt: an undo needs new signatures, as any other write does.
+    if (hasMissedSigner) return
     const changing = this.world.settings.regions.filter(
       (region) => this.#states.get(region)?.changing && !skip.includes(region),
     )

@@ -18,6 +18,8 @@ export class Process<Result = unknown> implements Clock, Operator {
   readonly sessions = new Set<{ close(): unknown }>()
   readonly #interrupt = new AbortController()
   readonly signal: AbortSignal = this.#interrupt.signal
+  /** Whether it has waited its full half hour for a signer. */
+  hasMissedSigner = false
   readonly #frozen: (() => void)[] = []
 
   /**

@@ -30,7 +30,9 @@ export async function runSigner(
   delayMs: number,
   { input, signal }: ShellOptions,
 ): Promise<ShellResult> {
+  const askedAt = process.now()
   await process.wait(delayMs, signal)
+  if (process.now() - askedAt > 29 * 60_000) process.hasMissedSigner = true
   if (signal?.aborted) return { error: 'was stopped', output: Buffer.alloc(0) }
   const output = await process.call({ name: 'sign', user }, (call) => {
     if (call.fault === 'deny') return null
