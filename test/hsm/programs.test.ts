@@ -283,13 +283,14 @@ test.each([
   ['cmu', ['SIGTERM', 'SIGINT']],
 ] as const)('%s finishes a write although all of its processes get %j', async (utility, signals) => {
   const { a, utilityPath, changed } = await startFleet(utility)
-  // The wrapper's parent leads the process group. Only the real session's config has an address.
+  // The wrapper's parent leads the process group. Only a session's config has an address.
   const path = await script(
     `grep -qs hostname session.cfg && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`,
   )
   const session = await (await clientWith(utility, path)).open([a], new AbortController().signal)
-  await session.login(a, ADMIN, ADMIN_PASSWORD, SEND)
+  // CMU's first login starts a trial session, which overwrites the file.
   const group = Number.parseInt(await readFile(`${path}.pid`, 'utf8'), 10)
+  await session.login(a, ADMIN, ADMIN_PASSWORD, SEND)
   const beforeSend = async () => {
     for (const signal of signals) process.kill(-group, signal)
   }
