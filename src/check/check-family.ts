@@ -2,7 +2,13 @@ import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses, showCluster } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
 import { allSettled } from '../common/all-settled.js'
-import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import {
+  hasCode,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../common/errors.js'
 import { sameUser, userKey } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { cutShort, formatDay, formatList } from '../common/text.js'
@@ -79,7 +85,7 @@ export async function checkFamilies(
     return checkFamily(family, { ...options, skip })
   }
 
-  if (families.names.length === 1) return [await families.only(check)]
+  if (families.names.length === 1) return [await families.single(check)]
   if (options.currentPasswords?.length)
     throw new LockstepError(
       'USAGE',
@@ -115,7 +121,7 @@ export async function checkFamily(
     names.map(async (name) => ({ name, listed: await orError(family.listClusters(name)) })),
   )
   throwIfInterrupted(operator.signal)
-  const clusters = answers.flatMap(({ listed }) => (listed instanceof LockstepError ? [] : listed))
+  const clusters = withoutErrors(answers.map(({ listed }) => listed)).flat()
   await shared.attempt(() => requireClones(clusters))
   await shared.attempt(() => requireDistinctAddresses(clusters))
   const isAllSilent = answers.every(({ listed }) => hasCode(listed, 'AWS_UNREACHABLE'))

@@ -4,17 +4,16 @@ import { findUser, type HsmUserRef, sameUser, userKey } from '../common/hsm-user
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { cutShort } from '../common/text.js'
-import { asksForPassphrase } from '../family/settings.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { listedFault, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
-import { remember, STAND_IN } from '../regions/logins/login.js'
+import { needsNewPassphrase, remember, standInFor } from '../regions/logins/login.js'
 import { type Attempt, type GuardedCluster, LoginGuard } from '../regions/logins/login-guard.js'
 import { choiceOfPasswordHints, loginsSetByHand, readValidState } from '../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
-import type { GivenLogin } from '../rotation/plan/given-passwords.js'
+import { type GivenLogin, typedLogins } from '../rotation/plan/given-passwords.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Probe, ProbeOptions } from './probe.js'
@@ -151,18 +150,17 @@ function repairHints({ family, region, skip, commandLine }: Probe): string[] {
 
 async function tryPassword(visit: Visit, cluster: GuardedCluster, login: Login): Promise<Attempt> {
   const { probe, sessions, options, given, served } = visit
-  const isTyped = given.some((one) => one.isTyped && includesLogin([one], login))
-  const guard = new LoginGuard(probe.family, sessions, isTyped || options.retry === true)
-  const { state } = cluster
+  const { family } = probe
+  const typed = typedLogins(given)
+  const guard = new LoginGuard(family, sessions, options.retry ?? false, typed)
   if (includesLogin(served, login)) return guard.tryPassword(cluster, login)
-  // A state that has no passphrase yet can't be written without asking a person to choose one.
-  if (state === null || (state.document.revision === 0 && asksForPassphrase(probe.family.settings)))
-    return guard.tryPassword({ ...cluster, state: null }, login)
 
   // Any other password may be an admin's, so the state only learns that a stored one was refused.
   const attempt = await guard.tryPassword({ ...cluster, state: null }, login)
-  const standIn = { user: login.user, password: STAND_IN }
-  if (attempt.works || !isTyped) await remember(cluster, standIn, !attempt.works)
+  const { state } = cluster
+  if (state === null || needsNewPassphrase(family.settings, state)) return attempt
+  if (attempt.works || !includesLogin(typed, login))
+    await remember(cluster, standInFor(login.user), !attempt.works)
   return attempt
 }
 

@@ -9,7 +9,7 @@ import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { skipFlags } from '../family/skip.js'
 import { noKeysError } from '../regions/keys.js'
-import { STAND_IN } from '../regions/logins/login.js'
+import { standInFor } from '../regions/logins/login.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/served-secret.js'
 import { emptySlots, includesLogin, loginFor } from '../regions/slots.js'
@@ -159,7 +159,7 @@ function withoutOutdated(
   const { name, findings, family, clusters } = probe
   return given.filter((login) => {
     if (login.isTyped || retry || includesLogin(served, login)) return true
-    const standIn = { user: login.user, password: STAND_IN }
+    const standIn = standInFor(login.user)
     let reason = `It isn't the password that lockstep has for ${userKey(login.user)}, so it's probably outdated.`
     if (loginFor([login.user], served) === undefined) {
       if (

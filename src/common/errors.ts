@@ -96,6 +96,11 @@ export async function orError<T>(work: Promise<T>): Promise<T | LockstepError> {
   }
 }
 
+/** Returns those results of `orError` that aren't errors. */
+export function withoutErrors<T>(results: Iterable<T | LockstepError>): T[] {
+  return [...results].filter((result): result is T => !(result instanceof LockstepError))
+}
+
 /** @throws {LockstepError} `INTERRUPTED` if the signal has aborted */
 export function throwIfInterrupted(signal: AbortSignal): void {
   if (signal.aborted) throw new LockstepError('INTERRUPTED', 'interrupted by a signal')

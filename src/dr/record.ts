@@ -1,5 +1,5 @@
 import { accountOf, findCaller } from '../aws/caller.js'
-import { LockstepError } from '../common/errors.js'
+import { withoutErrors } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { RegionName } from '../common/ids.js'
 import type { FamilyEnd } from '../family/families.js'
@@ -82,7 +82,7 @@ export function recordRun(
   { callers, ...facts }: RunFacts,
   recoveries: readonly Recovery[],
 ): RunRecord {
-  const known = callers.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+  const known = withoutErrors(callers.map(({ result }) => result))
   const by = [...new Set(known.flatMap(({ arns }) => arns))].filter(accountOf)
   const [worst] = WORST_FIRST.flatMap((bad) => recoveries.filter(({ outcome }) => outcome === bad))
   return {

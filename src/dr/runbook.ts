@@ -5,7 +5,7 @@ import Mustache from 'mustache'
 import { chooseUtility } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { formatDay, formatList, shellWord } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -62,9 +62,7 @@ async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...C
   )
   throwIfInterrupted(operator.signal)
   const errors = answers.filter((answer) => answer instanceof LockstepError)
-  const [first, ...others] = answers.flatMap((answer) =>
-    answer instanceof LockstepError ? [] : answer,
-  )
+  const [first, ...others] = withoutErrors(answers).flat()
   if (first === undefined) throw errors[0]
   for (const { message } of errors) operator.report({ type: 'warning', message })
   return [first, ...others]

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit'
 import { allSettled } from '../common/all-settled.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import { isHsmId } from '../common/ids.js'
 import { AdminMemory } from './admin-passwords.js'
 import type { OpenFamily } from './family.js'
@@ -41,7 +41,7 @@ export class Families {
     const results = await Promise.all(
       names.map(async (family) => ({ family, result: await orError(open(family, shared)) })),
     )
-    const opened = results.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+    const opened = withoutErrors(results.map(({ result }) => result))
     const invalid = results.filter(
       (end): end is FamilyEnd<never> => end.result instanceof LockstepError,
     )
@@ -79,7 +79,7 @@ export class Families {
   }
 
   /** Does the work for a command that has only one family, and throws its error. */
-  only<Result>(work: Work<Result>): Promise<Result> {
+  single<Result>(work: Work<Result>): Promise<Result> {
     return start(this.chosen[0] as Chosen, work)
   }
 

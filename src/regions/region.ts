@@ -1,5 +1,5 @@
 import type { Cluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { hasCode, LockstepError, orError, withoutErrors } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -83,7 +83,7 @@ export function damageError(
 
 /** Returns the Regions of a survey that could be read. */
 export function readableRegions(survey: Survey): Region[] {
-  return [...survey.values()].flatMap((region) => (region instanceof LockstepError ? [] : [region]))
+  return withoutErrors(survey.values())
 }
 
 /** Merges what these Regions know of generations and decisions. */

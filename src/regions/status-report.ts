@@ -1,4 +1,4 @@
-import { hasCode, LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { hasCode, LockstepError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { readStatus, type Status } from './status.js'
@@ -24,7 +24,7 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
     if (await isSimulated(family, status)) simulated = true
     return status
   })
-  const families = ends.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+  const families = withoutErrors(ends.map(({ result }) => result))
   const errors = ends.flatMap(({ result }) => (result instanceof LockstepError ? result : []))
   const interruption = errors.find((error) => hasCode(error, 'INTERRUPTED'))
   if (interruption || families.length === 0) throw interruption ?? errors[0]

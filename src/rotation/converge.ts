@@ -10,6 +10,7 @@ import { includesLogins } from '../regions/slots.js'
 import { AdminWriter } from './admins/admin-writer.js'
 import { decideAdmins } from './admins/decide-admins.js'
 import type { ChangeResult } from './change.js'
+import { typedLogins } from './plan/given-passwords.js'
 import { bakeTimeOf, isStopped, mustStop, refusesAnywhere } from './plan/intent.js'
 import { safeFrom } from './plan/late-commands.js'
 import type { Plan } from './plan/plan.js'
@@ -79,8 +80,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   await allSettled(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
   // Deciding tries what each Region serves, so that applications that work needn't stop.
-  const typed = given.current.filter(({ isTyped }) => isTyped)
-  const guard = new LoginGuard(family, sessions, request.retry ?? false, typed)
+  const guard = new LoginGuard(family, sessions, request.retry ?? false, typedLogins(given.current))
   const change = await (settings.ofAdmins
     ? decideAdmins(plan, guard.admins)
     : decide({ ...plan, given, guard }))

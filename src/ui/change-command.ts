@@ -57,7 +57,7 @@ export abstract class ChangeCommand extends BaseCommand {
     own: Omit<ChangeRequest, 'confirm'>,
   ): Promise<ChangeOutput> {
     const { families, request } = await this.prepareChange(name, flags)
-    return families.only(async (family, skip) => {
+    return families.single(async (family, skip) => {
       const result = await runChange(family, { ...request, skip, ...own })
       const output = await this.finishChange(result)
       if (result.outcome !== 'declined') this.#suggestDelivery(family, result)

@@ -3,7 +3,14 @@ import { hostname } from 'node:os'
 import { stripVTControlCharacters } from 'node:util'
 import { cached } from '../common/cached.js'
 import { isoTime } from '../common/clock.js'
-import { EXIT, LockstepError, orError, parseJson, tryOrNull } from '../common/errors.js'
+import {
+  EXIT,
+  LockstepError,
+  orError,
+  parseJson,
+  tryOrNull,
+  withoutErrors,
+} from '../common/errors.js'
 import { readText } from '../common/files.js'
 import { formatJson } from '../common/printable.js'
 import { addRun, type DrillRecord, identifyCaller, type RunFacts, recordRun } from '../dr/record.js'
@@ -100,7 +107,7 @@ export abstract class DrillCommand extends ChangeCommand {
     render: Procedure<Result>['render'],
   ): Promise<Recovery[]> {
     await this.operator.endProgress()
-    const results = ends.flatMap(({ result }) => (result instanceof LockstepError ? [] : result))
+    const results = withoutErrors(ends.map(({ result }) => result))
     const shown = results.filter(({ outcome }) => outcome !== 'declined')
     if (shown.length > 0) {
       this.operator.note('')

@@ -152,8 +152,7 @@ async function isStandby(
   skip: readonly string[],
 ): Promise<boolean> {
   const { settings } = family
-  const isOwn = hasAny(settings, listings) && settings.users.some((own) => sameUser(own, user))
-  if (!settings.alternate || !isOwn) return false
+  if (!settings.alternate || !hasUserOn(settings, user, listings)) return false
   const survey = await orError(surveyRegions(family, skip))
   const regions = survey instanceof LockstepError ? [] : readableRegions(survey)
   const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
@@ -208,10 +207,7 @@ function withPassword(
   user: HsmUserRef,
   listings: readonly Listing[],
 ): string[] | null {
-  const owner = families.find(
-    ({ settings }) =>
-      settings.users.some((own) => sameUser(own, user)) && hasAny(settings, listings),
-  )
+  const owner = families.find(({ settings }) => hasUserOn(settings, user, listings))
   if (owner?.settings.ofAdmins) return null
   if (owner) return [owner.commandLine(command, promptFlag(owner, user), ...skipFlags(skip))]
   // `init` would know neither a family's role nor its profile.
@@ -231,10 +227,16 @@ function withPassword(
   ]
 }
 
-function hasAny({ members }: FamilySettings, listings: readonly Listing[]): boolean {
-  return listings.some(({ target }) =>
+/** Tells whether a family has this user, and the cluster of any of these listings. */
+function hasUserOn(
+  { users, members }: FamilySettings,
+  user: HsmUserRef,
+  listings: readonly Listing[],
+): boolean {
+  const isOnCluster = listings.some(({ target }) =>
     members.some(({ clusterId }) => clusterId === target.clusterId),
   )
+  return isOnCluster && users.some((own) => sameUser(own, user))
 }
 
 /** Writes the flag that asks for a family's passwords. Of two users who alternate, it must name one. */

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit'
 import { serverIdOf } from '../client-config/host-config.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { type HsmUser, userKey } from '../common/hsm-user.js'
 import type { HsmClient, Listing } from '../hsm/hsm-client.js'
@@ -42,7 +42,7 @@ export async function listUsers(clones: Clones): Promise<UserReport> {
     return users instanceof LockstepError ? users : { target, users }
   })
   throwIfInterrupted(operator.signal)
-  const listings = results.flatMap((result) => (result instanceof LockstepError ? [] : [result]))
+  const listings = withoutErrors(results)
   const errors = [...results.filter((result) => result instanceof LockstepError), ...inactive]
   if (listings.length === 0 && errors[0]) throw errors[0]
 

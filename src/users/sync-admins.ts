@@ -6,7 +6,6 @@ import { cutShort } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import type { OpenFamily } from '../family/family.js'
 import { type AdminPassword, PROMPT } from '../family/password-source.js'
-import { asksForPassphrase } from '../family/settings.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import { readAdminPasswords, readAdminState } from '../regions/admins/admin-state.js'
@@ -16,6 +15,7 @@ import {
   isAdminRefused,
   sendAdminLogins,
 } from '../regions/logins/admin-guard.js'
+import { needsNewPassphrase } from '../regions/logins/login.js'
 import { readValidState } from '../regions/region.js'
 import { ifRunning } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -77,8 +77,7 @@ export class SyncAdmins {
           hints: [family.commandLine('status')],
         })
       }
-      // A refusal shouldn't make a person choose a passphrase, and no job could give one.
-      if (asksForPassphrase(settings) && state.document.revision === 0) continue
+      if (needsNewPassphrase(settings, state)) continue
       await state.requireWritable()
       this.#states.set(region, state)
     }

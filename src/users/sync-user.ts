@@ -135,11 +135,12 @@ async function planSync(
     .filter(({ target }) => target !== from && destinations.includes(target))
     .map((listing) => planDestination(clones, listing, row))
   for (const family of clones.families) await requireUnmanaged(family, row, from, to)
-  requireWork(to, row, request, suggestRepair(clones, row, listings))
+  requireWork(to, row, request, () => suggestRepair(clones, row, listings))
 
   const used = [from, ...writtenTargets(to)]
+  const usedListings = listings.filter(({ target }) => used.includes(target))
   const needs: Need[] = []
-  for (const listing of listings.filter(({ target }) => used.includes(target))) {
+  for (const listing of usedListings) {
     const { target } = listing
     const quorum = target === from ? 0 : await quorumOfSync(clones, session, target)
     needs.push(
@@ -164,13 +165,7 @@ async function planSync(
     clientConfig: clones.host.path,
     account: accountOf(await findCaller(clones.aws, place)),
     simulated: await clones.aws.isSimulated(place),
-    notes: [
-      ...describeLock(
-        row,
-        listings.filter(({ target }) => used.includes(target)),
-      ),
-      ...describeNeeds(needs, 1),
-    ],
+    notes: [...describeLock(row, usedListings), ...describeNeeds(needs, 1)],
   }
   return { plan, session, listings }
 }
@@ -203,7 +198,7 @@ function requireWork(
   to: readonly SyncDestination[],
   user: HsmUser,
   request: SyncRequest,
-  repair: readonly string[] | null,
+  repairHints: () => readonly string[] | null,
 ): void {
   if (to.length === 0) throw new LockstepError('USAGE', 'there is no destination other than --from')
   const kept = to.find(({ action }) => action === 'keep')
@@ -211,7 +206,7 @@ function requireWork(
   throw new LockstepError('USER_NOT_ROTATABLE', `${kept.target.id} already has ${userKey(user)}`, {
     hints: [
       "AWS doesn't say that user replicate changes an existing user's password.",
-      ...(repair ?? [
+      ...(repairHints() ?? [
         'To set the password everywhere, list the user in lockstep.yaml, and repair it. For an admin, use rotate admin.',
       ]),
     ],

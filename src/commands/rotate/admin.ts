@@ -20,7 +20,7 @@ export default class Admin extends ChangeCommand {
     const { families, request } = await this.prepareChange(args.family, { ...flags, skip: [] })
     const { reason } = flags
     return this.finishChange(
-      await families.only((family) => rotateAdmins(family, { ...request, reason })),
+      await families.single((family) => rotateAdmins(family, { ...request, reason })),
     )
   }
 }

@@ -85,7 +85,7 @@ export default class Start extends ChangeCommand {
   ): Promise<ChangeOutput | IdleResult> {
     const { families, request } = await this.prepareChange(name, flags)
     const job = { ...request, reason: flags.reason }
-    const result = await families.only((family, skip) => rotateIfDue(family, { ...job, skip }))
+    const result = await families.single((family, skip) => rotateIfDue(family, { ...job, skip }))
     if (!('reason' in result)) return this.finishChange(result)
     this.log(renderIdle(result))
     this.outbox.send(noticeOf(result))

@@ -21,7 +21,7 @@ import {
 } from '../admins/admin-state.js'
 import { readValidState } from '../region.js'
 import { includesLogin } from '../slots.js'
-import { logIn, refusedError, remember, STAND_IN } from './login.js'
+import { logIn, refusedError, remember, standInFor } from './login.js'
 
 /** What an admin's login needs to know of a cluster, which needn't belong to a family. */
 interface AdminScope extends ClusterWithState {
@@ -171,9 +171,7 @@ async function logInEach(
 
 /** Tells whether the state remembers that a cluster has refused its admin's stored password. */
 export function isAdminRefused({ state, clusterId, admin }: AdminScope): boolean {
-  return (
-    state !== null && wasRefused(state.document, clusterId, { user: admin, password: STAND_IN })
-  )
+  return state !== null && wasRefused(state.document, clusterId, standInFor(admin))
 }
 
 /** Says that an earlier login of a cluster's admin was refused. */
@@ -239,7 +237,7 @@ async function rememberAdmin(
 ): Promise<void> {
   if (!isRefused && !isAdminRefused(cluster)) return
   const { clusterId, region, admin } = cluster
-  const standIn = { user: admin, password: STAND_IN }
+  const standIn = standInFor(admin)
   await remember(cluster, standIn, isRefused)
 
   async function tell(other: OpenFamily): Promise<void> {

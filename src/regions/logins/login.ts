@@ -1,16 +1,25 @@
 import { LockstepError, throwIfInterrupted } from '../../common/errors.js'
-import { userKey } from '../../common/hsm-user.js'
+import { type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
+import type { FamilySettings } from '../../family/family.js'
+import { asksForPassphrase } from '../../family/settings.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
 import { formatWhere, type Target, whereOf } from '../../hsm/target.js'
 import { setRefused, wasRefused } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
 
-/** The state remembers the refusal of this word in place of a password that it must not have. */
-export const STAND_IN = new Secret('other')
+/** The state remembers the refusal of this login in place of a password that it must not have. */
+export function standInFor(user: HsmUserRef): Login {
+  return { user, password: new Secret('other') }
+}
+
+/** A state without a passphrase gets no refusal. A person would have to choose one, and no job could. */
+export function needsNewPassphrase(settings: FamilySettings, state: StoredState): boolean {
+  return asksForPassphrase(settings) && state.document.revision === 0
+}
 
 /** Sends one login, and returns whether it was accepted. The caller must `remember` a refusal. */
 export async function logIn(

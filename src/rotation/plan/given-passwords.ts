@@ -18,6 +18,11 @@ export interface GivenLogin extends Login {
   readonly isTyped: boolean
 }
 
+/** Returns the passwords that a person has typed. */
+export function typedLogins(given: readonly GivenLogin[]): GivenLogin[] {
+  return given.filter(({ isTyped }) => isTyped)
+}
+
 /**
  * Finds the user of each `[USER=]SOURCE`.
  * @param users those that the flag may name

@@ -169,7 +169,6 @@ function notesOnRollback({
       ? ['This finishes an earlier run, with the passwords that it has generated.']
       : ['There is no rollback. If it stops, run it again.']
   }
-  const history = historyOf(regions)
   if (request.action !== 'rotate') return []
   if (emptySlots(settings, current).length > 0)
     return [
@@ -177,6 +176,7 @@ function notesOnRollback({
     ]
   if (currentSources.some(({ mayBeEmpty }) => mayBeEmpty))
     return ["lockstep will ask for the current password. Without it, you can't roll back."]
+  const history = historyOf(regions)
   if (current.every((login) => isKnown(history, login))) return []
   return ['lockstep tests the current password, and keeps it so that you can roll back.']
 }

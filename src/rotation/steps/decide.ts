@@ -28,7 +28,7 @@ import {
   wantedGeneration,
   withDecision,
 } from '../../state/history.js'
-import type { GivenLogin } from '../plan/given-passwords.js'
+import { type GivenLogin, typedLogins } from '../plan/given-passwords.js'
 import {
   adoptionHints,
   currentLogins,
@@ -245,7 +245,7 @@ async function rejectCurrent(
   refusal: string,
 ): Promise<never> {
   const { family, given, regions } = context
-  const isTyped = given.current.some((one) => one.isTyped && includesLogin([one], login))
+  const isTyped = includesLogin(typedLogins(given.current), login)
   if (isTyped) for (const cluster of clusters) await remember(cluster, login, false)
   const otherWay = waysPastRefusal(context, login, isTyped)
   const lock = describeTotalLock(

@@ -39,7 +39,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'Other run'),
-        `${holder}.${plan.isFailback ? ' It may be the run that the outage interrupted.' : ''}${settings.hooks['before-change'] ? ' If its before-change hook is still running, that can stop applications again.' : ''}`,
+        describeOtherRun(holder, plan, settings),
       ]),
     ]),
   ].join('\n')
@@ -73,6 +73,14 @@ export function headlineOf(plan: PlanSummary): string {
   if (action === 'failover') return `Set the applications' password again in ${where}`
   if (plan.password === 'current') return `Repair ${users}: set the current password on ${hsms}`
   return `Repair ${users}: set its latest password on ${hsms}`
+}
+
+function describeOtherRun(holder: string, plan: PlanSummary, { hooks }: Settings): string {
+  const sentences = [`${holder}.`]
+  if (plan.isFailback) sentences.push('It may be the run that the outage interrupted.')
+  if (hooks['before-change'])
+    sentences.push('If its before-change hook is still running, that can stop applications again.')
+  return sentences.join(' ')
 }
 
 function rowsOfRegion(
