@@ -44,7 +44,7 @@ import {
 
 /** What a hook is told about the change, in its `LOCKSTEP_` environment variables. */
 export interface HookScope {
-  readonly regions: readonly RegionName[]
+  readonly region: RegionName
   readonly users: readonly HsmUserRef[]
   readonly generation: string
 }
@@ -224,11 +224,12 @@ export class OpenFamily {
    * Runs a hook if the settings have it, and waits for it without a time limit.
    * @throws {LockstepError} `HOOK_FAILED`
    */
-  async runHook(name: HookName, { regions, users, generation }: HookScope): Promise<void> {
+  async runHook(name: HookName, { region, users, generation }: HookScope): Promise<void> {
     const command = this.settings.hooks[name]
     if (command === undefined) return
     const variables = {
-      LOCKSTEP_REGIONS: regions.join(' '),
+      LOCKSTEP_REGION: region,
+      AWS_REGION: region,
       LOCKSTEP_USERS: users.map(formatUser).join(' '),
       LOCKSTEP_GENERATION: generation,
     }
@@ -238,7 +239,7 @@ export class OpenFamily {
       onOutput: (text) => this.operator.showHookOutput?.(text),
     })
     if (error !== null)
-      throw new LockstepError('HOOK_FAILED', `the hook ${name} ${error}`, [
+      throw new LockstepError('HOOK_FAILED', `the hook ${name} ${error} in ${region}`, [
         'Its own output says why. Fix that before you go on, since the hook will run again.',
       ])
   }

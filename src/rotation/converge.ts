@@ -1,6 +1,5 @@
 import { distinctHints, hasCode, LockstepError, orError, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { groupBy } from '../common/maps.js'
 import type { Login } from '../common/password.js'
 import { typedLogins } from '../family/given-passwords.js'
 import type { HookName } from '../family/settings.js'
@@ -298,11 +297,10 @@ async function runHook(run: Run, name: HookName, goals: readonly RegionGoal[]): 
   const stopped = goals.filter(isStopped)
   if (family.settings.hooks[name] === undefined || stopped.length === 0) return
   await inStep(run, name, async () => {
-    for (const [generation, alike] of groupBy(stopped, (goal) => goal.generation.id)) {
-      const regions = namesOf(alike)
-      const users = alike[0].logins.map(({ user }) => user)
-      await leases.confirm(regions)
-      await family.runHook(name, { regions, users, generation })
+    for (const { region, logins, generation } of stopped) {
+      const users = logins.map(({ user }) => user)
+      await leases.confirm([region.name])
+      await family.runHook(name, { region: region.name, users, generation: generation.id })
     }
   })
 }

@@ -229,7 +229,7 @@ describe('an open family', () => {
       printed += text
     }
     const error = await errorOf(
-      family.runHook('before-change', { regions: [US, EU], users: [LOGIN.user], generation: 'g' }),
+      family.runHook('before-change', { region: EU, users: [LOGIN.user], generation: 'g' }),
     )
 
     expect(error.code).toBe('HOOK_FAILED')
@@ -255,7 +255,7 @@ describe('password get', () => {
     const hook = `cd / && '${process.execPath}' '${projectPath('bin/run.js')}' password get --to "file:$OLDPWD/out" > /dev/null`
     const family = await open({ 'state-key': 'env:KEY', 'after-change': hook })
     await family.stateOf(EU).write(await family.stateOf(EU).read(), stateText)
-    await family.runHook('after-change', { regions: [EU], users: [], generation: generation.id })
+    await family.runHook('after-change', { region: EU, users: [], generation: generation.id })
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
     expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o600)
   })

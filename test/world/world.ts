@@ -233,8 +233,8 @@ export class World {
     if (signer) return runSigner(process, signer, this.signingMs(signer), options)
     const password = this.#printed.get(name)
     if (password !== undefined) return { error: null, output: Buffer.from(password.reveal()) }
-    const { LOCKSTEP_REGIONS = '', LOCKSTEP_GENERATION } = options.variables ?? {}
-    const regions = LOCKSTEP_REGIONS.split(/[ ,]/)
+    const { LOCKSTEP_REGION = '', LOCKSTEP_GENERATION } = options.variables ?? {}
+    const regions = [LOCKSTEP_REGION]
     const succeeded = await process.call({ name, regions }, (call) => {
       if (call.fault === 'deny') return false
       call.outcome = 'done'
