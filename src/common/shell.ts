@@ -27,7 +27,16 @@ const LAST_OUTPUT_MS = 1000
  * application that the command has started in the background may still write to it.
  */
 const REAL_PIPES = `exec < <(/bin/cat) > >(trap '' INT TERM; /bin/cat <&0 &)`
-const BASH = '/bin/bash'
+
+/**
+ * Every Linux that AWS builds its utilities for has Bash here. There is no fallback to `sh`, which
+ * may not notice a failure in a pipeline. No utility starts without Bash either, so a host that
+ * lacks it is found out before any application is stopped.
+ */
+export const BASH = '/bin/bash'
+
+/** These options keep Bash from running the host's startup files and exported functions. */
+const NO_STARTUP_CODE = ['--norc', '-p']
 
 const REDIRECTIONS = { stdout: '2>/dev/null', stderr: '2>&1 >/dev/null', both: '2>&1' }
 
@@ -58,16 +67,18 @@ export interface ShellResult {
 }
 
 /**
- * Runs a command with `/bin/sh -c`, and waits until the shell exits. An application that the
+ * Runs a command in `bash -eo pipefail`, and waits until the shell exits. An application that the
  * command starts in the background keeps running, even after lockstep has ended. The package execa
  * isn't used, because it would wait until that application closes its output.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
   const { variables, cwd, input, output = 'stdout', onOutput, signal } = options
-  const [shell, ...args] = shellFor(REDIRECTIONS[output])
+  if (!existsSync(BASH))
+    return { error: `needs ${BASH}, which this host lacks`, output: Buffer.alloc(0) }
+  const args = [...NO_STARTUP_CODE, '-c', wrapperScript(REDIRECTIONS[output]), command]
   // The child doesn't get lockstep's stderr. A background application that inherited it would keep
   // cron or tee waiting.
-  const child = spawnWithoutTerminals(shell, [...args, command], ['pipe', 'pipe'], {
+  const child = spawnWithoutTerminals(BASH, args, ['pipe', 'pipe'], {
     env: { ...process.env, ...variables },
     cwd,
     signal,
@@ -87,16 +98,17 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   return { error, output: Buffer.concat(chunks) }
 }
 
-/** Returns the wrapper shell and its arguments. The caller appends the command to run. */
-function shellFor(redirection: string): [shell: string, ...args: string[]] {
+/**
+ * Returns the Bash code that prepares the streams, and then replaces itself with a new shell for
+ * the command in `$0`. In the same shell, the command's `wait` would also wait for `REAL_PIPES`.
+ */
+function wrapperScript(redirection: string): string {
   // Ignore SIGHUP, as nohup does. If lockstep leads its terminal's session, all its children get
   // that signal when it exits.
   const ignoreHangup = "trap '' HUP"
-  const start = `exec /bin/sh -c "$0" ${redirection}`
-  if (!existsSync(BASH) || !existsSync('/dev/fd'))
-    return ['/bin/sh', '-c', `${ignoreHangup}; ${start}`]
-  // `--norc` and `-p` keep bash from running the host's startup files and exported functions.
-  return [BASH, '--norc', '-p', '-c', `${ignoreHangup}; ${REAL_PIPES}; ${start}`]
+  const start = `exec ${BASH} ${NO_STARTUP_CODE.join(' ')} -eo pipefail -c "$0" ${redirection}`
+  if (!existsSync('/dev/fd')) return `${ignoreHangup}; ${start}`
+  return `${ignoreHangup}; ${REAL_PIPES}; ${start}`
 }
 
 async function waitForExit(child: ChildProcess): Promise<string | null> {

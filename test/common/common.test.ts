@@ -190,10 +190,27 @@ describe('shell', () => {
     expect((await runShell("exec perl -e '1 while wait != -1'", {})).error).toBeNull()
   })
 
-  test("a command runs none of the host's start-up files", async () => {
+  test.each([
+    ['a line', 'false\necho went on'],
+    ['a pipeline', 'false | cat; echo went on'],
+  ])('a command stops at a failure in %s that is not its last', async (_, command) => {
+    const { error, output } = await runShell(command, {})
+    expect([error, String(output)]).toEqual(['exited with code 1', ''])
+  })
+
+  test('a command and its programs survive a closed terminal', async () => {
+    expect((await runShell(`kill -HUP $$; sh -c 'kill -HUP $$'`, {})).error).toBeNull()
+  })
+
+  test("a command runs none of the host's start-up files and exported functions", async () => {
     const HOME = await newFolder()
     await writeFile(join(HOME, '.bashrc'), 'echo bashrc')
-    const variables = { HOME, BASH_ENV: join(HOME, '.bashrc'), SHLVL: undefined }
+    const variables = {
+      HOME,
+      BASH_ENV: join(HOME, '.bashrc'),
+      SHLVL: undefined,
+      'BASH_FUNC_echo%%': '() { printf exported; }',
+    }
     expect(String((await runShell('echo own', { variables })).output)).toBe('own\n')
   })
 

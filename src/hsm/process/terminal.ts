@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import nodePty from '@lydell/node-pty'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
-import { terminalDescriptors } from '../../common/shell.js'
+import { BASH, terminalDescriptors } from '../../common/shell.js'
 
 /** A pseudo-terminal with one program running in it. Output arrives in pieces of any size. */
 export interface Terminal {
@@ -105,19 +105,22 @@ export function cursorAnswers(): (piece: string) => string {
   }
 }
 
-const BASH = '/bin/bash'
-
 /**
  * Returns the shell command that runs `script`, after closing the inherited descriptors of other
  * sessions' terminals. An inherited descriptor would keep that terminal open if lockstep is killed.
  * A utility that waits for a silent HSM would then keep the utilities of other clusters running and
  * logged in.
  *
- * This needs bash, because Debian's `sh` can't close a descriptor above 9. Without bash, nothing is
- * closed. `-p` keeps bash from running code from its environment.
+ * This needs bash, because Debian's `sh` can't close a descriptor above 9. `-p` keeps bash from
+ * running code from its environment.
+ * @throws {LockstepError} `UTILITY_FAILED` if this host has no bash
  */
 function shellFor(script: string): [shell: string, ...args: string[]] {
-  if (!existsSync(BASH)) return ['/bin/sh', '-c', script]
+  if (!existsSync(BASH)) {
+    throw new LockstepError('UTILITY_FAILED', `this host has no ${BASH}`, [
+      "lockstep runs AWS's utility and your hooks in Bash. Install it, or link that path to it.",
+    ])
+  }
   const closings = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
   return [BASH, '-p', '-c', `${closings}${script}`]
 }
