@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { errnoOf } from './files.js'
 import { Secret } from './secret.js'
 
@@ -37,6 +38,12 @@ export const BASH = '/bin/bash'
 
 /** These options keep Bash from running the host's startup files and exported functions. */
 const NO_STARTUP_CODE = ['--norc', '-p']
+
+/** A folder with only the script `lockstep`, which runs this package with `LOCKSTEP_NODE`. */
+const OWN_PROGRAM_FOLDER = fileURLToPath(new URL('../../../bin/for-hooks', import.meta.url))
+
+/** Where commands are looked for if lockstep was started without a PATH. */
+const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin'
 
 const REDIRECTIONS = { stdout: '2>/dev/null', stderr: '2>&1 >/dev/null', both: '2>&1' }
 
@@ -79,7 +86,7 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   // The child doesn't get lockstep's stderr. A background application that inherited it would keep
   // cron or tee waiting.
   const child = spawnWithoutTerminals(BASH, args, ['pipe', 'pipe'], {
-    env: { ...process.env, ...variables },
+    env: withOwnProgram({ ...process.env, ...variables }),
     cwd,
     signal,
   })
@@ -96,6 +103,15 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   if (child.stdout) await releasePipe(child.stdout)
   if (isLineOpen) onOutput?.('\n')
   return { error, output: Buffer.concat(chunks) }
+}
+
+/**
+ * Lets a command call this very lockstep as `lockstep`. The inherited PATH may have another
+ * version, or neither lockstep nor Node, as under cron.
+ */
+function withOwnProgram(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const PATH = `${OWN_PROGRAM_FOLDER}:${env['PATH'] || DEFAULT_PATH}`
+  return { ...env, PATH, LOCKSTEP_NODE: process.execPath }
 }
 
 /**

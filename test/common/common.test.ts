@@ -214,6 +214,13 @@ describe('shell', () => {
     expect(String((await runShell('echo own', { variables })).output)).toBe('own\n')
   })
 
+  test('a command finds lockstep and the usual programs, even without a PATH', async () => {
+    const { output } = await runShell('lockstep --version | cat', {
+      variables: { PATH: undefined },
+    })
+    expect(String(output)).toContain('cloudhsm-lockstep/')
+  })
+
   test("a command has /dev/null in place of a utility's terminal", async () => {
     terminalDescriptors.add(9)
     expect((await runShell('test /dev/fd/9 -ef /dev/null', {})).error).toBeNull()

@@ -19,7 +19,6 @@ import {
 import { secretFinder } from '../e2e/secret-search.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
-import { projectPath } from '../helpers/project.js'
 import { skipping } from '../helpers/skip.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import {
@@ -252,7 +251,7 @@ describe('password get', () => {
 
   test('a hook gets its own password from a file: state, in a private file without a newline', async () => {
     process.env['KEY'] = await generateIdentity()
-    const hook = `cd / && '${process.execPath}' '${projectPath('bin/run.js')}' password get --to "file:$OLDPWD/out" > /dev/null`
+    const hook = 'cd / && lockstep password get --to "file:$OLDPWD/out" > /dev/null'
     const family = await open({ 'state-key': 'env:KEY', 'after-change': hook })
     await family.stateOf(EU).write(await family.stateOf(EU).read(), stateText)
     await family.runHook('after-change', { region: EU, users: [], generation: generation.id })

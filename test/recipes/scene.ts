@@ -9,7 +9,6 @@ import { parse } from 'yaml'
 import { shellWord } from '../../src/common/text.js'
 import { secretFinder } from '../e2e/secret-search.js'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
-import { LOCKSTEP } from '../helpers/lockstep.js'
 import { readSecret } from '../helpers/read-secret.js'
 import { accessTo } from '../helpers/simulator.js'
 import { Signer } from './signer.js'
@@ -62,7 +61,7 @@ export class Scene implements AsyncDisposable {
 
   /** Puts a shell script on the hooks' PATH. In it, `real` runs the program that it hides. */
   async addProgram(name: string, script: string): Promise<void> {
-    const real = `real() { PATH=\${PATH#*:}; exec ${name} "$@"; }`
+    const real = `real() { PATH=${shellWord(process.env['PATH'] ?? '')}; exec ${name} "$@"; }`
     await writeFile(join(this.#bin, name), `#!/bin/sh\n${real}\n${script}\n`, { mode: 0o755 })
   }
 
@@ -122,8 +121,6 @@ export class Scene implements AsyncDisposable {
       response.writeHead(isFailure ? 503 : 200).end()
     })
     await mkdir(this.#bin)
-    const lockstep = [process.execPath, ...LOCKSTEP].map(shellWord).join(' ')
-    await this.addProgram('lockstep', `exec ${lockstep} "$@"`)
     // Each host's /etc/signer is a folder with that host's name.
     await this.addProgram(
       'ssh',
