@@ -221,7 +221,7 @@ export class OpenFamily {
   }
 
   /**
-   * Runs a hook if the settings have it, and waits for it without a time limit.
+   * Runs a hook for one Region if the settings have it, and waits for it without a time limit.
    * @throws {LockstepError} `HOOK_FAILED`
    */
   async runHook(name: HookName, { region, users, generation }: HookScope): Promise<void> {
@@ -230,6 +230,8 @@ export class OpenFamily {
     const variables = {
       LOCKSTEP_REGION: region,
       AWS_REGION: region,
+      // Version 1 of the AWS CLI and boto3 read only this one.
+      AWS_DEFAULT_REGION: region,
       LOCKSTEP_USERS: users.map(formatUser).join(' '),
       LOCKSTEP_GENERATION: generation,
     }

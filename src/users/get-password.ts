@@ -60,7 +60,7 @@ export interface PasswordSink {
 
 /**
  * Reads a password from one Region's state, and calls no other Region. When run from one of this
- * family's hooks, it defaults to the hook's generation and the hook's first Region.
+ * family's hooks, it defaults to the hook's generation and Region.
  * @throws {LockstepError} `USAGE`, `PASSWORD_UNKNOWN`, or what reading the state throws
  */
 export async function getPassword(
@@ -173,14 +173,13 @@ function withHookDefaults(
   family: string,
   env: NodeJS.ProcessEnv,
 ): PasswordRequest {
-  const { LOCKSTEP_FAMILY = family, LOCKSTEP_REGIONS, LOCKSTEP_GENERATION } = env
+  const { LOCKSTEP_FAMILY = family, LOCKSTEP_REGION, LOCKSTEP_GENERATION } = env
   if (!LOCKSTEP_GENERATION || LOCKSTEP_FAMILY !== family) return request
-  const regions = LOCKSTEP_REGIONS?.split(' ')
   // The hook's generation doesn't apply to other Regions, which may still have another password.
-  if (request.region && regions && !regions.includes(request.region)) return request
+  if (request.region && LOCKSTEP_REGION && request.region !== LOCKSTEP_REGION) return request
   return {
     user: request.user,
-    region: request.region ?? regions?.[0],
+    region: request.region ?? LOCKSTEP_REGION,
     generation: request.generation ?? LOCKSTEP_GENERATION,
   }
 }

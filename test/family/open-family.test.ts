@@ -217,7 +217,11 @@ describe('an open family', () => {
 
   test('a hook inherits all but the passwords, and the operator gets its output', async () => {
     const passwords = { ADMIN: 'TEST-one', OLD: 'TEST-two', CLOUDHSM_PIN: 'app:TEST-one' }
-    Object.assign(process.env, passwords, { KUBECONFIG: '/kube' })
+    Object.assign(process.env, passwords, {
+      KUBECONFIG: '/kube',
+      AWS_REGION: US,
+      AWS_DEFAULT_REGION: US,
+    })
     const family = await open({
       'admin-password': 'env:ADMIN',
       'before-change': 'env; printf problem >&2; false',
@@ -237,7 +241,9 @@ describe('an open family', () => {
     expect(printed.split('\n')).toEqual(
       expect.arrayContaining([
         'KUBECONFIG=/kube',
-        `LOCKSTEP_REGIONS=${US} ${EU}`,
+        `LOCKSTEP_REGION=${EU}`,
+        `AWS_REGION=${EU}`,
+        `AWS_DEFAULT_REGION=${EU}`,
         `LOCKSTEP_USERS=CU:${USER}`,
         'problem',
       ]),
@@ -303,12 +309,19 @@ describe('password get', () => {
     world.setLost(US)
     Object.assign(process.env, {
       LOCKSTEP_GENERATION: generation.id,
-      LOCKSTEP_REGIONS: `${EU} ${AP}`,
+      LOCKSTEP_REGION: EU,
     })
     expect((await errorOf(get(world))).code).toBe('PASSWORD_UNKNOWN')
     world.cloud.secrets.setReadLag(EU, 4000)
     world.cloud.write(EU, STATE, stateText.reveal())
     expect((await get(world)).password.equals(LOGIN.password)).toBe(true)
+  })
+
+  test("a hook that names another Region gets that Region's password", async () => {
+    const world = new World()
+    await world.change('repair')
+    Object.assign(process.env, { LOCKSTEP_GENERATION: generation.id, LOCKSTEP_REGION: EU })
+    expect((await get(world, { region: US })).password.equals(FIRST_PASSWORD)).toBe(true)
   })
 
   test('each Region gives the alternating user that it serves', async () => {
