@@ -15,7 +15,7 @@ test.each([
 ] as const)('a rotation by %s puts no password in output, files or processes', async (utility, state) => {
   await using site = await Site.open(utility, {
     ...state,
-    'before-change': 'env > hook.env',
+    'after-change': 'env > hook.env',
     notify: ['command:(cat; env) >> messages.txt'],
   })
   // The list gets all that other accounts and programs on the host could have seen.

@@ -224,7 +224,7 @@ describe('an open family', () => {
     })
     const family = await open({
       'admin-password': 'env:ADMIN',
-      'before-change': 'env; printf problem >&2; false',
+      'after-change': 'env; printf problem >&2; false',
     })
     parseAdminPassword('env:OLD')
     let printed = ''
@@ -232,7 +232,7 @@ describe('an open family', () => {
       printed += text
     }
     const error = await errorOf(
-      family.runHook('before-change', { region: EU, users: [LOGIN.user], generation: 'g' }),
+      family.runHook('after-change', { region: EU, users: [LOGIN.user], generation: 'g' }),
     )
 
     expect(error.code).toBe('HOOK_FAILED')

@@ -110,6 +110,8 @@ describe('mistakes', () => {
     ['a user is listed twice', ['users: [app, APP]']],
     ["users can't have kmsuser", ['users: [KMSuser]']],
     ["users can't include the admin", ['users: [CO:Admin]']],
+    ['before-change needs after-change', ['before-change: ./stop']],
+    ['before-change needs after-change', ['before-change: ./stop', 'after-change: " "']],
     ['stages must be a list', ['stages: [us-east-1]']],
     ["stages lists eu-north-1, which isn't", ['stages: [[eu-north-1]]']],
     ['stages lists us-east-1 twice', ['stages: [[us-east-1], [us-east-1]]']],

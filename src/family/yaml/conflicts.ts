@@ -42,6 +42,7 @@ export function findConflict(
   return (
     findContradiction(family) ??
     findSecretMistake(family) ??
+    findHookMistake(family) ??
     findStageMistake(family) ??
     findAdminContradiction(family) ??
     findCollision(family, all)
@@ -93,6 +94,15 @@ function findSecretMistake({ members, users, alternate, secret }: FamilySettings
       return { key, message: `the clusters in ${member.region} must have the same secret` }
   }
   return null
+}
+
+function findHookMistake({ hooks }: FamilySettings): Conflict | null {
+  if (hooks['before-change'] === undefined || hooks['after-change']?.trim()) return null
+  return {
+    key: 'before-change',
+    message:
+      'before-change needs after-change\nWithout it, a rotation would stop the applications in every Region, and start none again. To stop and start them by hand, remove before-change, and rotate with --pause-before.',
+  }
 }
 
 function findStageMistake({ name, regions, stages = [] }: FamilySettings): Conflict | null {

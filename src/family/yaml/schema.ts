@@ -117,8 +117,12 @@ export const familySchema = z.strictObject({
     .describe(
       'Where to send notifications: `sns:NAME`, `sns:ARN`, `webhook:URL`, `webhook:SOURCE` or `command:CMD`.',
     ),
-  'before-change': text.optional().describe('A shell command that stops applications.'),
-  'after-change': text.optional().describe('A shell command that starts them again.'),
+  'before-change': text
+    .optional()
+    .describe("A Bash command that stops one Region's applications. It needs `after-change`."),
+  'after-change': text
+    .optional()
+    .describe("A Bash command that starts one Region's applications, or restarts them."),
   stages: z
     .array(
       z
