@@ -42,6 +42,8 @@ export interface Aws {
    * doesn't answer
    */
   isSimulated(scope: AwsScope): Promise<boolean>
+  /** Runs `work`, and meanwhile lets no interruption cut a slow request short. */
+  uninterrupted<T>(work: () => Promise<T>): Promise<T>
 }
 
 /** Returns a map key that is equal for scopes with the same Region and identity. */

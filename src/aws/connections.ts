@@ -31,9 +31,7 @@ export class Connections {
   async optionsFor(service: Service, scope: AwsScope) {
     const profile = profileName(scope)
     const endpoint = await findEndpoint(service, scope)
-    const handler = cached(this.#handlers, profile, () =>
-      HttpHandler.open(scope, this.operator.signal),
-    )
+    const handler = cached(this.#handlers, profile, () => HttpHandler.open(scope, this.operator))
     return {
       profile,
       region: scope.region,

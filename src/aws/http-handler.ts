@@ -19,19 +19,22 @@ export const REQUEST_MS = 10_000
  */
 const INTERRUPTIBLE_AFTER_MS = 3_000
 
+/** Has the signal that interrupts requests. It's read anew each time, since a `Shield` replaces it. */
+type Interrupt = { readonly signal: AbortSignal }
+
 /**
  * Sends the requests of any AWS client with a time limit, and with the AWS CLI's proxy and CA
  * bundle.
  */
 export class HttpHandler extends NodeHttpHandler {
   /** @throws {LockstepError} `FILE_UNUSABLE` for the CA bundle */
-  static async open(identity: Identity, interrupt: AbortSignal): Promise<HttpHandler> {
+  static async open(identity: Identity, interrupt: Interrupt): Promise<HttpHandler> {
     return new HttpHandler(await readCaBundle(identity), interrupt)
   }
 
   private constructor(
     private readonly tls: ConnectionOptions,
-    private readonly interrupt: AbortSignal,
+    private readonly interrupt: Interrupt,
   ) {
     super({ httpsAgent: tls })
   }
@@ -65,7 +68,7 @@ export class HttpHandler extends NodeHttpHandler {
  * Returns a signal that aborts a request after `REQUEST_MS`, or sooner if the run is interrupted.
  * The signal's reason is the error to throw.
  */
-function limitRequest(interrupt: AbortSignal): { signal: AbortSignal; clear(): void } {
+function limitRequest(interrupt: Interrupt): { signal: AbortSignal; clear(): void } {
   const controller = new AbortController()
   const tickMs = 250
   let waitedMs = 0
@@ -73,7 +76,7 @@ function limitRequest(interrupt: AbortSignal): { signal: AbortSignal; clear(): v
   // doesn't count as waiting for AWS.
   const timer = setInterval(() => {
     waitedMs += tickMs
-    if (interrupt.aborted && waitedMs >= INTERRUPTIBLE_AFTER_MS) {
+    if (interrupt.signal.aborted && waitedMs >= INTERRUPTIBLE_AFTER_MS) {
       controller.abort(new LockstepError('INTERRUPTED', 'interrupted while waiting for AWS'))
     } else if (waitedMs >= REQUEST_MS) {
       controller.abort(new RequestTimeout(REQUEST_MS))

@@ -5,6 +5,7 @@ import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
+import { type ShieldedOperator, withShield } from '../common/shield.js'
 import { type Aws, type AwsScope, scopeKey } from './aws.js'
 import type { Connections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
@@ -25,14 +26,18 @@ const SIMULATOR_HEADER = 'x-lockstep-simulator'
 export function openAws(operator: Operator): Aws {
   // Otherwise the SDK warns on stderr that its future versions will need a newer Node.js.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
-  return new SdkAws(operator)
+  return new SdkAws(withShield(operator))
 }
 
 class SdkAws implements Aws {
   #shared: Promise<{ connections: Connections; signIn: SignIn }> | undefined
   readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
-  constructor(private readonly operator: Operator) {}
+  constructor(private readonly operator: ShieldedOperator) {}
+
+  uninterrupted<T>(work: () => Promise<T>): Promise<T> {
+    return this.operator.shield.during(work)
+  }
 
   async cloudHsm(scope: AwsScope) {
     const { CloudHSMV2Client } = await import('@aws-sdk/client-cloudhsm-v2')

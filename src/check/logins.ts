@@ -1,7 +1,7 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
 import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
-import { type Hint, LockstepError, orError } from '../common/errors.js'
+import { type Hint, hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
@@ -59,7 +59,7 @@ export async function checkLogins(
   const { settings, operator } = health.family
   const { state, served, given } = passwords
   const logins = oneForEachSlot(settings, state ? [...given, ...served] : given)
-  const sessions = new SessionPool(client, operator.signal)
+  const sessions = new SessionPool(client, operator)
   const context = { ...passwords, health, options, sessions, logins }
   const verdicts: (boolean | null)[] = []
   try {
@@ -107,13 +107,18 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
     }),
   )
   if (verdict === null) return null
-  if (verdict && keys) await findings.tryOrAdd(() => listKeys(context, cluster))
+  const unlisted = verdict && keys ? await orError(listKeys(context, cluster)) : undefined
+  if (unlisted) findings.addError(unlisted)
   const obstacle = await orError(checkAdmin(context, cluster))
   // Missing signers are normally only a note, because the host that runs a repair may have them.
   // With --admin-login they count, because they keep that check from reaching a verdict.
   if (obstacle?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(obstacle, 'note')
   else if (obstacle) findings.addError(obstacle)
-  return verdict
+
+  // The last contact decides: the cluster may have stopped answering since the first login.
+  if (hasCode(unlisted, 'LOGIN_REFUSED')) return false
+  const hasGoneSilent = [unlisted, obstacle].some((error) => hasCode(error, 'HSM_UNREACHABLE'))
+  return verdict && hasGoneSilent ? null : verdict
 }
 
 /**

@@ -3,9 +3,10 @@ import { AwsSecret, type SecretDescription } from '../aws/secret.js'
 import { type PasswordSource, parseSecretSource } from '../family/password-source.js'
 import { adminSourcesIn } from '../family/settings.js'
 import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
+import { changeHints } from '../regions/advice/next-steps.js'
 import { historyOf, loginsSetByHand, type Region } from '../regions/region.js'
-import { regionStatus } from '../regions/status.js'
-import { type History, wantedGeneration } from '../state/history.js'
+import { isUpToDate, regionStatus } from '../regions/status.js'
+import { wantedGeneration } from '../state/history.js'
 import { describeStateSecret } from '../state/secrets-manager-backend.js'
 import type { RegionHealth } from './region-health.js'
 
@@ -19,7 +20,7 @@ export async function checkSecrets(
 ): Promise<void> {
   const { family, name, findings } = health
   if (health.clusters === null) return
-  checkLatestPassword(health, historyOf(regions))
+  checkLatestPassword(health, regions)
   for (const served of health.region?.secrets ?? []) {
     const { secret, description, isInconsistent } = served
     if (isInconsistent) {
@@ -41,8 +42,9 @@ export async function checkSecrets(
   await findings.tryOrAdd(() => checkAdminState(health))
 }
 
-function checkLatestPassword(health: RegionHealth, history: History): void {
+function checkLatestPassword(health: RegionHealth, regions: readonly Region[]): void {
   const { family, name, region, findings } = health
+  const history = historyOf(regions)
   const wanted = wantedGeneration(history)
   if (region === null || wanted === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE')) return
   const { state, serves } = regionStatus(family, region, history)
@@ -58,22 +60,20 @@ function checkLatestPassword(health: RegionHealth, history: History): void {
     )
     return
   }
+  const situation = { family, allRegions: new Map(regions.map((one) => [one.name, one])) }
   if (state === 'pending') {
     findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, [
-      'Finishing it may restart the applications there, so move your traffic elsewhere first. Then:',
-      health.commandLine('rotate resume'),
+      'Finishing it may restart the applications there, so move your traffic elsewhere first.',
+      ...changeHints(situation, 'finish the change', 'rotate resume', wanted),
     ])
     return
   }
-  // The Region's own state must name the latest password too, because a failover repairs the Region
-  // from that state alone.
-  const knowsWanted = wantedGeneration(region.state.document)?.id === wanted.id
-  if ((state === 'current' && knowsWanted) || findings.has('LOGIN_REFUSED')) return
+  if (isUpToDate(family, region, history) || findings.has('LOGIN_REFUSED')) return
   findings.add(
     'error',
     'BEHIND',
     `lockstep hasn't set and verified the latest password in ${name}`,
-    ['To set it there, and give it to the applications:', health.commandLine('repair')],
+    changeHints(situation, 'set it there, and give it to the applications', 'repair', wanted),
   )
 }
 

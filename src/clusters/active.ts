@@ -9,7 +9,7 @@ import { activeHsms, type Cluster, formatCluster, type Hsm } from './cluster.js'
  * @throws {LockstepError} `CLUSTER_UNUSABLE`
  */
 export function requireActive(cluster: Cluster, skip: Skip, hint?: string): void {
-  const { state, region, hsms } = cluster
+  const { state, hsms } = cluster
   const [hsm] = inactiveHsms(cluster, skip)
   if (hsm !== undefined) {
     throw inactiveError(cluster, hsm).withHints(
@@ -19,7 +19,7 @@ export function requireActive(cluster: Cluster, skip: Skip, hint?: string): void
   const skipsHsm = hsms.some(({ hsmId }) => skip.hsms.includes(hsmId))
   if (state === 'ACTIVE' || (state === 'DEGRADED' && skipsHsm)) return
   throw new LockstepError('CLUSTER_UNUSABLE', `${formatCluster(cluster)} is ${state}`, [
-    hint ?? `Wait until it's ACTIVE, or leave its Region out with --skip ${region}.`,
+    hint ?? "Wait until it's ACTIVE.",
   ])
 }
 

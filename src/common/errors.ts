@@ -95,9 +95,11 @@ export class LockstepError extends Error {
     super(message, { cause })
   }
 
-  /** Returns a copy of this error with more hints appended. */
-  withHints(...hints: Hint[]): LockstepError {
-    return new LockstepError(this.code, this.message, [...this.hints, ...hints], this.cause)
+  /** Returns a copy of this error, of the same class, with more hints appended. */
+  withHints(...hints: Hint[]): this {
+    const copy = new LockstepError(this.code, this.message, [], this.cause)
+    Object.setPrototypeOf(copy, Object.getPrototypeOf(this))
+    return Object.assign(copy, this, { hints: [...this.hints, ...hints] })
   }
 
   toJSON(): Pick<LockstepError, 'code' | 'message' | 'hints'> {

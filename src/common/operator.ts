@@ -8,8 +8,8 @@ import type { Secret } from './secret.js'
  */
 export interface Operator {
   /**
-   * Aborts when the run is interrupted. Waits then end, and a change pauses after the current
-   * write.
+   * Aborts when the run is interrupted. Waits then end, and a change pauses once its applications
+   * run again.
    */
   readonly signal: AbortSignal
   /** Receives an event. It must neither throw nor block. */
@@ -66,6 +66,12 @@ export type Step =
   | 'login-again'
   | 'bake'
 
+/** A step that starts or ends. A hook runs once for each Region, so its step has a `region`. */
+export interface StepScope {
+  readonly step: Step
+  readonly region?: RegionName
+}
+
 /** One user, such as `CU:app_crypto`, on the HSMs that one command reaches. */
 export interface UserOnHsms {
   readonly user: string
@@ -91,7 +97,7 @@ export type RunEvent =
   /** Not reported for a stage that fails, unless the stage was undone. */
   | { readonly type: 'stage-ended'; readonly undone: boolean }
   /** A step that fails has no `step-ended`. */
-  | { readonly type: 'step-started' | 'step-ended'; readonly step: Step }
+  | ({ readonly type: 'step-started' | 'step-ended' } & StepScope)
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
   /**

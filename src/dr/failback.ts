@@ -1,33 +1,54 @@
 import { checkFamily, type FamilyCheck } from '../check/check-family.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError, orError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import type { Skip } from '../common/skip.js'
+import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { runChange } from '../rotation/run-change.js'
 import type { Recovery } from './recovery.js'
 
+/** What `dr failback` was asked to do. */
+export interface FailbackRequest extends Omit<ChangeRequest, 'action' | 'skip' | 'only'> {
+  /** The Regions that have returned. */
+  readonly to: readonly RegionName[]
+}
+
 /**
  * The result of a failback. The outcome is `done` only if the final check finds the family ready.
  */
 export interface Failback extends Recovery {
-  readonly change: ChangeResult
+  /** The repair's result. Null if the family has none of the returning Regions. */
+  readonly change: ChangeResult | null
   /** Null if the repair was paused or declined, or if a signal interrupted the check. */
   readonly check: FamilyCheck | null
 }
 
 /**
- * Repairs a family, and then checks it. If an unfinished change hasn't reached a Region yet and
- * that Region works, the repair doesn't touch it, since it may have all the traffic. The check
- * compares keys if the utility can list them, because a Region that was away lacks the keys that
- * were created meanwhile.
- * @throws {LockstepError} as `runChange` does
+ * Repairs the returning Regions, and those that are cold or down, and then checks the family. Every
+ * other Region is left alone, since it may have all the traffic. The check compares keys if the
+ * utility can list them, because a Region that was away lacks the keys that were created meanwhile.
+ * @throws {LockstepError} `USAGE` if no family has a Region of `to`, or if `--skip` names it too
  */
 export async function failBack(
+  families: Families,
+  request: FailbackRequest,
+): Promise<FamilyOutcome<Failback>[]> {
+  families.requireIncluded(request.to)
+  return families.inTurn((family, skip) => failBackFamily(family, skip, request))
+}
+
+async function failBackFamily(
   family: OpenFamily,
-  request: Omit<ChangeRequest, 'action'>,
+  skip: Skip,
+  { to, ...request }: FailbackRequest,
 ): Promise<Failback> {
-  const change = await runChange(family, { ...request, action: 'repair', isFailback: true })
-  const { outcome, error } = change
+  // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
+  const only = to.filter((region) => family.settings.regions.includes(region))
+  const repair = { ...request, skip, action: 'repair', only, isFailback: true } as const
+  const change = only.length > 0 ? await runChange(family, repair) : null
+  const { outcome = 'done', error = null } = change ?? {}
   const unchecked = {
     family: family.settings.name,
     error,
@@ -38,7 +59,7 @@ export async function failBack(
   }
   if (outcome === 'paused' || outcome === 'declined') return { ...unchecked, outcome }
   // Don't let the check throw: to the caller, a thrown error means that nothing was changed.
-  const check = await orError(checkFamily(family, { skip: request.skip, keys: 'if-possible' }))
+  const check = await orError(checkFamily(family, { skip, keys: 'if-possible' }))
   if (check instanceof LockstepError) return { ...unchecked, outcome: 'partial' }
 
   const checkedAt = isoTime(family.clock.now())

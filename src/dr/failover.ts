@@ -20,7 +20,7 @@ import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { runChange } from '../rotation/run-change.js'
-import { isPending } from '../state/history.js'
+import { awaitsJob, isPending } from '../state/history.js'
 import { coldStartSteps } from './cold-start.js'
 import type { RecoveredRegion, Recovery } from './recovery.js'
 
@@ -184,7 +184,9 @@ function isStopped({ region }: RegionHealth): boolean {
 }
 
 function needsRepair(health: RegionHealth): boolean {
-  return isStopped(health) || health.findings.has(...NEEDS_REPAIR)
+  // Taking the lease marks a job's unfinished change as a person's, so that no job resumes it.
+  const wouldResume = health.region !== null && awaitsJob(health.region.state.document)
+  return wouldResume || isStopped(health) || health.findings.has(...NEEDS_REPAIR)
 }
 
 async function conclude(

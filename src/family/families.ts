@@ -7,7 +7,7 @@ import {
   waitForAll,
   withoutErrors,
 } from '../common/errors.js'
-import type { HsmId } from '../common/ids.js'
+import type { HsmId, RegionName } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
 import { AdminMemory } from './admin-passwords.js'
 import type { OpenFamily } from './family.js'
@@ -60,7 +60,7 @@ export class Families {
 
     const chosen = await waitForAll(opened.map((family) => ownPartOf(skip, family)))
     requireKnownRegions(
-      skip,
+      skip.regions,
       opened.map(({ settings }) => settings),
     )
     requireKnownHsms(
@@ -76,6 +76,17 @@ export class Families {
     /** The families whose settings have a mistake. */
     private readonly invalid: readonly FamilyOutcome<never>[],
   ) {}
+
+  /** @throws {LockstepError} `USAGE` if one of these Regions is in no family, or is skipped */
+  requireIncluded(regions: readonly RegionName[]): void {
+    const settings = this.chosen.map(({ family }) => family.settings)
+    requireKnownRegions(regions, settings)
+    const skipped = regions.find((one) =>
+      this.chosen.some(({ skip }) => skip.regions.includes(one)),
+    )
+    if (skipped)
+      throw new LockstepError('USAGE', `this command needs ${skipped}, so you can't skip it`)
+  }
 
   /**
    * Runs the work for several families at once, so use it only for work that needs no admin's

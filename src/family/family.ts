@@ -13,6 +13,7 @@ import { cached } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
+import { type ShieldedOperator, withShield } from '../common/shield.js'
 import { Skip } from '../common/skip.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
@@ -86,7 +87,7 @@ export function openFamily(
       `In --admin-password, name one of these: ${clusterIds.join(', ')}`,
     ])
   }
-  return new OpenFamily(withRoleName(settings, options.roleName), operator, {
+  return new OpenFamily(withRoleName(settings, options.roleName), withShield(operator), {
     adminMemory: new AdminMemory(),
     ...options,
   })
@@ -114,7 +115,7 @@ export class OpenFamily {
 
   constructor(
     readonly settings: FamilySettings,
-    readonly operator: Operator,
+    readonly operator: ShieldedOperator,
     private readonly options: OpenOptions & { adminMemory: AdminMemory },
   ) {
     this.aws = options.services?.aws ?? openAws(operator)
@@ -129,6 +130,14 @@ export class OpenFamily {
       this.runCommand.bind(this),
     )
     this.admins = this.#openAdmins()
+  }
+
+  /**
+   * Runs work that a signal must not cut short. The signal takes effect afterward, and at once for
+   * the command's other families.
+   */
+  uninterrupted<T>(work: () => Promise<T>): Promise<T> {
+    return this.operator.shield.during(() => this.aws.uninterrupted(work))
   }
 
   /** Opens the file's other families that log in on this cluster as the same admin. */

@@ -10,7 +10,7 @@ import type { FamilySettings } from './settings.js'
  * @throws {LockstepError} `USAGE` if no Region is left, or if a skipped Region isn't in the family
  */
 export function includedRegions(settings: FamilySettings, skip: Skip): RegionName[] {
-  requireKnownRegions(skip, [settings])
+  requireKnownRegions(skip.regions, [settings])
   const included = settings.regions.filter((region) => !skip.regions.includes(region))
   if (included.length === 0)
     throw new LockstepError('USAGE', `every Region of ${settings.name} is lost or skipped`)
@@ -18,12 +18,15 @@ export function includedRegions(settings: FamilySettings, skip: Skip): RegionNam
 }
 
 /**
- * @throws {LockstepError} `USAGE` if `--skip` or `--lost` names a Region that none of these
- *   families has
+ * @throws {LockstepError} `USAGE` if a flag such as `--skip` has `named` a Region that none of
+ *   these families has
  */
-export function requireKnownRegions(skip: Skip, families: readonly FamilySettings[]): void {
+export function requireKnownRegions(
+  named: readonly RegionName[],
+  families: readonly FamilySettings[],
+): void {
   const known = new Set(families.flatMap(({ regions }) => regions))
-  const unknown = skip.regions.find((region) => !known.has(region))
+  const unknown = named.find((region) => !known.has(region))
   if (unknown === undefined) return
   const names = families.map(({ name }) => name)
   throw new LockstepError(
@@ -53,7 +56,7 @@ export function requireHsmsLeft(clusters: readonly Cluster[], skip: Skip): void 
     if (cluster.hsms.length === 0 || cluster.hsms.some(({ hsmId }) => !skip.hsms.includes(hsmId)))
       continue
     throw new LockstepError('USAGE', `can't skip all HSMs of ${formatCluster(cluster)}`, [
-      `Use --skip ${cluster.region} instead.`,
+      `Wait until one of them answers. If ${cluster.region} is lost, use "lockstep dr failover".`,
     ])
   }
 }

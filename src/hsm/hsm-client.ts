@@ -79,6 +79,8 @@ export interface HsmSession {
    * Undefined with CMU.
    */
   readonly listKeys?: ((target: Target) => Promise<readonly TokenKey[]>) | undefined
+  /** Checks that every HSM of a target still answers, with one command and without a login. */
+  ping(target: Target): Promise<void>
   /** Reads how many approvals a target needs, without a login. */
   quorum(target: Target): Promise<Quorum>
   /**

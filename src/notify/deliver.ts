@@ -97,7 +97,7 @@ async function post({
     headers: { 'content-type': 'application/json', 'user-agent': 'lockstep' },
     body,
   })
-  const handler = await HttpHandler.open(scope, signal)
+  const handler = await HttpHandler.open(scope, { signal })
   const { statusCode } = (await handler.handle(request, { abortSignal: signal })).response
   return statusCode < 300 ? null : `HTTP ${statusCode}`
 }

@@ -1,5 +1,6 @@
 import type { Cluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, orError, withoutErrors } from '../common/errors.js'
+import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import { Skip } from '../common/skip.js'
@@ -9,7 +10,7 @@ import { includedRegions } from '../family/skip.js'
 import { generationById, type History, isKnown, mergeHistories } from '../state/history.js'
 import { StoredState } from '../state/stored-state.js'
 import { readSecrets, type ServedSecret } from './secrets/served-secret.js'
-import { loginsOf } from './slots.js'
+import { includesLogin, loginsOf } from './slots.js'
 
 /**
  * A family's clusters, state and secrets in one Region. A run keeps this object up to date as it
@@ -108,6 +109,25 @@ export function servedLogins(
   if (settings.secret !== undefined) return region.secrets.flatMap(({ login }) => login ?? [])
   const { document } = region.state
   return loginsOf(settings, generationById(document, document.serving))
+}
+
+/**
+ * Tells whether setting these passwords replaces one that a Region's applications have, so that
+ * they must stop first.
+ * @param served the passwords that the applications have
+ */
+export function losesPassword(
+  region: Pick<Region, 'secrets'>,
+  served: readonly Login[],
+  next: readonly Login[],
+): boolean {
+  const isReplaced = served.some(
+    (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
+  )
+  // If lockstep can't see a user's password, assume that the applications have a different one.
+  const isUnserved =
+    served.length < next.length || region.secrets.some(({ login }) => login === null)
+  return isReplaced || isUnserved
 }
 
 /**

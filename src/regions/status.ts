@@ -4,7 +4,6 @@ import { type ErrorCode, type Hint, LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import { type Generation, type RegionState, unlessExpired, userRecord } from '../state/document.js'
@@ -14,10 +13,10 @@ import {
   generationWith,
   type History,
   isPending,
-  rollbackTarget,
   wantedGeneration,
   wasVerified,
 } from '../state/history.js'
+import { type Need, nextSteps } from './advice/next-steps.js'
 import {
   damageError,
   historyOf,
@@ -134,8 +133,16 @@ export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promi
   return statusOf(family, await readRegions(family, skip))
 }
 
-/** Computes a family's status from Regions that were already read. */
-export function statusOf(family: OpenFamily, allRegions: RegionsByName): Status {
+/**
+ * Computes a family's status from Regions that were already read.
+ * @param isRiskAccepted whether a person has just agreed to stop working Regions while others are
+ *   skipped. Only then may the next step do that too.
+ */
+export function statusOf(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  isRiskAccepted = false,
+): Status {
   const { settings } = family
   const history = historyOf(readableRegions(allRegions))
   const wanted = wantedGeneration(history)
@@ -157,8 +164,19 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName): Status 
       const adoptedAt = generationById(history, generation)?.createdAt ?? null
       return { at: at === BEFORE_ALL ? adoptedAt : at, kind, generation, by, reason }
     }),
-    next: [...failoverSteps(family, regions), ...nextSteps(family, state, regions, history)],
+    next: nextSteps({ family, allRegions, isRiskAccepted }, needOf(state, regions)),
   }
+}
+
+function needOf(state: Status['state'], regions: readonly RegionStatus[]): Need {
+  if (state === 'changing' || state === 'pending') return 'finish'
+  if (state === 'behind') return 'repair'
+  if (state === 'empty') return 'first-rotation'
+  if (state === 'unknown') return 'unknown'
+  const hasJoined = regions.some(({ clusters }) =>
+    clusters.some((one) => joinedHsms(one).length > 0),
+  )
+  return hasJoined ? 'new-hsms' : 'nothing'
 }
 
 /** Returns the HSMs that AWS has added to a cluster since its password was verified. */
@@ -184,6 +202,16 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []
     }),
   }
+}
+
+/**
+ * Tells whether a Region needs no repair, as far as its state and secrets show. Its own state must
+ * name the latest password too, because a failover repairs the Region from that state alone.
+ */
+export function isUpToDate(family: OpenFamily, region: Region, history: History): boolean {
+  const state = regionState(family.settings, region, history)
+  const knowsWanted = wantedGeneration(region.state.document)?.id === wantedGeneration(history)?.id
+  return (state === 'current' || state === 'empty') && knowsWanted
 }
 
 function unreadRegion(region: RegionName, error: LockstepError | null): RegionStatus {
@@ -263,69 +291,5 @@ function generationStatus(settings: FamilySettings, generation: Generation): Gen
     id,
     createdAt,
     users: loginsOf(settings, generation).map(({ user }) => formatUser(user)),
-  }
-}
-
-function failoverSteps(family: OpenFamily, regions: readonly RegionStatus[]): Hint[] {
-  const silent = regions.filter(({ error }) => error?.code === 'AWS_UNREACHABLE')
-  if (silent.length === 0) return []
-  if (silent.length === regions.length)
-    return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
-  const flags = silent.map(({ region }) => `--lost ${region}`)
-  const names = formatList(silent.map(({ region }) => region))
-  return [`If you have lost ${names}, fail over:`, family.commandLine('dr failover', ...flags)]
-}
-
-function nextSteps(
-  family: OpenFamily,
-  state: Status['state'],
-  regions: readonly RegionStatus[],
-  history: History,
-): Hint[] {
-  if (family.settings.ofAdmins) {
-    if (state === 'current') return []
-    return [
-      "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",
-      family.commandLine('rotate admin'),
-    ]
-  }
-  const away = regions.filter(
-    (region) => region.state === 'skipped' || region.error?.code === 'AWS_UNREACHABLE',
-  )
-  const skips = new Skip(
-    away.map(({ region }) => region),
-    [],
-  ).flags
-  switch (state) {
-    case 'changing':
-    case 'pending': {
-      const isHeld = regions.some(({ inUse }) => inUse)
-      const resume = [
-        isHeld ? 'If that run was killed, finish its change:' : 'To finish the change:',
-        family.commandLine('rotate resume', ...skips),
-      ]
-      const rotation = history.decisions.at(-1)?.kind === 'rotate' && rollbackTarget(history)
-      if (!rotation) return resume
-      return [
-        ...resume,
-        'Or, to go back to the previous password:',
-        family.commandLine('rotate rollback', ...skips),
-      ]
-    }
-    case 'behind':
-      return [
-        'To set the latest password on every HSM, and give it to the applications:',
-        family.commandLine('repair', ...skips),
-      ]
-    case 'empty':
-      return ['To rotate for the first time:', family.commandLine('rotate start', ...skips)]
-    case 'current':
-      if (away.length > 0)
-        return ['To include the skipped Regions later:', family.commandLine('repair')]
-      return regions.some(({ clusters }) => clusters.some((one) => joinedHsms(one).length > 0))
-        ? ['To set and verify the password on the new HSMs too:', family.commandLine('repair')]
-        : []
-    case 'unknown':
-      return []
   }
 }

@@ -66,9 +66,7 @@ export function requireChangeable(
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `${formatCluster(cluster)} has no HSM to work with`,
-      [
-        `If it is a cold standby, list it under "cold" in lockstep.yaml. Otherwise add --skip ${cluster.region}.`,
-      ],
+      ['If it is a cold standby, list it under "cold" in lockstep.yaml.'],
     )
   }
 }

@@ -34,9 +34,11 @@ export interface ChangeRequest {
   /** The run pauses before this Region's stage. */
   readonly pauseBefore?: RegionName | undefined
   /**
-   * Whether the repair is a failback. If an unfinished change hasn't reached a Region yet, and
-   * the Region works with its old password, a failback leaves it alone.
+   * Limits a repair to these Regions, and those that are cold or down. Any other Region may have all
+   * the traffic, and is left alone. See `isLeftAlone`.
    */
+  readonly only?: readonly RegionName[] | undefined
+  /** Whether the command is `dr failback`, whose `--to` is `only`. */
   readonly isFailback?: boolean | undefined
   /** Whether the command is `rotate resume`. If there is nothing to resume, the plan says so. */
   readonly isResume?: boolean | undefined
@@ -48,6 +50,11 @@ export interface ChangeRequest {
    * has finished. Only `rotateIfDue` sets it.
    */
   readonly attempt?: number | undefined
+  /**
+   * With `--all`, returns why no further stage may begin, as an error's message. It's null as long
+   * as the other families are fine.
+   */
+  troubleElsewhere?(): string | null
   /**
    * Shows the plan, and returns whether to carry it out. If the plan has an obstacle, the answer is
    * ignored and the obstacle is thrown.
@@ -79,6 +86,14 @@ export interface PlanSummary {
    * password when the run starts.
    */
   readonly stages: readonly (readonly StageRegion[])[]
+  /**
+   * Set if the plan `stops` Regions that work while others may be `down`, because they're skipped,
+   * or stopped until the same stage ends. Only a person may carry out such a plan.
+   */
+  readonly risk: {
+    readonly stops: readonly RegionName[]
+    readonly down: readonly RegionName[]
+  } | null
   readonly bakeTimeMs: number
   readonly pauseBefore: RegionName | null
   /** Whether the hooks run in every Region, also in those that needn't stop. */
@@ -135,8 +150,8 @@ export interface ChangeResult {
    */
   readonly issues: readonly LockstepError[]
   /**
-   * The Regions that accepted their applications' password in this run, and haven't been stopped
-   * since.
+   * The Regions that accepted their applications' password at this run's last contact with them, and
+   * aren't stopped.
    */
   readonly working: readonly RegionName[]
   /**

@@ -1,38 +1,40 @@
-import { distinctHints, hasCode, LockstepError, orError, waitForAll } from '../common/errors.js'
+import {
+  hasCode,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  waitForAll,
+} from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
 import { typedLogins } from '../family/given-passwords.js'
-import type { HookName } from '../family/settings.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
-import type { Region } from '../regions/region.js'
-import { includesLogins } from '../regions/slots.js'
 import type { ChangeResult } from './change.js'
-import { safeFrom } from './plan/late-commands.js'
 import type { Plan } from './plan/plan.js'
 import { bakeTimeOf, namesOf, requirePausable, stagesOf } from './plan/stages.js'
 import { procedureFor } from './procedures.js'
-import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
+import { mustStop, refusesAnywhere } from './region-condition.js'
+import { startApplications, stopApplications } from './steps/applications.js'
+import { bake, logInAgain, noteFailure, silentRegions, workingRegions } from './steps/contact.js'
 import type { GivenPasswords, RegionGoal } from './steps/decide.js'
-import { HsmWriter } from './steps/hsm-writer.js'
-import { noteKeyless, requireSameKeys } from './steps/keys.js'
+import { requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
-import { publish } from './steps/publish.js'
 import {
   recordBegin,
   recordDecision,
   recordEnd,
   recordRelease,
-  recordRestart,
   recordStop,
 } from './steps/records.js'
-import { beginStage, inStep, type Run, type Stage, workingRegions } from './steps/run.js'
-import { clustersOf, refreshClusters, setPasswords } from './steps/set.js'
-import { goalsOfUndo } from './steps/undo.js'
-import { LATE_COMMANDS, waitFor } from './steps/waits.js'
+import { beginStage, inStep, isChanged, newProgress, type Run, type Stage } from './steps/run.js'
+import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
+import { undoOrThrow } from './steps/undo.js'
+import { awaitLateWrites } from './steps/waits.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
   extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'undone'> {
+  /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
+  readonly silent: readonly RegionName[]
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
 }
@@ -46,14 +48,15 @@ export interface ConvergeResult
 export async function converge(plan: Plan, given: GivenPasswords): Promise<ConvergeResult> {
   const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs)
   try {
-    const run = await inStep(plan, 'prepare', () => prepare(plan, given, leases))
+    const run = await inStep(plan, { step: 'prepare' }, () => prepare(plan, given, leases))
     const pause = (await orError(carryOut(run))) ?? null
     const unreleased = await recordRelease(run, pause)
     const [notRecorded = null] = unreleased.values()
     return {
       error: pause ?? notRecorded,
       issues: run.progress.issues.map(({ error }) => error),
-      working: workingRegions(run, pause),
+      working: workingRegions(run),
+      silent: silentRegions(run),
       undone: run.progress.undone,
       unreleased,
     }
@@ -76,7 +79,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   // No other run may write from here on, not even by a command that is still on its way.
   await leases.take(regions, request.attempt)
   await awaitLateWrites(
-    plan,
+    family,
     plan.regions.map(({ region, expected }) => ({ region, logins: expected })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
@@ -92,7 +95,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
   await writer.logInAdmins(clustersOf(stages.flat()))
   await leases.confirm(namesOf(plan.regions))
-  const progress = { last: null, ended: [], undone: [], issues: [] }
+  const progress = newProgress(change.workingAtStart)
   return { ...plan, ...change, leases, guard, writer, stages, progress }
 }
 
@@ -104,24 +107,39 @@ async function carryOut(run: Run): Promise<void> {
   await recordDecision(run)
   for (const [index, goals] of stages.entries()) {
     const regions = namesOf(goals)
-    if (request.pauseBefore && regions.includes(request.pauseBefore))
-      throw new LockstepError('INTERRUPTED', `you asked to pause before ${request.pauseBefore}`)
+    if (index > 0) requireNoPause(run, regions)
     const later = stages.slice(index + 1).map(namesOf)
     family.operator.report({ type: 'stage-started', stage: index + 1, regions, later })
     const stage = beginStage(run, goals)
     if (index > 0) await prepareLaterStage(stage)
 
+    // A signal can fail the first half of a stage. What follows gets the applications running
+    // again, with the old password or the new one, so a signal has to wait for that.
     const failure = await orError(stopAndSet(stage))
-    if (failure) await undoOrThrow(stage, failure)
-    else await publishAndEnd(stage, bakeTimeOf(family.settings, request))
+    if (failure) {
+      noteFailure(stage, failure)
+      await family.uninterrupted(() => undoOrThrow(stage, failure))
+    } else {
+      await family.uninterrupted(() => startApplications(stage))
+      await bakeAndEnd(stage)
+    }
     family.operator.report({ type: 'stage-ended', undone: failure !== undefined })
     // A failover only needs its Regions to work, with whichever password.
-    if (failure && request.action !== 'failover') throw failure
+    if (failure && (request.action !== 'failover' || failure.code === 'INTERRUPTED')) throw failure
   }
   if (stages.length > 1) {
     await run.leases.confirmAllNow()
-    await requireStillUnlocked(run, stages.slice(0, -1).flat())
+    await requireStillWorking(run, stages.slice(0, -1).flat())
   }
+}
+
+/** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */
+function requireNoPause({ family, request }: Run, regions: readonly RegionName[]): void {
+  throwIfInterrupted(family.operator.signal)
+  if (request.pauseBefore && regions.includes(request.pauseBefore))
+    throw new LockstepError('INTERRUPTED', `you asked to pause before ${request.pauseBefore}`)
+  const trouble = request.troubleElsewhere?.()
+  if (trouble) throw new LockstepError('UNFINISHED_CHANGE', trouble)
 }
 
 /**
@@ -129,29 +147,30 @@ async function carryOut(run: Run): Promise<void> {
  * hours, and meanwhile a Region may have been lost, a session dropped or an HSM replaced.
  */
 async function prepareLaterStage(stage: Stage): Promise<void> {
-  const { goals, writer, leases } = stage
+  const { family, goals, writer, sessions, leases } = stage
   // Ask AWS before the HSMs. If a Region is lost, AWS times out much sooner than its HSMs do.
-  await waitForAll([leases.confirmAllNow(), refreshClusters(stage)])
-  await waitForAll([
-    writer.closeIfBroken(clustersOf(goals)),
-    requireStillUnlocked(stage, stage.progress.ended),
-  ])
-  await writer.logInAdmins(clustersOf(goals))
+  await leases.confirmAllNow()
+  await requireStillWorking(stage, stage.progress.ended)
+  try {
+    await waitForAll<unknown>([
+      refreshClusters(stage),
+      sessions.closeBroken(clustersOf(goals), family.clock),
+    ])
+    await writer.logInAdmins(clustersOf(goals))
+  } catch (error) {
+    noteFailure(stage, error)
+    throw error
+  }
   // The admin's login may have waited a long time for a signature, so check the leases again.
   await leases.confirm(namesOf(stage.regions))
 }
 
 /**
- * Logs in once more in the Regions of earlier stages. An application that was slow to restart may
- * have locked the user there since, by using the old password. Errors other than a refusal are
- * ignored, because the sessions have been idle and may have been dropped.
- * @throws {LockstepError} `LOGIN_REFUSED`
+ * Logs in once more in the Regions of earlier stages. Their HSMs may have stopped answering since,
+ * or an application that was slow to restart may have locked the user with the old password.
  */
-async function requireStillUnlocked({ writer }: Run, goals: readonly RegionGoal[]): Promise<void> {
-  const clusters = clustersOf(goals.filter(isChanged))
-  const errors = await Promise.all(clusters.map((cluster) => orError(writer.verifyAgain(cluster))))
-  const refusal = errors.find((error) => hasCode(error, 'LOGIN_REFUSED'))
-  if (refusal) throw refusal
+async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
+  await waitForAll(goals.map((goal) => logInAgain(run, goal)))
 }
 
 /**
@@ -160,10 +179,22 @@ async function requireStillUnlocked({ writer }: Run, goals: readonly RegionGoal[
  */
 async function stopAndSet(stage: Stage): Promise<void> {
   await recordBegin(stage)
-  await runHook(stage, 'before-change', stage.goals)
+  await stopAndTestSessions(stage, stage.goals)
   const failure = await orError(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
   await requireSameKeys(stage)
+}
+
+/**
+ * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
+ * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
+ */
+async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
+  const { family, sessions } = stage
+  if (!(await stopApplications(stage, goals))) return
+  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock)
+  throwIfInterrupted(family.operator.signal)
+  if (wasBroken) await reconnect(stage)
 }
 
 /**
@@ -182,133 +213,26 @@ async function stopAndRetry(stage: Stage, failure: LockstepError): Promise<void>
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
   await recordStop(running)
-  const error = await orError(
-    runHook(stage, 'before-change', running).then(() => setPasswords(stage)),
-  )
-  if (error === undefined) return
-  // The retry failed too. Restart the applications anyway: their password hasn't changed, and the
-  // other HSMs accept it.
-  await runHook(stage, 'after-change', running)
-  await recordRestart(stage, running)
-  throw error
-}
-
-/**
- * Runs the second half of a stage, once the HSMs have the passwords: writes the secrets, restarts
- * the applications, verifies again, and records the end of the change.
- */
-async function publishAndEnd(stage: Stage, bakeTimeMs: number): Promise<void> {
-  // If one Region's secret can't be written, finish the other Regions before throwing, so that
-  // their applications don't stay stopped.
-  const { published, error } = await publish(stage)
-  const stopped = published.filter(isStopped)
-  await runHook(stage, 'after-change', stopped)
-  await recordRestart(stage, stopped)
-
-  // Applications that have restarted with an old password lock their user. Logging in again reveals
-  // that before the next stage begins.
-  if (stage.rules.hasApplications) {
-    const changed = published.filter(isChanged)
-    await logInAgain(stage, [...new Set([...stopped, ...changed])])
-    await bake(stage, changed, bakeTimeMs)
-  }
-  await noteKeyless(stage, published)
-  await recordEnd(stage, published)
-  stage.progress.ended.push(...published)
-  if (error) throw error
-}
-
-/**
- * Undoes a failed stage, so that its applications run again with their old password.
- * @throws {LockstepError} `failure` if the undo isn't allowed or fails too, or `IN_USE` if another
- * run takes over during the undo
- */
-async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> {
-  const goals = goalsOfUndo(stage)
-  if (goals === null) throw failure
-  const lostLease = await orError(stage.leases.confirm(namesOf(goals)))
-  if (lostLease) throw failure
-
-  const { code, message } = failure
-  stage.family.operator.report({ type: 'undo-started', code, message })
-  const error = await orError(undo(stage, goals))
-  if (error === undefined) return
-  if (error.code === 'IN_USE') throw error
-  throw new LockstepError(
-    code,
-    `${message}\nlockstep tried to undo the stage, but that failed too: ${error.message}`,
-    distinctHints([failure, error]),
-  )
-}
-
-/** Repeats a stage's steps with the old passwords. The applications are stopped already. */
-async function undo(failed: Stage, goals: readonly RegionGoal[]): Promise<void> {
-  const { family, sessions, guard, leases } = failed
-  // The failure may have broken a session.
-  await sessions.close()
-  await awaitLateWrites(failed, goals)
-  const stage = beginStage(failed, goals, new HsmWriter(family, goals, sessions, guard, leases))
-  await recordBegin(stage)
+  await stopAndTestSessions(stage, running)
   await setPasswords(stage)
-  await publishAndEnd(stage, 0)
-  stage.progress.undone.push(...namesOf(goals))
-}
-
-async function logInAgain(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
-  if (clustersOf(goals).length > 0)
-    await inStep(stage, 'login-again', () => verifyAgain(stage, goals))
-}
-
-/** Waits for `bake-time` while applications run, and then verifies the passwords again. */
-async function bake(stage: Stage, goals: readonly RegionGoal[], limitMs: number): Promise<void> {
-  if (limitMs === 0 || clustersOf(goals).length === 0) return
-  await inStep(stage, 'bake', async () => {
-    // An idle connection may be dropped, and no admin should stay logged in for that long.
-    await stage.sessions.close()
-    await waitFor(stage.family, { what: 'the bake time to end', limitMs })
-    await verifyAgain(stage, goals)
-  })
-}
-
-async function verifyAgain({ writer }: Stage, goals: readonly RegionGoal[]): Promise<void> {
-  await waitForAll(clustersOf(goals).map((cluster) => writer.verifyAgain(cluster)))
-}
-
-/** Waits until no command of an earlier run can replace these passwords anymore. */
-async function awaitLateWrites(
-  { family }: Pick<Run, 'family'>,
-  toSet: readonly { region: Region; logins: readonly Login[] }[],
-): Promise<void> {
-  const times = toSet.map(({ region, logins }) =>
-    safeFrom(family.settings, region.state.document, logins),
-  )
-  await waitFor(family, {
-    what: LATE_COMMANDS,
-    limitMs: Math.max(0, ...times) - family.clock.now(),
-  })
 }
 
 /**
- * Runs a hook for those of these Regions that are marked as stopped. Regions that get the same
- * generation share one call.
+ * Waits for `bake-time`, and ends the change in those of the stage's Regions whose applications
+ * have started.
+ * @throws {LockstepError} the first error of the other Regions
  */
-async function runHook(run: Run, name: HookName, goals: readonly RegionGoal[]): Promise<void> {
-  const { family, leases } = run
-  const stopped = goals.filter(isStopped)
-  if (family.settings.hooks[name] === undefined || stopped.length === 0) return
-  await inStep(run, name, async () => {
-    for (const { region, logins, generation } of stopped) {
-      const users = logins.map(({ user }) => user)
-      await leases.confirm([region.name])
-      await family.runHook(name, { region: region.name, users, generation: generation.id })
-    }
-  })
-}
-
-/**
- * Tells whether a Region's password is being changed, by this run or by an earlier run that didn't
- * finish.
- */
-function isChanged({ before, served, logins }: RegionGoal): boolean {
-  return before.changing !== null || !includesLogins(served, logins)
+async function bakeAndEnd(stage: Stage): Promise<void> {
+  const { family, request, goals, failures } = stage
+  const [failure] = failures.values()
+  const started = goals.filter((goal) => !failures.has(goal))
+  const bakeTimeMs = bakeTimeOf(family.settings, request)
+  if (bakeTimeMs > 0 && clustersOf(started.filter(isChanged)).length > 0) {
+    // The operator must hear of a stopped Region at once, so leave the wait to the next run.
+    if (failure) throw failure
+    await bake(stage, bakeTimeMs)
+  }
+  await recordEnd(stage, started)
+  stage.progress.ended.push(...started)
+  if (failure) throw failure
 }

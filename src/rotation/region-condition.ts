@@ -1,14 +1,13 @@
 // Whether a Region's applications work, or have to stop. The plan and the steps of a change both
 // ask here, so that they agree.
-import { sameUser } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
+import type { FamilySettings } from '../family/settings.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked } from '../hsm/listed-users.js'
 import { locationOf, type Target } from '../hsm/target.js'
-import type { Region } from '../regions/region.js'
-import { includesLogin } from '../regions/slots.js'
+import { losesPassword, type Region, servedLogins } from '../regions/region.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
-import { wasRefusedBy } from '../state/document.js'
+import { type RegionState, wasRefusedBy } from '../state/document.js'
 
 /** A Region with its clusters that have HSMs, and the lists of users that were read from them. */
 export interface ListedRegion {
@@ -23,18 +22,22 @@ export function mustStop(
   served: readonly Login[],
   next: readonly Login[],
 ): boolean {
-  const isReplaced = served.some(
-    (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
-  )
-  // If lockstep can't see a user's password, assume that the applications have a different one.
-  const isUnserved =
-    served.length < next.length || listed.region.secrets.some(({ login }) => login === null)
-  return isReplaced || isUnserved || isDown(listed, served)
+  return losesPassword(listed.region, served, next) || isDown(listed, served)
+}
+
+/** Tells whether a Region has HSMs, and nothing is known that keeps its applications from working. */
+export function isUp(settings: FamilySettings, listed: ListedRegion): boolean {
+  return listed.clusters.length > 0 && !isDown(listed, servedLogins(settings, listed.region))
 }
 
 /** Tells whether a Region's state says that its applications are stopped. */
 export function isStopped({ region }: ListedRegion): boolean {
   return region.state.document.changing?.stopped ?? false
+}
+
+/** Tells whether an earlier run had left a Region stopped when this run began. */
+export function wasStopped({ before }: { readonly before: RegionState }): boolean {
+  return before.changing?.stopped ?? false
 }
 
 /** Tells whether any target in a Region is known to refuse one of these logins. */

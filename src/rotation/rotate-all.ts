@@ -1,10 +1,14 @@
 import { LockstepError, orError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
+import { asksForPassphrase } from '../family/settings.js'
+import { readStatus } from '../regions/status.js'
+import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { runChange } from './run-change.js'
-import { type IdleResult, rotateIfDue } from './schedule.js'
+import { type IdleResult, rotateIfDue, runUnlessBlocked } from './schedule.js'
 
 /** What `rotate start --all` was asked to do. */
 export interface AllRequest extends Pick<ChangeRequest, 'reason' | 'asksForCurrent' | 'confirm'> {
@@ -26,11 +30,23 @@ export type FamilyResult = { readonly family: string } & (
 )
 
 /**
- * Rotates several families. An error in one family doesn't stop the others. After a signal, no
- * further family starts.
+ * Rotates several families. An error in one family doesn't stop the others, unless it leaves a
+ * Region stopped, or another run has taken the family over. Families often share their hooks, and a
+ * takeover may be a failover. So no further rotation begins then, and those under way pause. After
+ * a signal, no further family starts either.
  */
-export async function rotateAll(families: Families, request: AllRequest): Promise<FamilyResult[]> {
-  const ends = await families.inTurn((family, skip) => rotateOne(family, skip, request))
+export async function rotateAll(
+  families: Families,
+  { onEnd, ...request }: AllRequest,
+): Promise<FamilyResult[]> {
+  let trouble: string | null = null
+  const ends = await families.inTurn(async (family, skip) => {
+    const result = await rotateOne(family, { ...request, skip, troubleElsewhere: () => trouble })
+    const own = await findTrouble(family, skip, result)
+    trouble ??= own
+    onEnd?.(result)
+    return result
+  })
   return ends.map(({ family, result }) =>
     result instanceof LockstepError ? failed(family, result) : result,
   )
@@ -38,18 +54,45 @@ export async function rotateAll(families: Families, request: AllRequest): Promis
 
 async function rotateOne(
   family: OpenFamily,
-  skip: Skip,
-  { due, onEnd, ...request }: AllRequest,
+  { due, ...request }: AllRequest & { skip: Skip; troubleElsewhere(): string | null },
 ): Promise<FamilyResult> {
   const { name, everyMs } = family.settings
   if (due && !everyMs) return { family: name, outcome: 'unscheduled', error: null, status: null }
-  const own = { ...request, skip, action: 'rotate' as const }
-  const end = await orError<ChangeResult | IdleResult>(
-    due ? rotateIfDue(family, own) : runChange(family, own),
+  const end = await orError(
+    due
+      ? rotateIfDue(family, request)
+      : runUnlessBlocked(family, { ...request, action: 'rotate' }, request.troubleElsewhere),
   )
-  const result = end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
-  onEnd?.(result)
-  return result
+  return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
+}
+
+/** Returns why no other family may be stopped now that this one has ended, or null. */
+async function findTrouble(
+  family: OpenFamily,
+  skip: Skip,
+  result: FamilyResult,
+): Promise<string | null> {
+  const { name } = family.settings
+  if (result.error instanceof TakenOver) return `another run has taken over ${name}`
+  const stopped =
+    result.outcome === 'paused' ? result.stopped : await findLeftStopped(family, skip, result)
+  if (stopped.length === 0) return null
+  return `the applications of ${name} are stopped in ${formatList(stopped)}`
+}
+
+/** Returns the Regions that are stopped, except those in which another run is still at work. */
+async function findLeftStopped(
+  family: OpenFamily,
+  skip: Skip,
+  result: FamilyResult,
+): Promise<RegionName[]> {
+  // Don't ask for a passphrase just for this.
+  if (result.status === null && asksForPassphrase(family.settings)) return []
+  const status = result.status ?? (await orError(readStatus(family, skip)))
+  if (status instanceof LockstepError) return []
+  return status.regions
+    .filter(({ stopped, inUse }) => stopped && !inUse)
+    .map(({ region }) => region)
 }
 
 function failed(family: string, error: LockstepError): FamilyResult {

@@ -1,4 +1,4 @@
-import { LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { type Hint, LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import { type MistypedPassword, withSecondTry } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
@@ -6,9 +6,10 @@ import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import { readLogins } from '../family/given-passwords.js'
 import { SessionPool } from '../hsm/session-pool.js'
+import { failoverHints } from '../regions/advice/next-steps.js'
 import { readAdminPasswords } from '../regions/logins/admin-state.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
-import { statusOf } from '../regions/status.js'
+import { type Status, statusOf } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { type ConvergeResult, converge } from './converge.js'
@@ -37,7 +38,7 @@ export async function runChange(
   const client = await family.openClient(
     readableRegions(allRegions).flatMap(({ clusters }) => clusters),
   )
-  const sessions = new SessionPool(client, family.operator.signal)
+  const sessions = new SessionPool(client, family.operator)
   try {
     const { rules } = procedureFor(family)
     const plan = await planChange({
@@ -48,7 +49,8 @@ export async function runChange(
       sessions,
     })
     throwIfInterrupted(family.operator.signal)
-    const isConfirmed = await request.confirm(await summarizePlan(plan))
+    const summary = await summarizePlan(plan)
+    const isConfirmed = await request.confirm(summary)
     if (plan.obstacle) throw plan.obstacle
     if (!isConfirmed) {
       const nothing = { error: null, issues: [], working: [], stopped: [], undone: [] }
@@ -60,7 +62,7 @@ export async function runChange(
     const first = readPasswords(plan)
     await waitForAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
     const ending = await convergeWithSecondTry(plan, await first)
-    if (ending !== null) return resultOf(plan, ending)
+    if (ending !== null) return resultOf(plan, ending, summary.risk !== null)
   } finally {
     await sessions.close()
   }
@@ -85,37 +87,51 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
   })
 }
 
-function resultOf({ family, request, allRegions }: Plan, ending: ConvergeResult): ChangeResult {
+/** @param isRiskAccepted whether the plan warned of stopping Regions while others are skipped */
+function resultOf(plan: Plan, ending: ConvergeResult, isRiskAccepted: boolean): ChangeResult {
+  const { family, request, allRegions } = plan
   const { error, issues, undone, unreleased } = ending
-  // Another run has taken over. This run's copy of the state is outdated, and its operator
-  // shouldn't be told to resume.
-  if (error?.code === 'IN_USE')
-    throw error.withHints('To see how far it is:', family.commandLine('status'))
-
-  const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
-  const status = statusOf(family, new Map([...allRegions, ...silent]))
   const regions = readableRegions(allRegions)
   const stopped = regions.filter(({ state }) => state.document.changing?.stopped)
-  const working = regions.filter(({ name }) => ending.working.includes(name) && !silent.has(name))
-  // A failback may have left Regions pending or changing.
-  const isUnfinished = status.state === 'pending' || status.state === 'changing'
+  // If another run has taken over, this run's copy of the state is outdated, and its operator
+  // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
+  const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
+  const takeover = errors.find((one) => one?.code === 'IN_USE')
+  if (takeover) throw takeover.withHints('To see how far it is:', family.commandLine('status'))
+
+  const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
+  const status = statusOf(family, new Map([...allRegions, ...silent]), isRiskAccepted)
+  // A failback may have left Regions pending, changing or behind.
+  const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
   const isPartial = request.skip.names.length > 0 || issues.length > 0 || isUnfinished
-  const rehearseAgain = [
-    'After you have fixed the cause, rehearse again:',
-    family.repairCommand(request.skip, '--restart'),
-  ]
   const outcome = isPartial ? 'partial' : 'done'
   return {
     outcome: error ? 'paused' : outcome,
     error,
     issues,
-    working: working.map(({ name }) => name),
+    working: ending.working.filter((name) => !silent.has(name)),
     stopped: stopped.map(({ name }) => name),
     undone,
-    // After a failed `--restart`, suggest that command again. `rotate resume` wouldn't run the
-    // hooks in the remaining Regions.
-    status: error && request.restart ? { ...status, next: rehearseAgain } : status,
+    status:
+      error && silent.size === 0 ? { ...status, next: afterPause(plan, ending, status) } : status,
   }
+}
+
+/** Returns what to do after a pause, with what the run knows beyond the state. */
+function afterPause(
+  { family, request, rules }: Plan,
+  ending: ConvergeResult,
+  status: Status,
+): Hint[] {
+  const failover = rules.hasApplications ? failoverHints(family, ending.silent) : []
+  // `rotate resume` wouldn't run the hooks in the remaining Regions.
+  if (request.restart) {
+    const rehearsal = family.repairCommand(request.skip, '--restart')
+    return [...failover, 'After you have fixed the cause, rehearse again:', rehearsal]
+  }
+  // If only the last logins have failed, the state shows nothing left to do.
+  const check = ['To see whether every Region works:', family.commandLine('check')]
+  return [...failover, ...(status.next.length > 0 ? status.next : check)]
 }
 
 /** Asks again for the mistyped password: the users' current one, or else the admin's. */
@@ -144,7 +160,8 @@ async function readPasswords(
   const { family, regions } = plan
   const region = regions[0]?.region.name
   const adminPasswords: Secret[] = []
-  for (const { cluster, adminState } of regions.flatMap(({ listings }) => listings))
+  const changed = expectedStages(plan).flat()
+  for (const { cluster, adminState } of changed.flatMap(({ listings }) => listings))
     adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
   const current =
     known.current ?? (await readLogins(family, plan.currentSources, 'current', region))

@@ -2,17 +2,19 @@
 
 import { LockstepError } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
-import { formatMinute } from '../common/text.js'
+import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { readableRegions, readRegions } from '../regions/region.js'
+import { changeHints } from '../regions/advice/next-steps.js'
+import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
 import { type Status, statusOf } from '../regions/status.js'
 import type { RegionState } from '../state/document.js'
-import { hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
-import type { ChangeRequest, ChangeResult } from './change.js'
+import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
+import { isStaged } from './plan/stages.js'
 import { runChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
-export type JobRequest = Pick<ChangeRequest, 'skip' | 'reason' | 'confirm'>
+export type JobRequest = Pick<ChangeRequest, 'skip' | 'reason' | 'confirm' | 'troubleElsewhere'>
 
 /**
  * The result of a job that has written nothing. If it's `blocked`, `status.next` says what a person
@@ -48,7 +50,7 @@ const MAX_EARLY_MS = 60 * 60_000
  */
 export async function rotateIfDue(
   family: OpenFamily,
-  { skip = Skip.NOTHING, reason, confirm }: JobRequest,
+  { skip = Skip.NOTHING, reason, confirm, troubleElsewhere = () => null }: JobRequest,
 ): Promise<ChangeResult | IdleResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
@@ -64,7 +66,7 @@ export async function rotateIfDue(
   const isResuming = states.some(isUnfinished)
 
   function blocked(why: string): IdleResult {
-    const byHand = ['To rotate now:', family.commandLine('rotate start', ...skip.flags)]
+    const byHand = changeHints({ family, allRegions }, 'rotate by hand', 'rotate start', undefined)
     const next = status.state === 'current' ? byHand : status.next
     return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
   }
@@ -79,8 +81,45 @@ export async function rotateIfDue(
   if (attempts >= MAX_ATTEMPTS)
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
+  const isAnyStopped = status.regions.some(({ stopped }) => stopped)
+  // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone.
+  const only = isAnyStopped && skip.regions.length > 0 && isStaged(family.settings) ? [] : undefined
   const action = isResuming ? 'repair' : 'rotate'
-  return runChange(family, { action, attempt: attempts + 1, skip, reason, confirm }, allRegions)
+  const request = {
+    action,
+    attempt: attempts + 1,
+    only,
+    skip,
+    reason,
+    confirm,
+    troubleElsewhere,
+  } as const
+  function objectTo({ risk }: PlanSummary): string | null {
+    if (risk === null) return isAnyStopped ? null : troubleElsewhere()
+    return `it would stop the applications in ${formatList(risk.stops)} while ${formatList(risk.down)} may be down`
+  }
+  return runUnlessBlocked(family, request, objectTo, allRegions)
+}
+
+/**
+ * Works like `runChange`, but ends as `blocked`, without showing the plan, if `objectTo` returns a
+ * reason against it.
+ */
+export async function runUnlessBlocked(
+  family: OpenFamily,
+  request: ChangeRequest,
+  objectTo: (plan: PlanSummary) => string | null,
+  alreadyRead?: RegionsByName,
+): Promise<ChangeResult | IdleResult> {
+  let reason: string | null = null
+  async function confirm(plan: PlanSummary): Promise<boolean> {
+    reason = plan.obstacle ? null : objectTo(plan)
+    return reason === null && request.confirm(plan)
+  }
+  const result = await runChange(family, { ...request, confirm }, alreadyRead)
+  return reason === null
+    ? result
+    : { outcome: 'blocked', reason, error: null, status: result.status }
 }
 
 /**
@@ -105,10 +144,8 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
     // Resume only if a job's decision is still the latest. A person may have made a newer decision
     // while skipping the Region in which the job had stopped.
     const history = mergeHistories(states)
-    const isOfJob = unfinished.every(
-      (state) => state.attempts > 0 && hasSameDecision(state, history),
-    )
-    return isOfJob ? null : 'a change that a person began is unfinished'
+    const isOfJob = unfinished.every((state) => awaitsJob(state) && hasSameDecision(state, history))
+    return isOfJob ? null : 'a change is unfinished that a person began, or took over from a job'
   }
   if (status.state === 'empty') {
     // A first rotation needs the current password from a secret. Without it, there would be no

@@ -66,6 +66,11 @@ export function isUnfinished(state: RegionState): boolean {
   return state.changing !== null || isPending(state)
 }
 
+/** Tells whether a job has left a change unfinished in a Region, so that the next job resumes it. */
+export function awaitsJob(state: RegionState): boolean {
+  return isUnfinished(state) && state.attempts > 0
+}
+
 /** Tells whether two histories end with the same decision. */
 export function hasSameDecision(one: History, other: History): boolean {
   const [a, b] = [one.decisions.at(-1), other.decisions.at(-1)]

@@ -5,6 +5,9 @@ import type { RegionName } from '../common/ids.js'
 import type { StateBackend, Version } from './backend.js'
 import { copyState, emptyState, formatState, parseState, type RegionState } from './document.js'
 
+/** Thrown if another run has taken a lease that this run had. */
+export class TakenOver extends LockstepError {}
+
 /** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
 export class StoredState {
   /** The parsed state. Empty if the stored one is damaged, which the first update then replaces. */
@@ -96,6 +99,6 @@ export class StoredState {
         ['Try again.'],
       )
     }
-    throw new LockstepError('IN_USE', `another run has taken over in ${this.region}`)
+    throw new TakenOver('IN_USE', `another run has taken over in ${this.region}`)
   }
 }

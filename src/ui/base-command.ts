@@ -273,15 +273,17 @@ export abstract class BaseCommand extends Command {
   }
 
   /**
-   * Asks the run to stop at the next safe point. Only a second Ctrl-C exits at once. Other signals
+   * Asks the run to cancel, and leave applications working. Only a second Ctrl-C exits at once. Other signals
    * don't count, because a single `systemctl stop` or a closed terminal sends several of them.
    */
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
     const { hasBegun } = this.operator.progress
     if (signal === 'SIGINT') this.#ctrlCs += 1
     if (hasBegun && !this.#stop.signal.aborted) {
-      const hint = signal === 'SIGINT' ? ' To exit now, press Ctrl-C again.' : ''
-      this.operator.note(`Stopping after the current command.${hint}`)
+      const hint = signal === 'SIGINT' ? ' A second Ctrl-C exits now, and leaves them stopped.' : ''
+      this.operator.note(
+        `Canceling. If applications are stopped, lockstep starts them first.${hint}`,
+      )
     }
     this.#stop.abort(signal)
     if (this.#ctrlCs < 2) return
@@ -290,7 +292,7 @@ export abstract class BaseCommand extends Command {
     this.#writeTranscript()
     if (hasBegun)
       this.operator.note(
-        'Exited in the middle of a change. To see how far it got:',
+        'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
         '  lockstep status',
       )
     await this.operator.endProgress()

@@ -1,4 +1,4 @@
-import type { RunEvent, Step, UserOnHsms } from '../common/operator.js'
+import type { RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
 import { printable } from '../common/printable.js'
 import { firstLine, formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
@@ -40,8 +40,10 @@ export class Progress {
   /** The titles of the stages that haven't started. */
   #upcoming: readonly string[] = []
   /** The stage that is running, with the lines of its steps so far. */
-  #stage: { title: string; regions: string; lines: string[] } | null = null
+  #stage: { title: string; hasOneRegion: boolean; lines: string[] } | null = null
   #step: Step | null = null
+  /** The title of the step that is running, or has run last. */
+  #title = ''
   /** The current step's last event for each user on each HSM or cluster, keyed by `#subjectOf`. */
   readonly #latest = new Map<string, HsmEvent>()
   /** The utility's last command in the current step, such as `syncUser 6 1`, by the same keys. */
@@ -83,7 +85,7 @@ export class Progress {
       case 'stage-ended':
         return this.#endStage(event.undone ? marks().warning : marks().ok)
       case 'step-started':
-        return this.#startStep(event.step)
+        return this.#startStep(event)
       case 'step-ended':
         return this.#endStep(marks().ok)
       case 'write':
@@ -111,9 +113,9 @@ export class Progress {
         return describeUndo(event.message)
       case 'step-started':
         // Most repairs and failovers have nothing to publish.
-        return event.step === 'publish' ? null : TITLES[event.step]
+        return event.step === 'publish' ? null : this.#title
       case 'step-ended':
-        return verbose && event.step !== 'publish' ? `${TITLES[event.step]}: done` : null
+        return verbose && event.step !== 'publish' ? `${this.#title}: done` : null
       case 'wait-started':
         return describeWait(event.what, Date.parse(event.until))
       case 'published':
@@ -130,7 +132,7 @@ export class Progress {
   runningLines(): string[] {
     const waits = [...this.#waits].map(([what, until]) => describeWait(what, until))
     // The title of `publish` is left out, because not every family has a secret.
-    const step = this.#step === null || this.#step === 'publish' ? [] : [TITLES[this.#step]]
+    const step = this.#step === null || this.#step === 'publish' ? [] : [this.#title]
     const targets = [...this.#latest.values()].map((event) => this.#describe(event))
     const lines = [...(this.#stage?.lines ?? []), ...step, ...targets, ...waits]
     const [title, ...details] = this.#stage ? [this.#stage.title, ...lines] : lines
@@ -153,7 +155,7 @@ export class Progress {
 
   #startStage({ stage, regions, later }: StageEvent): void {
     const [title = '', ...upcoming] = titlesOf([regions, ...later], stage)
-    this.#stage = { title, regions: formatList(regions), lines: [] }
+    this.#stage = { title, hasOneRegion: regions.length === 1, lines: [] }
     this.#upcoming = upcoming
   }
 
@@ -164,12 +166,14 @@ export class Progress {
     return [`${mark} ${title}`, ...lines.map((line) => `  ${line}`)]
   }
 
-  #startStep(step: Step): string[] {
+  #startStep({ step, region }: StepScope): string[] {
     // A failed step sends no `step-ended`, so a step that is still open here has failed.
     this.#endStep(marks().failed)
     this.hasBegun = true
     this.#step = step
-    return isHook(step) ? [`Running ${step} for ${this.#stage?.regions}`] : []
+    const isPlain = region === undefined || this.#stage?.hasOneRegion
+    this.#title = isPlain ? TITLES[step] : `${region}: ${TITLES[step]}`
+    return isHook(step) ? [`Running ${step} for ${region}`] : []
   }
 
   /**
@@ -185,11 +189,11 @@ export class Progress {
     this.#published = []
     if (step === null) return []
     if (this.#stage === null)
-      return [`${mark} ${TITLES[step]}`, ...details.map((line) => `  ${line}`)]
+      return [`${mark} ${this.#title}`, ...details.map((line) => `  ${line}`)]
 
     // If `set` or `publish` succeeded, the lines for its HSMs or secrets make its title needless.
     const isImplied = (step === 'set' || step === 'publish') && mark === marks().ok
-    this.#stage.lines.push(...details, ...(isImplied ? [] : [`${mark} ${TITLES[step]}`]))
+    this.#stage.lines.push(...details, ...(isImplied ? [] : [`${mark} ${this.#title}`]))
     return []
   }
 

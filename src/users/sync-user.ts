@@ -80,7 +80,7 @@ export interface SyncResult {
  * @throws {LockstepError} only if no HSM has changed
  */
 export async function syncUser(clones: OpenClones, request: SyncRequest): Promise<SyncResult> {
-  const sessions = new SessionPool(clones.client, clones.operator.signal)
+  const sessions = new SessionPool(clones.client, clones.operator)
   try {
     const { plan } = await planSync(clones, request, sessions, new SyncAdmins(clones, request))
     await sessions.close()

@@ -8,7 +8,6 @@ import { openClones } from '../../src/users/clones.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
-import { failOverOne } from '../world/failover.js'
 import {
   A,
   ADMIN,
@@ -21,6 +20,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { keysOf, signerOf } from '../world/signers.js'
 import { rotated, World } from '../world/world.js'
 

@@ -263,8 +263,8 @@ async function openFleet({
     'admin-password': 'env:ADMIN',
     state: 'secretsmanager:lockstep/{family}',
     secret: 'hsm/{family}',
-    'before-change': 'for region in $LOCKSTEP_REGIONS; do touch stopped-$region; done',
-    'after-change': 'for region in $LOCKSTEP_REGIONS; do touch started-$region; done',
+    'before-change': 'touch stopped-$LOCKSTEP_REGION',
+    'after-change': 'touch started-$LOCKSTEP_REGION',
   }
   const latencies = { latencyMs: HSM_MS, awsDelayMs: AWS_MS }
   const fleet = await simulate({ version: 1, families: simulated, secrets, ...latencies })

@@ -5,7 +5,7 @@ import { isoTime } from '../../src/common/clock.js'
 import { CommandLine } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
-import { failBack } from '../../src/dr/failback.js'
+import type { Failback } from '../../src/dr/failback.js'
 import type { Failover } from '../../src/dr/failover.js'
 import {
   addRun,
@@ -26,7 +26,6 @@ import { expectScreen } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { skipping } from '../helpers/skip.js'
 import { HSM_WRITES } from '../world/calls.js'
-import { type FailoverFlags, failOverOne } from '../world/failover.js'
 import {
   A,
   ADMIN,
@@ -42,12 +41,13 @@ import {
   US,
   USER,
 } from '../world/layout.js'
+import { type FailoverFlags, failBackOne, failOverOne } from '../world/recovery.js'
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
 const NEXT = {
   again: new CommandLine(`lockstep dr failover payments --lost ${US}`),
-  failback: new CommandLine('lockstep dr failback payments'),
+  failback: new CommandLine(`lockstep dr failback payments --to ${US}`),
 }
 const MINUTE = 60_000
 const TWO_BY_TWO = [US, EU].map((region) => ({ region, hsms: 2 }))
@@ -68,6 +68,12 @@ async function loseSource(world: World, request: Partial<FailoverFlags> = {}): P
   )
   expect(world.calls.matching({ region: US })).toEqual([])
   return failover
+}
+
+/** Brings the source's Region back, and fails back to it. */
+function returnSource(world: World, takeOver = false): Promise<Failback> {
+  world.setLost(US, false)
+  return world.run((family) => failBackOne(family, { to: [US], takeOver, confirm: world.confirm }))
 }
 
 /** Kills a rotation whose first command for this Region is still on its way. */
@@ -154,6 +160,14 @@ describe('dr failover', () => {
     expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
   })
 
+  test('a failover starts a stopped Region although before-change fails', async () => {
+    const world = await rotated({ hooks: true })
+    world.calls.at({ name: 'after-change', region: EU }, 'kill-before')
+    await world.startChange('rotate').stopped()
+    world.calls.at({ name: 'before-change' }, 'deny', 'always')
+    expect([(await loseSource(world)).outcome, world.runs(EU)]).toEqual(['done', true])
+  })
+
   test("a failover takes a running rotation's leases, so that it can't stop the remaining Regions", async () => {
     const world = await rotated({ hooks: true, settings: { bakeTimeMs: 10 * MINUTE } })
     const rotation = world.startChange('rotate')
@@ -221,10 +235,9 @@ describe('dr failover', () => {
   test('a failover goes back to a password that a person has named, and not to the one before it', async () => {
     const world = await rotated({ secrets: 'none' })
     world.hsms.setPassword(USER, OTHER, US)
-    world.calls.at({ name: 'setPassword' }, 'signal')
-    await world.change('rotate', {
-      currentPasswords: [{ user: null, source: world.sourceOf(OTHER) }],
-    })
+    world.calls.at({ name: 'setPassword' }, 'kill-after')
+    const currentPasswords = [{ user: null, source: world.sourceOf(OTHER) }]
+    await world.startChange('rotate', { currentPasswords }).stopped()
     expect((await loseSource(world)).outcome).toBe('done')
     expect(world.hsms.accept(USER, OTHER, EU)).toBe(true)
   })
@@ -362,10 +375,7 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   await world.time.pass(10 * MINUTE)
   world.hsms.add(C)
   const second = await record('failover', () => loseSource(world))
-  world.setLost(US, false)
-  const back = await record('failback', () =>
-    world.run((family) => failBack(family, { confirm: world.confirm })),
-  )
+  const back = await record('failback', () => returnSource(world))
   expectScreen('failback.txt', renderFailbacks([back.result]))
 
   const rehearsal = { ...first.run, dryRun: true, startedAt: isoTime(0) }
@@ -397,15 +407,57 @@ describe('dr failback', () => {
     const world = await rotated({ hooks: true })
     await killInStage(world, US)
     await loseSource(world)
-    world.setLost(US, false)
     await world.time.pass(20 * MINUTE)
-    const { outcome, check } = await world.run((family) =>
-      failBack(family, { confirm: world.confirm }),
-    )
+    const { outcome, check } = await returnSource(world)
     expect(outcome).toBe('partial')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
     expect(check?.findings[0]?.next.map(String)).toContain('lockstep rotate resume payments')
+  })
+
+  test('a failback to a Region that works sends no write, and needs no admin', async () => {
+    const world = await rotated({ ...COLD, hooks: true })
+    await loseSource(world, { skip: skipping(AP) })
+    expect((await returnSource(world)).change?.outcome).toBe('done')
+    expect([world.hooks, world.calls.hsmWrites]).toEqual([[], []])
+    expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
+  })
+
+  test("a failback doesn't stop a Region that has missed a rotation, and may have the traffic", async () => {
+    const world = await rotated({ hooks: true })
+    await world.change('rotate', { skip: skipping(EU) })
+    world.hooks.length = 0
+    expect([(await returnSource(world)).outcome, world.hooks]).toEqual(['partial', []])
+  })
+
+  test('a failback brings a cold Region along, and a returning one whose user is locked', async () => {
+    const world = await rotated({ hooks: true, clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
+    await world.change('rotate', { skip: skipping(AP) })
+    world.hsms.lock(USER, US)
+    expect((await returnSource(world)).outcome).toBe('done')
+    expect([world.runs(US), world.state(AP)?.serving]).toEqual([true, world.state(EU)?.serving])
+  })
+
+  test('without a secret, a failback refuses to leave the Regions on different passwords', async () => {
+    const world = await rotated({ secrets: 'none', hooks: true })
+    await killInStage(world, US)
+    await loseSource(world)
+    world.hooks.length = 0
+    const { code, hints } = await errorOf(returnSource(world, true))
+    expect([code, String(hints[1]), world.hooks]).toEqual([
+      'UNFINISHED_CHANGE',
+      'lockstep rotate resume payments',
+      [],
+    ])
+  })
+
+  test.each([
+    ['the family lacks', 'eu-north-1' as typeof EU, []],
+    ['is skipped', EU, [EU]],
+  ])('--to is a usage error for a Region that %s', async (_, region, skipped) => {
+    const world = new World()
+    const request = { to: [region], skip: skipping(...skipped), confirm: world.confirm }
+    expect((await errorOf(world.run((family) => failBackOne(family, request)))).code).toBe('USAGE')
   })
 
   test("a failback doesn't restart a Region whose standby user was being changed", async () => {
@@ -413,9 +465,7 @@ describe('dr failback', () => {
     const world = await rotated({ alternate: true, hooks: true, keys })
     await killInStage(world, EU)
     await loseSource(world)
-    world.setLost(US, false)
-    const request = { confirm: world.confirm, takeOver: true }
-    expect((await world.run((family) => failBack(family, request))).outcome).toBe('partial')
+    expect((await returnSource(world, true)).outcome).toBe('partial')
     expect(world.hooks).toEqual([])
   })
 
@@ -423,9 +473,12 @@ describe('dr failback', () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { pauseBefore: EU })
     world.hsms.lock(USER, AP)
-    const { status } = (await world.run((family) => failBack(family, { confirm: world.confirm })))
-      .change
-    expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'current'])
+    const { change } = await returnSource(world)
+    expect(change?.status.regions.map(({ state }) => state)).toEqual([
+      'current',
+      'pending',
+      'current',
+    ])
     expect(world.works(AP)).toBe(true)
   })
 
@@ -436,7 +489,7 @@ describe('dr failback', () => {
     const world = await rotated({ utility, keys: [{ label: 'new', owner: USER }] })
     await world.change('rotate', { skip: skipping(US) })
     for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
-    const failback = await world.run((family) => failBack(family, { confirm: world.confirm }))
+    const failback = await returnSource(world)
     const { check } = failback
     expect(renderFailbacks([failback]).includes(`Don't move traffic to ${US}`)).toBe(
       codes.length > 0,

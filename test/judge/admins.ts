@@ -71,7 +71,7 @@ export class Admins {
       this.fail(3, `run ${run.process.pid} is done, but the admin's secret in ${region} is old`)
   }
 
-  /** Exempt: an HSM that has joined with older passwords of the admins must be replaced. */
+  /** Exception "stranded-hsm": an HSM that has joined with older passwords of the admins must be replaced. */
   findStranded(): PlacedHsm[] {
     return [...this.#strays].filter(
       ({ region, clusterId }) =>
@@ -81,7 +81,7 @@ export class Admins {
     )
   }
 
-  /** Exempt: a cold cluster can't be asked, so a wrong `admin-password` is adopted for it. */
+  /** Exception "cold-admin": a cold cluster can't be asked, so a wrong `admin-password` is adopted for it. */
   hasAdoptedWrong(region: string, clusterId: ClusterId): boolean {
     const wasCold = this.world.hsms.in(clusterId).every((hsm) => this.#addedAt.has(hsm))
     const known = this.#knownOn(region, clusterId)

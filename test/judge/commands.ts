@@ -1,19 +1,18 @@
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { LockstepError } from '../../src/common/errors.js'
-import type { ClusterId } from '../../src/common/ids.js'
+import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
-import { failBack } from '../../src/dr/failback.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
-import { rotateIfDue } from '../../src/rotation/schedule.js'
+import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
 import { noticeOf } from '../../src/ui/views/results.js'
 import { skipping } from '../helpers/skip.js'
-import { failOverOne } from '../world/failover.js'
 import type { Process } from '../world/process.js'
-import type { World } from '../world/world.js'
+import { failBackOne, failOverOne } from '../world/recovery.js'
 import type { Log } from './log.js'
+import { rotateWithNeighbor, type Surroundings } from './neighbor.js'
 
 /** A command with its flags. */
 export interface CommandLine
@@ -22,6 +21,10 @@ export interface CommandLine
   readonly command: ChangeRequest['action'] | 'check' | 'failback' | 'job' | 'admin'
   /** For a failover, the Regions among these are the lost ones. */
   readonly skip: readonly string[]
+  /** The Regions of a failback's `--to`. */
+  readonly to?: readonly RegionName[]
+  /** For a job with `--all`: whether another family comes before or after the story's. */
+  readonly neighbor?: 'before' | 'after' | undefined
   /** The passwords of `--current-password`. */
   readonly current?: readonly Login[]
   readonly wrongAdmin?: boolean
@@ -37,6 +40,8 @@ export interface Run extends CommandLine {
   readonly process: Process<Claims | Error>
   /** Milliseconds since 1970. */
   readonly startedAt: number
+  /** The plans that it has shown. */
+  readonly plans: readonly PlanSummary[]
 }
 
 /** What a command has said in the end. The lists have Regions. */
@@ -52,20 +57,28 @@ export interface Claims {
   readonly shown: unknown
 }
 
-/** Calls the function that the real command calls. */
+/**
+ * Calls the function that the real command calls.
+ * @param plans gets each plan that the command shows
+ */
 export async function runCommand(
-  world: World,
+  surroundings: Surroundings,
   family: OpenFamily,
   line: CommandLine,
+  plans: PlanSummary[],
 ): Promise<Claims> {
+  const { world } = surroundings
   const { command, retry, adminLogin, current = [], answersAfterMs } = line
   const skip = skipping(...line.skip)
   const request = {
     ...line,
     skip,
     asksPerson: answersAfterMs !== undefined,
-    confirm: (plan: PlanSummary) =>
-      family.clock.wait(answersAfterMs ?? 0).then(() => world.confirm(plan)),
+    async confirm(plan: PlanSummary) {
+      plans.push(plan)
+      await family.clock.wait(answersAfterMs ?? 0)
+      return world.confirm(plan)
+    },
     currentPasswords: current.map(({ user, password }) => {
       return { user: user.name, source: world.sourceOf(password) }
     }),
@@ -76,7 +89,9 @@ export async function runCommand(
     case 'admin':
       return claimsOf(await rotateAdmins(family, request), null)
     case 'job': {
-      const result = await rotateIfDue(family, request)
+      const result: ChangeResult | IdleResult = line.neighbor
+        ? await rotateWithNeighbor(surroundings, family, request)
+        : await rotateIfDue(family, request)
       if (!('reason' in result)) return claimsOf(result, null)
       return {
         ...claimsOf(null, null),
@@ -85,8 +100,21 @@ export async function runCommand(
       }
     }
     case 'failback': {
-      const result = await failBack(family, request)
-      return claimsOf(result.change, result.check, ['skipped', 'pending', 'changing'])
+      const result = await failBackOne(family, { ...request, to: line.to ?? [] })
+      const claims = claimsOf(result.change, result.check, [
+        'skipped',
+        'pending',
+        'changing',
+        'behind',
+      ])
+      // It says nothing new of a Region that it has left alone, beyond what its check has found.
+      const staged = stagedRegions(family.clock as Process)
+      const repaired = claims.repaired.filter((region) => staged.includes(region))
+      return {
+        ...claims,
+        repaired,
+        withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
+      }
     }
     case 'failover': {
       const places = { lost: skip.regions, skip: skipping(...skip.hsms) }
@@ -117,6 +145,8 @@ export function formatCommand(line: CommandLine, log: Log): string {
     ...current.map(
       ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
     ),
+    line.to && `--to ${line.to}`,
+    line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,
     line.restart && '--restart',
     line.retry && '--retry',
@@ -148,13 +178,15 @@ function claimsOf(
     error: change?.error ?? null,
     repaired,
     withKeys: change?.issues.length === 0 ? repaired : [],
-    working: [
-      ...checked.filter(({ works }) => works).map(nameOf),
-      ...(change?.error ? change.working : []),
-    ],
+    // If a check follows a change, the screen shows only what the check has found.
+    working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
     shown: [check, change, change && noticeOf(change)],
   }
+}
+
+function stagedRegions({ events }: Process): string[] {
+  return events.flatMap((event) => (event.type === 'stage-started' ? event.regions : []))
 }
 
 function nameOf({ region }: { readonly region: string }): string {

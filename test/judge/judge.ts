@@ -1,16 +1,19 @@
 import { LockstepError } from '../../src/common/errors.js'
+import { groupBy } from '../../src/common/maps.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { Login } from '../../src/common/password.js'
 import type { Secret } from '../../src/common/secret.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
-import { type Call, HSM_WRITES } from '../world/calls.js'
+import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import { ADMIN_SECRET, ADMIN_STATE, FIRST_PASSWORD, isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { Admins } from './admins.js'
 import type { Claims, Run } from './commands.js'
+import { Intentions } from './intentions.js'
 import type { Log } from './log.js'
 import { MAX_READ_LAG_MS, Refusals } from './refusals.js'
+import { Restarts } from './restarts.js'
 import { Schedule } from './schedule.js'
 import { Stages } from './stages.js'
 import { Takeovers } from './takeovers.js'
@@ -18,7 +21,7 @@ import type { Verdict } from './verdict.js'
 
 /**
  * Watches every call of a story, and compares what lockstep does and says with what the HSMs have.
- * Each comment that begins with "Exempt" is a line of docs/limits.md.
+ * A comment names each exception and gives its reason, and docs/limits.md has a line with that name.
  */
 export class Judge {
   verdict: Verdict | null = null
@@ -31,6 +34,8 @@ export class Judge {
   /** The Regions whose applications lockstep has stopped, and not started again. */
   readonly #stopped = new Set<string>()
   readonly admins: Admins
+  readonly restarts: Restarts
+  readonly intentions: Intentions
   readonly #refusals: Refusals
   readonly #takeovers: Takeovers
   readonly #schedule: Schedule
@@ -47,7 +52,9 @@ export class Judge {
       writerOf: (region: string) => this.#writers.get(region)?.pid,
       isExcused: (region: string) => world.hsms.in(region).some((hsm) => this.#meddledAt.has(hsm)),
     }
-    this.#stages = new Stages(world, witness, (reason) => this.fail(8, reason))
+    this.#stages = new Stages(world, witness, (promise, reason) => this.fail(promise, reason))
+    this.restarts = new Restarts(world, (reason) => this.fail(9, reason))
+    this.intentions = new Intentions(world, (reason) => this.fail('of the command', reason))
     this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
   }
 
@@ -59,7 +66,7 @@ export class Judge {
     for (const process of this.world.processes) process.kill()
   }
 
-  /** Exempt: what others change, an HSM that is new, and one that is skipped, until the next repair. */
+  /** Exception "until-repair": what others change, an HSM that is new, and one that is skipped, until the next repair. */
   excuse(place?: string): void {
     for (const hsm of this.world.hsms.in(place)) this.#meddledAt.set(hsm, this.world.time.now())
   }
@@ -73,16 +80,19 @@ export class Judge {
     this.#refusals.arrived(call, run)
     if (isAdmin(user) || secret === ADMIN_STATE || secret === ADMIN_SECRET)
       this.admins.arrived(call, run)
-    else if (call.regions) this.#hookRan(call)
+    else if (isHook(call)) this.#hookRan(call)
     else if (HSM_WRITES.includes(name)) this.#hsmWritten(call, run)
     else if (name === 'PutSecretValue') this.#secretWritten(call, run)
     this.#stages.arrived(call, run)
+    this.restarts.arrived(call, run)
+    this.intentions.arrived(call, run)
   }
 
   /** Promise 3: "verified" follows a login that has come after the run's last write there. */
   reported(event: RunEvent, run: Run): void {
     const { pid } = run.process
     this.#stages.reported(event, run)
+    this.restarts.reported(event, run)
     if (event.type !== 'verified' && event.type !== 'accepted') return
     for (const hsmId of event.hsmIds) {
       const last = this.world.calls.all.findLast(
@@ -97,6 +107,7 @@ export class Judge {
   /** Judges what a run has returned or thrown. */
   ended(run: Run, result: Claims | Error): void {
     this.#refusals.ended(run)
+    this.restarts.ended(run)
     if (result instanceof LockstepError) return
     if (result instanceof Error) {
       this.fail(4, `run ${run.process.pid} has crashed: ${result.stack}`)
@@ -106,7 +117,7 @@ export class Judge {
       for (const region of result.repaired) this.admins.requireRotated(region, run)
       return
     }
-    this.#stages.ended(run, result)
+    this.#schedule.ended(run, result)
     for (const region of result.withKeys) this.#requireKeys(region, run)
     for (const region of result.repaired) this.#requireRepaired(region, run)
     for (const region of result.working) this.#requireWorking(region, run)
@@ -117,7 +128,7 @@ export class Judge {
   /** Tells whether an HSM would accept these logins. */
   accepts(hsm: PlacedHsm, logins: readonly Login[]): boolean {
     const { hsms } = this.world
-    // Exempt: a login may succeed although one HSM of the cluster would refuse it.
+    // Exception "hidden-refusal": a login may succeed although one HSM of the cluster would refuse it.
     const asked =
       hsms.fleet.switches.cliLoginRefusedByOne === 'success' ? hsms.in(hsm.clusterId) : [hsm]
     return logins.every(({ user, password }) =>
@@ -125,14 +136,14 @@ export class Judge {
     )
   }
 
-  #hookRan({ name, pid, regions = [] }: Call): void {
-    for (const region of regions) {
-      if (name === 'after-change') this.#stopped.delete(region)
-      // Exempt: a hook of a run that was taken over can still finish.
-      if (this.#writers.get(region)?.pid !== pid) this.excuse(region)
-      else if (name === 'before-change') this.#stopped.add(region)
-      else this.#requireAccepted(1, region, this.world.applications.running.get(region) ?? [])
-    }
+  #hookRan({ name, pid, region = '', outcome }: Call): void {
+    const hasStarted = name === 'after-change' && outcome === 'done'
+    if (hasStarted) this.#stopped.delete(region)
+    // Exception "late-hook": a hook of a run that was taken over can still finish.
+    if (this.#writers.get(region)?.pid !== pid) this.excuse(region)
+    else if (name === 'before-change') this.#stopped.add(region)
+    else if (hasStarted)
+      this.#requireAccepted(1, region, this.world.applications.running.get(region) ?? [])
   }
 
   #hsmWritten({ region = '', hsmIds = [], user = '', pid }: Call, run: Run): void {
@@ -165,7 +176,7 @@ export class Judge {
     if (!state?.changing?.stopped && this.#stopped.has(region))
       this.fail(promise, `the applications in ${region} are stopped, but its state doesn't say so`)
 
-    // Exempt: with `alternate`, only the served user is repaired, and the standby's password may be dropped.
+    // Exception "idle-user": with `alternate`, only the served user is repaired, and the standby's password may be dropped.
     const users = world.settings.alternate ? served.map(({ user }) => user) : world.settings.users
     for (const hsm of this.#unexcused(region)) {
       for (const { name } of users) {
@@ -194,7 +205,31 @@ export class Judge {
     for (const hsm of this.world.hsms.in(region))
       if (!this.#wasMeddledIn(run, hsm)) this.#meddledAt.delete(hsm)
     this.#requireAccepted(3, region, this.#wanted(region))
-    if (this.#isUntouched(region, run)) this.#requireCurrent(region)
+    if (run.command !== 'failback') this.#requireLastContact(region, run)
+    if (!this.#isUntouched(region, run)) return
+    this.#requireCurrent(region)
+    this.intentions.repaired(region, run)
+  }
+
+  /**
+   * Promise 3: a Region's HSMs have answered the run's last call, and have accepted a login since the
+   * run started the applications there.
+   */
+  #requireLastContact(region: string, { process: { pid } }: Run): void {
+    const calls = this.world.calls.matching({ pid, region })
+    // A failed ping only shows that a session is gone.
+    const contacts = calls.filter(({ name, hsmIds }) => hsmIds && name !== 'ping')
+    const startedAt = calls.findLast(({ name }) => name === 'after-change')?.sentAt ?? 0
+    for (const [clusterId, own] of groupBy(contacts, (call) => call.clusterId)) {
+      if (!own.at(-1)?.isAnswered)
+        this.fail(3, `run ${pid} says that ${region} works, but ${clusterId} didn't answer`)
+      if (
+        !own.some(
+          (call) => call.name === 'login' && call.outcome === 'done' && call.sentAt > startedAt,
+        )
+      )
+        this.fail(3, `run ${pid} says that ${region} works, without a login after its after-change`)
+    }
   }
 
   /** Promise 3: "works" means that the run has logged in, and that applications could too. */
@@ -202,6 +237,7 @@ export class Judge {
     const { pid } = run.process
     const logins = this.world.calls.matching({ pid, name: 'login', region, outcome: 'done' })
     if (logins.length === 0) this.fail(3, `run ${pid} says without a login that ${region} works`)
+    this.#requireLastContact(region, run)
     if (!this.#isUntouched(region, run)) return
     const hsms = this.world.hsms
       .in(region)

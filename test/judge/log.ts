@@ -20,7 +20,7 @@ export class Log {
 
   /** Adds a call that has arrived, unless it only reads. */
   arrived(call: Call): void {
-    if (/^(Get|Describe|list|open|quorum)/.test(call.name)) return
+    if (/^(Get|Describe|list|open|quorum|ping)/.test(call.name)) return
     const { region = '', secret } = call
     const isState = secret === STATE || secret === ADMIN_STATE
     const state = isState ? ` (${this.#formatState(region, secret)})` : ''
@@ -28,8 +28,8 @@ export class Log {
   }
 
   /** For example `login app_crypto p2 eu-west-1 hsm-bbbbbbbbbbc`. */
-  formatCall({ name, user, password, secret, region, regions, hsmIds }: Call): string {
-    const words = [name, user, password && this.nameOf(password), secret, region, regions, hsmIds]
+  formatCall({ name, user, password, secret, region, hsmIds }: Call): string {
+    const words = [name, user, password && this.nameOf(password), secret, region, hsmIds]
     return words.filter((word) => word !== undefined).join(' ')
   }
 

@@ -21,6 +21,9 @@ export const MISHAPS: readonly ((trial: Trial) => void)[] = [
   restoreRoutes,
   addHsm,
   addHsm,
+  changeClusterState,
+  dropConnections,
+  dropConnections,
 ]
 
 /** Brings back all Regions and HSMs. */
@@ -28,6 +31,7 @@ export function restoreRoutes(trial: Trial): void {
   const { world, log } = trial
   log.say('all Regions and HSMs answer')
   for (const region of world.settings.regions) world.setLost(region, false)
+  world.hsms.clusterStates.clear()
   for (const hsm of world.hsms.all) activate(trial, hsm)
 }
 
@@ -59,6 +63,7 @@ function overwriteSecret(trial: Trial): string | null {
   const password = random.chance(0.3) ? random.pick(judge.handMade) : trial.inventPassword()
   log.say(`another tool puts ${name} with ${log.nameOf(password)} into the secret in ${region}`)
   world.overwriteSecret(region, password, name)
+  judge.intentions.overwritten(region)
   judge.excuse(region)
   return region
 }
@@ -118,6 +123,20 @@ function loseHsm({ world, random, log }: Trial): void {
   const { hsmId } = random.pick(world.hsms.all)
   log.say(`${hsmId} is cut off`)
   world.hsms.setReachable(hsmId, false)
+}
+
+/** The cluster's HSMs keep working meanwhile. */
+function changeClusterState({ world, random, log }: Trial): void {
+  const { clusterId } = random.pick(world.hsms.all)
+  const state = random.pick(['DEGRADED', 'MODIFY_IN_PROGRESS'])
+  log.say(`${clusterId} is ${state}`)
+  world.hsms.clusterStates.set(clusterId, state)
+}
+
+function dropConnections({ world, random, log }: Trial): void {
+  const isSilent = random.chance(0.5)
+  log.say(`all connections to the HSMs are dropped${isSilent ? ' without a word' : ''}`)
+  for (const process of world.processes) process.dropConnections(isSilent)
 }
 
 /** Adds an HSM, which starts a cold cluster, joins a running one, or replaces an HSM. */

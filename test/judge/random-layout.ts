@@ -32,7 +32,7 @@ export function randomLayout(random: Random): Layout {
     users: alternate || random.chance(0.25) ? [USER, SECOND_USER] : [USER],
     keys: alternate ? [key] : [],
     secrets: random.chance(0.7) ? 'regional' : random.pick(['none', 'none', 'empty']),
-    hooks: random.chance(0.7),
+    hooks: randomHooks(random, alternate),
     secondAdmin,
     ...(random.chance(0.06) && { quorum: 2 }),
     // An admin with MFA isn't rotated.
@@ -58,6 +58,11 @@ export function randomLayout(random: Random): Layout {
       cliLoginRefusedByOne: utility !== 'cmu' && random.chance(0.15) ? 'success' : 'failure',
     },
   }
+}
+
+/** Alternating users needn't stop, so such a family often has only `after-change`. */
+function randomHooks(random: Random, alternate: boolean): boolean | 'only-after' {
+  return alternate && random.chance(0.4) ? 'only-after' : random.chance(0.7)
 }
 
 /** Names the last Region alone, the last two together, or all in the reverse order. */

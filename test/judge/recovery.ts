@@ -1,5 +1,6 @@
 import { LockstepError } from '../../src/common/errors.js'
 import type { Login } from '../../src/common/password.js'
+import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
@@ -7,7 +8,7 @@ import type { Claims, CommandLine } from './commands.js'
 import { restoreRoutes } from './mishaps.js'
 import { MAX_READ_LAG_MS } from './refusals.js'
 import { EVERY_MS } from './schedule.js'
-import type { Trial } from './trial.js'
+import { MAX_HOOK_MS, type Trial } from './trial.js'
 
 /** Ends a story. Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
 export async function recover(trial: Trial): Promise<void> {
@@ -32,7 +33,7 @@ export async function recover(trial: Trial): Promise<void> {
 
 async function requireReady(trial: Trial): Promise<void> {
   const { world, judge } = trial
-  // Exempt: if logins hide that one HSM refuses, they end by locking the user there.
+  // Exception "hidden-refusal": if logins hide that one HSM refuses, they end by locking the user there.
   const isHidden = world.hsms.fleet.switches.cliLoginRefusedByOne === 'success'
   if (isHidden && world.hsms.all.some(({ region }) => !world.works(region))) return
   const check = await insist(trial, { command: 'check', skip: [] })
@@ -92,15 +93,17 @@ async function endFaults(trial: Trial): Promise<void> {
   }
   restoreRoutes(trial)
   world.applications.stopStrays()
-  const hasLateHook = world.calls.all.some(({ regions, fault }) => regions && fault === 'kill-late')
-  if (hasLateHook) await world.time.pass(RESPONSE_TIMEOUT_MS)
-  // Exempt: a state that a dozen long runs have nearly filled takes new versions only a day later.
+  const lateHooks = world.calls.all.filter((call) => isHook(call) && call.isAnswered === null)
+  const quietAt = Math.max(0, ...lateHooks.map(({ sentAt }) => sentAt + MAX_HOOK_MS))
+  await world.time.pass(quietAt - world.time.now())
+  // Exception "full-state": a state that a dozen long runs have nearly filled takes new versions only a day later.
   const versions = world.settings.regions.map(
     (region) => world.cloud.versionsOf(region, STATE).length,
   )
   if (Math.max(...versions) > 80) await world.time.pass(24 * 3_600_000)
-  // Exempt: without `before-change`, a person must stop the applications.
-  if (!layout.hooks) for (const region of world.settings.regions) world.applications.stop(region)
+  // Exception "no-hook": without `before-change`, a person must stop the applications.
+  if (layout.hooks !== true)
+    for (const region of world.settings.regions) world.applications.stop(region)
   correctAdminSecrets(trial)
 }
 
@@ -119,7 +122,7 @@ async function surviveAlone(trial: Trial, region: string): Promise<void> {
   const { world, layout, random, judge } = trial
   if (!servesStored(trial, region)) return
   const skip = world.settings.regions.filter((other) => other !== region)
-  // Exempt: if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
+  // Exception "hidden-refusal": if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
   const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'
   const command = canFailOver && random.chance(0.7) ? 'failover' : 'repair'
   const claims = await insist(trial, { command, skip })
@@ -168,7 +171,7 @@ function followHints(trial: Trial, line: CommandLine, hints: string): CommandLin
   if (hints.includes('--retry') && !line.retry) return { ...line, retry: true }
   if (hints.includes('--current-password') && !line.current)
     return { ...line, current: currentLogins(trial, line) }
-  // Exempt: if a user's password is neither stored, served nor accepted, only a rotation helps.
+  // Exception "unknown-password": if a user's password is neither stored, served nor accepted, only a rotation helps.
   const isUnknown = line.current && line.current.length < trial.servedUsers().length
   if (hints.includes('rotate start') && line.command !== 'rotate' && isUnknown)
     return { ...line, command: 'rotate', takeOver: true }

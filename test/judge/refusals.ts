@@ -33,7 +33,7 @@ export class Refusals {
       this.#markKnown((refused) => this.#isInState(refused))
   }
 
-  /** Exempt: a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
+  /** Exception "forgotten-refusal": a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
   ended({ process: { pid } }: Run): void {
     const wasHindered = this.world.calls.all.some(
       (call) =>
@@ -48,7 +48,7 @@ export class Refusals {
     this.#open = this.#open.filter((one) => !isSameUser(one.call, call))
   }
 
-  /** Exempt: a skipped HSM's refusal is forgotten once the rest of its cluster accepts that password. */
+  /** Exception "skipped-refusal": a skipped HSM's refusal is forgotten once the rest of its cluster accepts that password. */
   #accepted(call: Call, { skip }: Run): void {
     const siblings = this.world.hsms.in(call.clusterId).map(({ hsmId }) => hsmId)
     const hsmIds = siblings.filter((id) => call.hsmIds?.includes(id) || skip.includes(id))
@@ -58,7 +58,7 @@ export class Refusals {
   #refused(call: Call, run: Run): void {
     this.#open.push({ call, knownAt: Infinity })
     if (run.retry) return
-    // Exempt: runs at the same moment each cost a refused login.
+    // Exception "simultaneous-logins": runs at the same moment each cost a refused login.
     const known = this.#open
       .filter((one) => isSameUser(one.call, call))
       .filter(

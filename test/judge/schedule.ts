@@ -1,6 +1,7 @@
 import type { Call } from '../world/calls.js'
 import type { World } from '../world/world.js'
-import type { Run } from './commands.js'
+import type { Claims, Run } from './commands.js'
+import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** The setting `every` in the stories that have jobs. */
 export const EVERY_MS = 86_400_000
@@ -17,6 +18,10 @@ export class Schedule {
   readonly #states = new Map<string, State>()
   /** The run that has first written each decision. */
   readonly #deciders = new Map<string, Run>()
+  /** When each Region's newest revision was written, and by which run. */
+  readonly #writes = new Map<string, { at: number; run: Run }>()
+  /** For each Region, the decision whose change was unfinished when a failover ended there. */
+  readonly #interrupted = new Map<string, { key: string; at: number }>()
 
   constructor(
     private readonly world: World,
@@ -29,10 +34,27 @@ export class Schedule {
     const after = this.world.state(region)
     if (after === null || after.revision === before?.revision) return
     this.#states.set(region, after)
+    this.#writes.set(region, { at: this.world.time.now(), run })
     for (const key of after.decisions.map(keyOf))
       if (!this.#deciders.has(key)) this.#deciders.set(key, run)
     const offense = run.command === 'job' ? this.#findOffense(run, before, after) : null
     if (offense !== null) this.fail(`run ${pid} is a job, and ${offense} in ${region}`)
+  }
+
+  /** Notes the changes that a failover has interrupted, as far as it could see them. */
+  ended(run: Run, { error, working }: Claims): void {
+    if (run.command !== 'failover' || error || run.process.signal.aborted) return
+    const calls = this.world.calls.matching({ pid: run.process.pid })
+    if (calls.some(({ fault, isAnswered }) => fault || !isAnswered)) return
+    // Exception "failover-unseen": a failover leaves its mark only where the change is unfinished.
+    for (const region of working) {
+      const state = this.#states.get(region)
+      const last = state?.decisions.at(-1)
+      const write = this.#writes.get(region)
+      const wasSeen = write?.run === run || (write?.at ?? 0) < run.startedAt - MAX_READ_LAG_MS
+      if (wasSeen && last && (state?.changing || state?.serving !== last.generation))
+        this.#interrupted.set(region, { key: keyOf(last), at: this.world.time.now() })
+    }
   }
 
   #findOffense(run: Run, before: State | undefined, after: State): string | null {
@@ -46,6 +68,12 @@ export class Schedule {
     if (after.changing === null && !isNew) return null
     const decider = this.#deciders.get(keyOf(decision))
     if (decider?.command !== 'job') return "goes on with a person's change"
+    const hasFailedOver = [...this.#interrupted].some(
+      ([region, { key, at }]) =>
+        key === keyOf(decision) && at < run.startedAt && !run.skip.includes(region),
+    )
+    if (hasFailedOver && after.changing?.stopped && !before?.changing?.stopped)
+      return 'resumes a change that a failover has interrupted'
     return decider === run && isNew ? this.#findEarlyRotation(before, after) : null
   }
 

@@ -1,9 +1,11 @@
 import type { RunEvent } from '../../src/common/operator.js'
 import { LATE_COMMANDS } from '../../src/rotation/steps/waits.js'
-import type { Call } from '../world/calls.js'
-import { STATE } from '../world/layout.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
+import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
+import { isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
-import type { Claims, Run } from './commands.js'
+import type { Run } from './commands.js'
+import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** What the rest of the judge knows of a Region. */
 interface Witness {
@@ -15,36 +17,45 @@ interface Witness {
 
 type State = NonNullable<ReturnType<World['state']>>
 
-/** Promise 8: a change stops one stage at a time, and doesn't keep a Region stopped for longer than it must. */
+/**
+ * Promise 8: a change stops one stage at a time. Promise 9: while a Region is stopped or lost, only a
+ * person who has been told stops a Region that works.
+ */
 export class Stages {
-  /** Each Region's newest revision. */
+  /** Each Region's newest revision, and the one on which its lease was last taken. */
   readonly #states = new Map<string, State>()
-  /** For each Region that is stopped, the run that did that, and whether it should be able to undo it. */
-  readonly #stops = new Map<string, { pid: number; isUndoable: boolean }>()
-  /** The Regions that were pending when their lease was last taken. */
-  readonly #pending = new Set<string>()
+  readonly #beforeLease = new Map<string, State | undefined>()
+  /** When each Region that is stopped was marked as that, by any run. */
+  readonly #stoppedAt = new Map<string, number>()
+  /** The stage that each run has begun last, and when. */
+  readonly #stages = new Map<Run, { stage: number; regions: readonly string[]; at: number }>()
   /** How often a run has taken another's lease in a Region that was changing. */
   #takeovers = 0
 
   constructor(
     private readonly world: World,
     private readonly witness: Witness,
-    private readonly fail: (reason: string) => void,
+    private readonly fail: (promise: 8 | 9, reason: string) => void,
   ) {}
 
   /** Judges a call right after its effect. */
   arrived(call: Call, run: Run): void {
-    if (call.name === 'PutSecretValue' && call.secret === STATE) this.#stateWritten(call, run)
-    // Exempt: a hook of a run that was taken over can still finish.
-    for (const region of call.name === 'before-change' ? (call.regions ?? []) : []) {
-      if (this.witness.writerOf(region) === call.pid && !this.#stops.has(region))
-        this.fail(`run ${call.pid} stops ${region}, whose state doesn't say so`)
-    }
+    const { name, region = '', pid } = call
+    if (name === 'PutSecretValue' && call.secret === STATE) this.#stateWritten(call, run)
+    // Exception "late-hook": a hook of a run that was taken over can still finish.
+    if (this.witness.writerOf(region) !== pid) return
+    if (name === 'before-change' && !this.#stoppedAt.has(region))
+      this.fail(8, `run ${pid} stops ${region}, whose state doesn't say so`)
+    const isChange = isHook(call) || (HSM_WRITES.includes(name) && !isAdmin(call.user))
+    if (isChange && run.command === 'failback' && this.#needsNoFailback(region, run))
+      this.fail(9, `run ${pid} is a failback, and doesn't leave ${region} alone`)
   }
 
   /** After a single kill, a failover with a secret waits for late commands only in an undo. */
-  reported(event: RunEvent, { command, process }: Run): void {
-    const { settings, processes, calls } = this.world
+  reported(event: RunEvent, run: Run): void {
+    const { command, process } = run
+    const { settings, processes, calls, time } = this.world
+    if (event.type === 'stage-started') this.#stages.set(run, { ...event, at: time.now() })
     if (command !== 'failover' || settings.secret === undefined) return
     if (event.type !== 'wait-started' || event.what !== LATE_COMMANDS) return
     if (process.events.some(({ type }) => type === 'undo-started')) return
@@ -54,82 +65,98 @@ export class Stages {
         (state !== 'ended' || calls.all.some((call) => call.pid === pid && call.fault)),
     )
     const wasTakenOver = this.#takeovers > 1
-    // Exempt: a Region that starts to refuse its password while its standby user is being changed.
+    // Exception "failover-waits": a Region starts to refuse while its standby user is being changed.
     const isHarmed = settings.regions.some(
-      (region) => this.witness.isExcused(region) && !this.#stops.has(region),
+      (region) => this.witness.isExcused(region) && !this.#stoppedAt.has(region),
     )
     if (troubled.length <= 1 && !wasTakenOver && !isHarmed)
-      this.fail(`run ${process.pid} is a failover, and waits although it could finish the change`)
-  }
-
-  /** If nothing but a logged-in client has made a stage fail, its applications run again. */
-  ended({ process: { pid, hasMissedSigner }, skip }: Run, { error }: Claims): void {
-    if (error?.code !== 'USER_LOGGED_IN' && error?.code !== 'WRITE_FAILED') return
-    const calls = this.world.calls.matching({ pid })
-    // Exempt: a run that has lost a lease of its stage, or can't write a state, undoes nothing.
-    if (
-      calls.some(
-        ({ fault, outcome = '' }) => fault || /^(ResourceExists|LimitExceeded)/.test(outcome),
+      this.fail(
+        8,
+        `run ${process.pid} is a failover, and waits although it could finish the change`,
       )
-    )
-      return
-    if (skip.some((word) => word.startsWith('hsm-'))) return
-    // Exempt: an undo needs new signatures, as any other write does.
-    if (hasMissedSigner) return
-    const changing = this.world.settings.regions.filter(
-      (region) => this.#states.get(region)?.changing && !skip.includes(region),
-    )
-    // Exempt: a stage is undone only if all its Regions had a working password that the state knows.
-    const isUndoable = changing.every((region) => {
-      const stop = this.#stops.get(region)
-      const isOwn = stop?.pid === pid && this.witness.writerOf(region) === pid
-      return isOwn && stop.isUndoable && this.#isHealthy(region)
-    })
-    if (changing.length > 0 && isUndoable)
-      this.fail(`run ${pid} leaves ${changing} stopped, although it could have gone back`)
   }
 
-  #stateWritten({ region = '', pid }: Call, run: Run): void {
+  #stateWritten({ region = '' }: Call, run: Run): void {
     const before = this.#states.get(region)
     const after = this.world.state(region)
     if (after === null || after.revision === before?.revision) return
     this.#states.set(region, after)
-    if (after.lease && after.lease.holder !== before?.lease?.holder)
-      this.#leaseTaken(region, before)
-    if (!after.changing?.stopped) this.#stops.delete(region)
-    else if (!this.#stops.has(region)) {
-      this.#stopped(region, run)
-      const hasOldPassword = after.serving !== null && after.serving !== after.changing.generation
-      const servesAll =
-        this.world.served(region).length === this.world.loginsOf(region, after.serving).length
-      this.#stops.set(region, { pid, isUndoable: hasOldPassword && servesAll && !before?.changing })
+    if (after.lease && after.lease.holder !== before?.lease?.holder) {
+      if (before?.changing && before.lease) this.#takeovers += 1
+      this.#beforeLease.set(region, before)
+    }
+    if (!after.changing?.stopped) this.#stoppedAt.delete(region)
+    else if (!this.#stoppedAt.has(region)) {
+      this.#requireOneStage(region, run)
+      if (!this.#isOnlyRestart(run, before, after) && this.#works(region))
+        this.#requireAllowed(region, run)
+      this.#stoppedAt.set(region, this.world.time.now())
     }
   }
 
-  #leaseTaken(region: string, before: State | undefined): void {
-    if (before?.changing && before.lease) this.#takeovers += 1
-    const wanted = before?.decisions.at(-1)?.generation
-    if (wanted && wanted !== before?.serving && !before?.changing) this.#pending.add(region)
-    else this.#pending.delete(region)
+  /** Tells whether applications keep running, although the state says that `after-change` is owed. */
+  #isOnlyRestart({ restart }: Run, before: State | undefined, after: State): boolean {
+    const { alternate, hooks } = this.world.settings
+    return restart ? !hooks['before-change'] : alternate && after.serving !== before?.serving
   }
 
-  /** Judges the write with which a run is about to stop a Region's applications. */
-  #stopped(region: string, { command, process: { pid } }: Run): void {
-    const mustLeaveAlone =
-      command === 'failover' || (command === 'failback' && this.#pending.has(region))
-    if (mustLeaveAlone && this.#isHealthy(region) && this.world.works(region))
-      this.fail(`run ${pid} is a ${command}, and stops ${region}, which works`)
+  #requireOneStage(region: string, { command, process: { pid } }: Run): void {
     if (command === 'failover') return
-
-    // Another run has stopped those Regions that this one skips, or has lost.
-    const others = [...this.#stops.keys()].filter((other) => this.witness.writerOf(other) === pid)
-    const other = others.find((one) => this.#stageOf(one) !== this.#stageOf(region))
-    if (other) this.fail(`run ${pid} stops ${region} while ${other} is stopped`)
+    const own = [...this.#stoppedAt.keys()].filter((one) => this.witness.writerOf(one) === pid)
+    const other = own.find((one) => this.#stageOf(one) !== this.#stageOf(region))
+    if (other) this.fail(8, `run ${pid} stops ${region} while ${other} is stopped`)
   }
 
-  #isHealthy(region: string): boolean {
+  /** Judges the write with which a run is about to stop a Region that works. */
+  #requireAllowed(region: string, run: Run): void {
+    const { command, process, plans } = run
+    if (command === 'failover')
+      this.fail(9, `run ${process.pid} is a failover, and stops ${region}, which works`)
+    const down = this.world.settings.regions.find((other) => this.#isDown(other, run))
+    if (down === undefined) return
+    const [plan] = plans.slice(-1)
+    const firstLines = plan
+      ? renderPlan(plan, this.world.settings).split('\n').slice(1, 3).join()
+      : ''
+    const wasTold = command !== 'job' && firstLines.includes(region) && firstLines.includes(down)
+    if (!wasTold) this.fail(9, `run ${process.pid} stops ${region} unasked, while ${down} is down`)
+  }
+
+  /** Tells whether a run must know that a Region is stopped or lost, or may be since it's skipped. */
+  #isDown(region: string, run: Run): boolean {
+    const { calls, cloud } = this.world
+    if (run.skip.includes(region)) return true
+    if ((this.#stoppedAt.get(region) ?? Infinity) < run.startedAt - MAX_READ_LAG_MS) return true
+    // Exception "lost-unnoticed": a run looks at the other Regions only before each stage.
+    const { stage = 1, at = 0 } = this.#stages.get(run) ?? {}
+    const answers = calls.matching({ pid: run.process.pid, region, outcome: 'done' })
+    return stage > 1 && cloud.unreachable.has(region) && answers.every(({ sentAt }) => sentAt < at)
+  }
+
+  /** Tells whether a Region worked, and either isn't returning or had the right password already. */
+  #needsNoFailback(region: string, { to = [] }: Run): boolean {
+    const before = this.#beforeLease.get(region)
     const hsms = this.world.hsms.in(region)
-    return !this.witness.isExcused(region) && hsms.every(({ isReachable }) => isReachable)
+    if (!before || before.changing?.stopped || this.witness.isExcused(region)) return false
+    if (hsms.length > 0 && !to.some((one) => one === region)) return this.#hadNoRefusal(before)
+    const wanted = this.world.state(region)?.decisions.at(-1)?.generation
+    const isVerified = hsms.every(({ clusterId }) =>
+      Object.values(before.clusters[clusterId]?.users ?? {}).some(
+        (user) => user.generation === wanted,
+      ),
+    )
+    const isWanted = before.serving === wanted && before.decisions.at(-1)?.generation === wanted
+    return !before.changing && isWanted && isVerified && this.#hadNoRefusal(before)
+  }
+
+  #hadNoRefusal({ clusters }: State): boolean {
+    const users = Object.values(clusters).flatMap((cluster) => Object.entries(cluster.users))
+    return users.every(([name, { refused }]) => name.startsWith('CO:') || refused.length === 0)
+  }
+
+  #works(region: string): boolean {
+    const isReachable = this.world.hsms.in(region).every((hsm) => hsm.isReachable)
+    return isReachable && !this.witness.isExcused(region) && this.world.works(region)
   }
 
   /** Names the stage that lockstep.yaml gives a Region. */

@@ -1,5 +1,5 @@
-import { type Call, type CallPattern, FAULTS, type Fault } from '../world/calls.js'
-import { ADMIN_SECRET, ADMIN_STATE, STATE } from '../world/layout.js'
+import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
+import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import type { CommandLine, Run } from './commands.js'
 import { findLeak } from './leaks.js'
@@ -55,6 +55,8 @@ const SIGNING_MOMENTS: Moments = [
 export interface Story {
   readonly verdict: Verdict | null
   readonly lines: readonly string[]
+  /** The exceptions to promise 9 that it has needed. */
+  readonly excused: readonly string[]
 }
 
 /** Plays random commands and mishaps, and then recovers from them. A seed always gives the same story. */
@@ -71,7 +73,7 @@ export async function playStory(seed: number): Promise<Story> {
   if (judge.verdict === null) await recover(trial)
   const leak = findLeak(world)
   if (leak !== null) judge.fail(7, leak)
-  return { verdict: judge.verdict, lines: log.lines }
+  return { verdict: judge.verdict, lines: log.lines, excused: judge.restarts.excused }
 }
 
 async function playScene(trial: Trial): Promise<void> {
@@ -132,7 +134,8 @@ async function runJobs(trial: Trial): Promise<void> {
     trial.start(job)
     await world.time.pass(random.pick(PAUSES_MS))
   }
-  await runWithTrouble(trial, job)
+  const neighbor = random.chance(0.4) ? random.pick(['before', 'after']) : undefined
+  await runWithTrouble(trial, { ...job, neighbor })
 }
 
 /** Another host takes over while a rotation waits for signatures, which then arrive all the same. */
@@ -189,10 +192,31 @@ async function retryJob(trial: Trial): Promise<void> {
 
 function makeTrouble(trial: Trial, call: Call): void {
   const { random } = trial
-  const trouble = random.pick(['fault', 'fault', 'fault', 'mishap', 'second host'])
+  const trouble = random.pick([
+    'fault',
+    'fault',
+    'fault',
+    'signal',
+    'mishap',
+    'mishap',
+    'second host',
+  ])
   if (trouble === 'fault') injectFault(trial, call, random.pick(FAULTS))
+  else if (trouble === 'signal') signalSoon(trial, call)
   else if (trouble === 'mishap') random.pick(MISHAPS)(trial)
   else startSecondHost(trial, call)
+}
+
+/** The signal may come during this call, a later one, or a wait. */
+function signalSoon({ world, random, log }: Trial, { pid }: Call): void {
+  const isCtrlC = random.chance(0.6)
+  world.time.after(random.upTo(random.pick([100, 3000, 60_000])), () => {
+    const process = world.processes[pid - 1]
+    if (process?.state !== 'running') return
+    log.say(`run ${pid} gets ${isCtrlC ? 'Ctrl-C' : 'SIGHUP'}`)
+    if (isCtrlC) process.interrupt()
+    else process.hangUp()
+  })
 }
 
 /** The first host may be frozen meanwhile, and the second may reach only one Region. */
@@ -205,7 +229,7 @@ function startSecondHost(trial: Trial, call: Call): void {
 
 function injectFault({ world, random, log }: Trial, call: Call, fault: Fault): void {
   // A hook has no connection that could break while it goes on.
-  if (call.regions && (fault === 'drop-late' || fault === 'unsure-late')) return
+  if (isHook(call) && (fault === 'drop-late' || fault === 'unsure-late')) return
   call.fault = fault
   log.say(`    run ${call.pid}: ${fault} at ${log.formatCall(call)}`)
   world.calls.lateMs = random.pick([random.upTo(RESPONSE_TIMEOUT_MS), RESPONSE_TIMEOUT_MS - 1])
@@ -223,9 +247,9 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
   const line = { command, skip: command === 'admin' ? [] : skip, retry: random.chance(0.1) }
   if (command === 'check') return { ...line, adminLogin: random.chance(0.3) }
   const isStaged = command === 'rotate' || command === 'repair'
-  const source = world.settings.regions.find((region) => !line.skip.includes(region))
+  const included = world.settings.regions.filter((region) => !line.skip.includes(region))
   const current = {
-    user: random.pick(trial.servedUsers(source)),
+    user: random.pick(trial.servedUsers(included[0])),
     password: random.pick(judge.handMade),
   }
   return {
@@ -238,6 +262,7 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
       command === 'repair' &&
       world.settings.hooks['after-change'] !== undefined &&
       random.chance(0.3),
+    ...(command === 'failback' && { to: [random.pick(included) ?? US] }),
     current: isStaged && random.chance(0.15) ? [current] : [],
   }
 }

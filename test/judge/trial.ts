@@ -2,6 +2,8 @@ import { LockstepError } from '../../src/common/errors.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { firstLine } from '../../src/common/text.js'
+import type { PlanSummary } from '../../src/rotation/change.js'
+import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
 import { World } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
@@ -14,6 +16,9 @@ import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** No story makes this many calls, unless a command never ends. */
 const MAX_CALLS = 20_000
+
+/** A hook can take long enough for a lease to need renewing. */
+export const MAX_HOOK_MS = 8 * 60_000
 
 /** A random world, in which the judge and the log see every call. */
 export class Trial {
@@ -36,7 +41,8 @@ export class Trial {
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
     const latencyMs = random.pick([50, 300, 1500])
     cloud.secrets.setReadLag(null, readLagMs)
-    calls.latencyMs = () => random.upTo(latencyMs)
+    const hookMs = random.pick([latencyMs, latencyMs, 20_000, MAX_HOOK_MS])
+    calls.latencyMs = (call) => random.upTo(isHook(call) ? hookMs : latencyMs)
     calls.onArrived = (call) => {
       if (this.judge.verdict !== null) return
       this.log.arrived(call)
@@ -53,9 +59,10 @@ export class Trial {
     const restored = (line.restored ?? []).map((clusterId) => {
       return { clusterId, source: world.sourceOf(ADMIN_PASSWORD) }
     })
+    const plans: PlanSummary[] = []
     const process = world.start(
       async (family) => {
-        const result = await runCommand(world, family, line).catch((error: Error) => error)
+        const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.say(`run ${process.pid} ends: ${formatResult(result)}`)
         judge.ended(run, result)
@@ -66,14 +73,14 @@ export class Trial {
         adminPasswords: line.wrongAdmin ? [wrong] : restored,
       },
     )
-    const run: Run = { ...line, process, startedAt: world.time.now() }
+    const run: Run = { ...line, process, startedAt: world.time.now(), plans }
     process.onEvent = (event) => judge.reported(event, run)
     this.#runs.push(run)
     log.say(`run ${process.pid}: lockstep ${formatCommand(line, log)}`)
     return run
   }
 
-  /** Exempt: with `alternate`, a secret or a person that names another user than applications have. */
+  /** Exception "no-hook": with `alternate`, a secret or a person that names another user than applications have. */
   servedUsers(region: string = US): readonly HsmUserRef[] {
     const { users, alternate } = this.world.settings
     return alternate ? [this.world.served(region)[0]?.user ?? users[0]] : users

@@ -11,7 +11,6 @@ import { getPassword, type PasswordRequest } from '../../src/users/get-password.
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
 import { skipping } from '../helpers/skip.js'
-import { failOverOne } from '../world/failover.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
@@ -28,6 +27,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')

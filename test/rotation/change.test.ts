@@ -150,7 +150,7 @@ describe('a rotation', () => {
     for (let version = 1; version < 100; version++) world.overwriteSecret(EU, FIRST_PASSWORD)
     const { error } = await world.change('rotate')
     expect(error?.message).toContain('at most 100 versions')
-    expect(world.hooks.at(-1)).toBe(`after-change ${US},${AP}`)
+    expect(ALL.filter((region) => world.runs(region))).toEqual([US, AP])
   })
 
   test.each([
@@ -478,6 +478,12 @@ describe('a rollback', () => {
     expect(world.hsms.accept(USER, password)).toBe(true)
   })
 
+  test("doesn't replace a password that a person has set since the rotation", async () => {
+    const world = await changedByHand()
+    expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
+    expect([world.hsms.accept(USER, OTHER), world.hooks]).toEqual([true, []])
+  })
+
   test("doesn't go back past a password that a person has set, and that couldn't be adopted", async () => {
     const world = await changedByHand()
     world.hsms.lock(USER, US)
@@ -503,8 +509,6 @@ describe('a rollback', () => {
     const world = new World()
     world.calls.at({ name: 'setPassword', region: EU }, fault)
     await world.startChange('rotate').stopped()
-    expect((await world.run(readStatus)).regions[1]?.clusters[0]?.verified).toBeNull()
-
     await world.change('rollback', { takeOver: fault === 'kill-late' })
     await world.time.pass(MINUTE)
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)

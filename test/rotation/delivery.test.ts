@@ -114,7 +114,9 @@ describe('repair --restart', () => {
     const world = new World({ secrets: 'none', hooks: true })
     const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
     await world.change('repair', { restart: true, currentPasswords })
-    expect(world.hooks).toEqual([`before-change ${ALL}`, `after-change ${ALL}`])
+    expect(world.hooks).toEqual(
+      ['before-change', 'after-change'].flatMap((hook) => ALL.map((region) => `${hook} ${region}`)),
+    )
     expect(world.applications.running.get(EU)?.[0]?.password.equals(FIRST_PASSWORD)).toBe(true)
     const screens = world.plans.map((plan) => renderPlan(plan, world.settings))
     expectScreen('plan-restart.txt', screens.join())

@@ -3,11 +3,12 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Skip } from '../../src/common/skip.js'
+import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
 import { Families } from '../../src/family/families.js'
 import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/family.js'
 import type { FamilySettings, Member } from '../../src/family/settings.js'
-import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
+import { type AllRequest, type FamilyResult, rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
 import { renderResults } from '../../src/ui/views/results.js'
 import { errorOf } from '../helpers/errors.js'
@@ -20,9 +21,11 @@ import {
   EU,
   FIRST_PASSWORD,
   type Layout,
+  STANDBY,
   US,
   USER,
 } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
@@ -166,11 +169,53 @@ describe('--due', () => {
     expect(world.calls.hsmWrites).toEqual([])
   })
 
-  test('a silent Region stops a job until it is skipped', async () => {
-    const world = await due()
+  test('a silent Region stops a job, which stops no other Region even if it skips that one', async () => {
+    const world = await due({ hooks: true })
     world.setLost(US)
     expect(await runJob(world)).toBe('AWS_UNREACHABLE')
+    expect(await runJob(world, { skip: skipping(US) })).toBe('blocked')
+    expect([world.hooks, world.calls.matching({ name: 'PutSecretValue' })]).toEqual([[], []])
+  })
+
+  test('while a Region is skipped, a job still rotates alternating users', async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+    const world = await due({ hooks: true, alternate: true, keys })
     expect(await runJob(world, { skip: skipping(US) })).toBe('partial')
+  })
+
+  test('while a Region is skipped, a job starts a Region that it had stopped, and leaves the rest', async () => {
+    const world = await due({ hooks: true })
+    world.calls.at({ name: 'after-change' }, 'deny')
+    expect(await runJob(world)).toBe('paused')
+    world.hooks.length = 0
+    expect(await runJob(world, { skip: skipping(AP) })).toBe('partial')
+    expect(await runJob(world, { skip: skipping(AP) })).toBe('blocked')
+    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
+  })
+
+  test("without a secret, a job doesn't stop the Regions that work to finish one that is stopped", async () => {
+    const world = await due({ hooks: true, secrets: 'none' })
+    world.calls.at({ name: 'before-change', region: AP }, 'deny')
+    world.calls.at({ name: 'after-change', region: AP }, 'deny')
+    expect(await runJobs(world, 2)).toEqual(['paused', 'blocked'])
+    expect([US, EU, AP].map((region) => world.state(region)?.changing?.stopped)).toEqual([
+      undefined,
+      undefined,
+      true,
+    ])
+  })
+
+  test('no job resumes a rotation after a failover, although it had paused and left no lease', async () => {
+    const world = await due({ hooks: true })
+    world.calls.at({ name: 'after-change' }, () => world.setLost(US))
+    expect(await runJob(world)).toBe('paused')
+    const failover = await world.run((family) =>
+      failOverOne(family, { lost: [US], confirm: world.confirm }),
+    )
+    world.setLost(US, false)
+    await world.time.pass(DAY)
+    expect([failover.outcome, await runJob(world)]).toEqual(['done', 'blocked'])
+    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
   })
 })
 
@@ -207,6 +252,55 @@ describe('--all', () => {
     world.calls.at({ name: 'setPassword' }, 'signal')
     expect((await run()).map(({ outcome }) => outcome)).toEqual(['paused', 'failed'])
     expect(world.hsms.accept('b', FIRST_PASSWORD)).toBe(true)
+  })
+
+  test('once a family is left stopped, no further rotation begins, also on the next night', async () => {
+    const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
+    await run()
+    await world.time.pass(DAY)
+    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.all.length = 0
+    expect(outcomesOf(await run({ due: true }))).toEqual(['paused', 'blocked'])
+    // Without --due, the first family fails at its unfinished change, and does nothing.
+    expect(outcomesOf(await run())).toEqual(['failed', 'blocked'])
+    expect(world.calls.hsmWrites.map(({ user }) => user)).toEqual(['a'])
+    expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'done'])
+  })
+
+  test('a family that is under way pauses before its next stage once another is left stopped', async () => {
+    const settings = { stages: [[US]], bakeTimeMs: 10 * MINUTE }
+    const { world, run } = manyFamilies({ a: [0], b: [1, 4] }, { hooks: true, settings })
+    world.calls.at({ name: 'after-change' }, 'deny')
+    const [a, b] = await run()
+    expect([a?.error?.code, b?.error?.code]).toEqual(['HOOK_FAILED', 'UNFINISHED_CHANGE'])
+    expect(world.hsms.accept('b', FIRST_PASSWORD, EU)).toBe(true)
+  })
+
+  test("a family that is taken over holds the others back, but one that is merely in use doesn't", async () => {
+    const { world, run, open } = manyFamilies({ a: [0, 4], b: [0] })
+    world.calls.at({ name: 'setPassword', user: 'a' }, 'suspend')
+    const first = world.start(async (whole) =>
+      rotateAll(await open(whole, ['a', 'b']), { confirm: world.confirm }),
+    )
+    await first.stopped()
+    expect(outcomesOf(await run())).toEqual(['failed', 'done'])
+
+    const request = { lost: [US], confirm: world.confirm }
+    await world.run(async (whole) => failOver(await open(whole, ['a'], skipping(US)), request))
+    await world.time.pass(MINUTE)
+    expect(outcomesOf(await first.resume().result())[1]).toBe('blocked')
+  })
+
+  test('a failback of all families only checks one that has no returning Region', async () => {
+    const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
+    await run()
+    world.calls.all.length = 0
+    const request = { to: [EU], confirm: world.confirm }
+    const ends = await world.run(async (whole) => failBack(await open(whole, ['a', 'b']), request))
+    expect(ends).toMatchObject([
+      { result: { change: { outcome: 'done' } } },
+      { result: { change: null } },
+    ])
   })
 
   test('a skipped Region must belong to one family, but not to all', async () => {
@@ -270,15 +364,21 @@ async function runJobs(world: World, count: number): Promise<string[]> {
   return outcomes
 }
 
+function outcomesOf(results: readonly FamilyResult[]): string[] {
+  return results.map(({ outcome }) => outcome)
+}
+
 function passwordsSet(world: World): number {
   return new Set(world.calls.hsmWrites.map(({ password }) => password?.reveal())).size
 }
 
 /** Each family has a user of its name, and some of five clusters. Only `manual` lacks `every`. */
-function manyFamilies(clustersOf: Record<string, number[]>) {
+function manyFamilies(clustersOf: Record<string, number[]>, layout: Layout = {}) {
   const all = Object.keys(clustersOf)
   const clusters = [US, US, US, US, EU].map((region) => ({ region, hsms: 1 }))
-  const world = new World({ clusters, users: [USER, ...all], secrets: 'none' })
+  const world = new World({ clusters, users: [USER, ...all], secrets: 'none', ...layout })
+  // The world's applications would use every family's user.
+  world.calls.onArrived = () => [US, EU].map((region) => world.applications.stop(region))
   for (const region of [US, EU]) {
     for (const Name of all) world.cloud.send(region, 'CreateSecret', { Name })
   }
@@ -299,7 +399,11 @@ function manyFamilies(clustersOf: Record<string, number[]>) {
 
   function open(whole: OpenFamily, names: readonly string[], skip?: Skip) {
     async function openOne(name: string, shared: OpenOptions) {
-      const services = { aws: whole.aws, clock: whole.clock }
+      const services = {
+        aws: whole.aws,
+        clock: whole.clock,
+        runShell: whole.runCommand.bind(whole),
+      }
       const neighbors = all.filter((other) => other !== name).map(settingsOf)
       const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, {
         services,

@@ -1,27 +1,23 @@
 import { describe, expect, test } from '@jest/globals'
-import type { Login } from '../../src/common/password.js'
+import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { errorOf } from '../helpers/errors.js'
 import { skipping } from '../helpers/skip.js'
-import { AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
+import { A, AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
 const BY_HAND = new Secret('chosen-by-hand')
 const MINUTE = 60_000
 
-/** Returns the Regions of each `before-change`. */
+/** Returns the Regions that were stopped together, stage by stage. */
 function stops(world: World): string[] {
-  return world.hooks.flatMap((hook) => /^before-change (.*)/.exec(hook)?.[1] ?? [])
+  const stages = world.hooks.join().match(/(before-change [\w-]+,?)+/g) ?? []
+  return stages.map((stage) => stage.replaceAll('before-change ', '').replace(/,$/, ''))
 }
 
-/** Returns the Regions whose applications run, with a password that all their HSMs accept. */
 function running(world: World): string[] {
-  return ALL.filter((region) =>
-    world.applications.running
-      .get(region)
-      ?.every(({ user, password }) => world.hsms.accept(user.name, password, region)),
-  )
+  return ALL.filter((region) => world.runs(region))
 }
 
 describe('the stages', () => {
@@ -129,9 +125,8 @@ describe('the canary', () => {
   test('applications that restart with a cached password pause the rotation, and the repair too', async () => {
     const world = new World({ hooks: true })
     const cached = world.served(US)
-    world.calls.onArrived = ({ name, regions = [] }) => {
-      if (name === 'after-change')
-        for (const region of regions) world.applications.start(region, cached)
+    world.calls.onArrived = ({ name, region = '' }) => {
+      if (name === 'after-change') world.applications.start(region, cached)
     }
     for (const action of ['rotate', 'repair'] as const) {
       const { error, working } = await world.change(action)
@@ -149,6 +144,30 @@ describe('the canary', () => {
     const { error, status } = await rotation.result()
     expect([error?.code, status.regions[0]?.clusters[0]?.verified]).toEqual(['LOGIN_REFUSED', null])
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
+  })
+
+  test.each([
+    ['its own stage', 10, [US]],
+    ['a later stage', 70, [US, EU]],
+  ])('a lock during the bake time of %s pauses the rotation within a minute', async (_, minutes, stopped) => {
+    const world = new World({ hooks: true, settings: { bakeTimeMs: 60 * MINUTE } })
+    const rotation = world.startChange('rotate')
+    await world.time.pass(minutes * MINUTE)
+    world.hsms.lock(USER, US)
+    await world.time.pass(MINUTE + 1000)
+    expect(rotation.end).toMatchObject({ value: { error: { code: 'LOGIN_REFUSED' } } })
+    expect([stops(world), world.calls.matching({ outcome: 'login-refused' }).length]).toEqual([
+      stopped,
+      1,
+    ])
+  })
+
+  test("a Region that doesn't answer for a part of the bake time pauses nothing", async () => {
+    const world = new World({ hooks: true, settings: { bakeTimeMs: 10 * MINUTE } })
+    world.time.after(MINUTE / 2, () => world.hsms.setReachable(US, false))
+    world.time.after(3 * MINUTE, () => world.setLost(US))
+    world.time.after(6 * MINUTE, () => world.setLost(US, false))
+    expect((await world.change('rotate')).outcome).toBe('done')
   })
 
   test.each([
@@ -177,84 +196,47 @@ describe('the canary', () => {
   })
 })
 
-describe('the undo', () => {
+describe('the last contact', () => {
   test.each([
-    'cmu',
-    'cloudhsm-cli',
-  ] as const)('with %s, a client that is logged in on one HSM leaves every Region running with its old password', async (utility) => {
-    const world = new World({ utility, hooks: true })
-    world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.served(US))
-    const { error, undone, working, status } = await world.change('rotate')
-    expect([error?.code, undone, working]).toEqual(['USER_LOGGED_IN', [US], ALL])
-    expect([status.state, running(world)]).toEqual(['pending', ALL])
-    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
-    expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
-
-    world.applications.stopStrays()
-    expect((await world.change('repair')).status.state).toBe('current')
-  })
-
-  test('after a failed before-change, the applications start again, and no HSM gets a write', async () => {
+    [2, [US, EU]],
+    [3, ALL],
+  ])("if the first Region's HSMs stop answering during stage %d, the rotation pauses after that", async (nth, stopped) => {
     const world = new World({ hooks: true })
-    world.calls.at({ name: 'before-change' }, 'deny')
-    expect((await world.change('rotate')).undone).toEqual([US])
-    expect([world.hooks, world.calls.hsmWrites]).toEqual([[`after-change ${US}`], []])
+    world.calls.at({ name: 'before-change' }, () => world.hsms.setReachable(US, false), nth)
+    const { error, working, status } = await world.change('rotate')
+    expect([error?.code, stops(world), working]).toEqual(['HSM_UNREACHABLE', stopped, [EU, AP]])
+    expect(String(status.next[1])).toBe(`lockstep dr failover payments --lost ${US}`)
   })
 
-  test('a password that was set but is then refused is never published', async () => {
-    const world = new World()
-    world.calls.at({ name: 'setPassword' }, () =>
-      world.calls.at({ name: 'login' }, () => world.hsms.lock(USER, US)),
-    )
-    const { error, undone } = await world.change('rotate')
-    expect([error?.code, undone, world.works(US)]).toEqual(['LOGIN_REFUSED', [US], true])
-    expect(world.cloud.versionsOf(US, world.secretOf())).toHaveLength(1)
-  })
-
-  test('a first rotation with empty secrets is undone to the password of --current-password', async () => {
-    const world = new World({ secrets: 'empty', hooks: true })
-    world.applications.startStray(EU, world.applications.running.get(EU) ?? [])
-    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
-    expect((await world.change('rotate', { currentPasswords })).undone).toEqual([EU])
-    expect(running(world)).toEqual(ALL)
-  })
-
-  test('a stage of several Regions is undone in all of them', async () => {
-    const world = await rotated({ secrets: 'none', hooks: true })
-    const [{ password }] = world.served(US) as [Login]
-    world.applications.startStray(AP, world.served(AP))
-    expect((await world.change('rotate')).undone).toEqual(ALL)
-    expect([world.hsms.accept(USER, password), running(world)]).toEqual([true, ALL])
-  })
-
-  test('an undo returns to a password that a person has set, and not to the leaked one', async () => {
-    const world = await rotated({ hooks: true })
-    world.hsms.setPassword(USER, BY_HAND)
-    for (const region of ALL) world.overwriteSecret(region, BY_HAND)
-    world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.served(US))
-    expect((await world.change('rotate')).undone).toEqual([US])
-    expect([world.hsms.accept(USER, BY_HAND), world.works(US)]).toEqual([true, true])
-  })
-
-  test.each([
-    'signal',
-    'drop-late',
-  ] as const)('after the fault %s there is none, and the result says which Region is stopped', async (fault) => {
+  test("a connection that was dropped while it was idle doesn't hide a lock", async () => {
     const world = new World({ hooks: true })
-    world.calls.at({ name: 'setPassword', region: EU }, fault)
-    expect(await world.change('rotate')).toMatchObject({
-      undone: [],
-      stopped: [EU],
-      working: [US, AP],
+    const rotation = world.startChange('rotate')
+    world.calls.at({ name: 'after-change', region: AP }, () => {
+      rotation.dropConnections()
+      world.hsms.lock(USER, US)
+    })
+    expect(await rotation.result()).toMatchObject({
+      error: { code: 'LOGIN_REFUSED' },
+      working: [EU, AP],
     })
   })
 
-  test('if an undo fails, the Region stays stopped, and its state claims no password', async () => {
-    const world = new World({ hooks: true })
-    world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.served(US))
-    world.calls.at({ name: 'setPassword' }, 'deny', 2)
-    const { stopped, status } = await world.change('rotate')
-    expect([stopped, status.regions[0]?.clusters[0]?.verified]).toEqual([[US], null])
-    expect(world.applications.running.has(US)).toBe(false)
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)('with %s, an HSM that AWS has replaced since its stage pauses nothing', async (utility) => {
+    const world = new World({ utility, hooks: true, switches: { addedHsmUsers: 'sibling' } })
+    world.calls.at({ name: 'before-change', region: EU }, () => {
+      world.hsms.add(A)
+      world.hsms.remove(world.hsms.in(US)[0]?.hsmId ?? '')
+    })
+    expect(await world.change('rotate')).toMatchObject({ outcome: 'done', working: ALL })
+  })
+
+  test("a check doesn't say that a cluster works which stops answering after the login", async () => {
+    const world = await rotated()
+    world.calls.at({ name: 'quorum', region: EU }, () => world.hsms.setReachable(EU, false))
+    const { regions } = await world.run(checkFamily)
+    expect(regions.map(({ works }) => works)).toEqual([true, null, true])
   })
 })

@@ -60,7 +60,7 @@ describe('a change', () => {
   })
 
   test('a pause says first which Regions work and which are stopped', async () => {
-    const file = await settingsWith('after-change: test $LOCKSTEP_REGIONS = us-east-1')
+    const file = await settingsWith('after-change: test $LOCKSTEP_REGION = us-east-1')
     const { stderr } = await run('rotate:start payments -y --file', file)
     expect(stderr).toMatch(
       /\n\n.*work in us-east-1.*\n.*in eu-west-1 may be down.*\nPaused: the hook after-change/,
@@ -122,8 +122,9 @@ describe('jobs and notifications', () => {
   test('a run notifies once and keeps its exit code, unless it is dry or nothing is due', async () => {
     expect(await notified('rotate:start --due --dry-run')).toEqual([0])
     expect(await notified('rotate:rollback')).toEqual([3, 'us-east-1 failed'])
+    expect(await notified('repair')).toEqual([0, 'us-east-1 done'])
     // Its check finds the cold clone, which these settings don't list.
-    expect(await notified('dr:failback')).toEqual([6, 'us-east-1 partial'])
+    expect(await notified('dr:failback --to us-east-1')).toEqual([6, 'us-east-1 partial'])
     expect(await notified('rotate:start --due')).toEqual([0])
     expect(await notified('rotate:start --pause-before eu-west-1')).toEqual([4, 'us-east-1 paused'])
     expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
@@ -220,7 +221,7 @@ describe('disaster recovery', () => {
 
   test('a failback exits with 4 if its repair pauses, and with 6 if its check finds a fault', async () => {
     await run('rotate:start payments -y --skip eu-west-1')
-    const failback = 'dr:failback payments -y --file'
+    const failback = 'dr:failback payments --to eu-west-1 -y --file'
     expect((await run(failback, await settingsWith('after-change: exit 1'))).exitCode).toBe(4)
     expect(
       await run(failback, await settingsWith('search-regions: [ap-southeast-2]')),

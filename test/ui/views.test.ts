@@ -54,7 +54,7 @@ describe('screens', () => {
     await world.startChange('rotate').stopped()
     for (const action of ['repair', 'rollback', 'failover'] as const)
       await world.change(action, { ...dryRun, asksPerson: true })
-    await world.change('repair', { ...dryRun, asksPerson: true, isFailback: true })
+    await world.change('repair', { ...dryRun, asksPerson: true, isFailback: true, only: [AP] })
     const lines = world.plans.map((plan) => `${headlineOf(plan)}\n  ${questionOf(plan)}`)
     expectScreen('plan-headlines.txt', lines.join('\n'))
   })

@@ -15,8 +15,6 @@ export interface Subject {
   readonly password?: Secret
   /** The name of the user who is logged in. */
   readonly actor?: string | undefined
-  /** The Regions that a hook is run for. */
-  readonly regions?: readonly string[]
 }
 
 /** One call that lockstep has begun. */
@@ -28,6 +26,8 @@ export interface Call extends Subject {
   fault?: Fault | undefined
   /** The answer, once the call has arrived: `done`, an HSM's reason, or the name of AWS's error. */
   outcome?: string
+  /** Whether the run has got an answer, or null while it's still waiting. */
+  isAnswered: boolean | null
 }
 
 /** What can go wrong at a call. */
@@ -39,11 +39,16 @@ export const FAULTS = [
   'kill-late',
   /** The call takes effect, and the run is frozen until `resume`. */
   'suspend',
-  /** The operator presses Ctrl-C while the call is on its way. */
+  /** The operator presses Ctrl-C while the call is on its way. That also ends a hook halfway. */
   'signal',
+  /** The terminal is closed while the call is on its way. A hook goes on. */
+  'hangup',
   /** The answer is a failure: AWS denies access, the HSMs refuse, or the hook exits with 1. */
   'deny',
-  /** The last HSM of the target refuses a write, and the others take it. A signer signs wrongly. */
+  /**
+   * The last HSM of the target refuses a write, and the others take it. A signer signs wrongly. A
+   * hook fails halfway.
+   */
   'partial',
   /** The connection breaks, and the call has no effect. */
   'drop-before',
@@ -54,7 +59,7 @@ export const FAULTS = [
   'unsure-late',
 ] as const
 
-/** One of `NOT_READY_CODES`. */
+/** One of `FAULTS`. */
 export type Fault = (typeof FAULTS)[number]
 
 /** Selects the calls that have all these values. */
@@ -64,6 +69,11 @@ export type CallPattern = Partial<
 
 /** The names of the calls that change a user on an HSM. */
 export const HSM_WRITES = ['setPassword', 'createUser', 'replicate']
+
+/** Tells whether a call runs a hook. */
+export function isHook({ name }: Call): boolean {
+  return name === 'before-change' || name === 'after-change'
+}
 
 /** The calls of all runs, and the faults that await them. */
 export class Calls {

@@ -74,6 +74,7 @@ export class Cloud {
       callerArn: async () => `arn:aws:iam::${ACCOUNT}:user/alice`,
       enabledRegions: async () => this.regions,
       isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,
+      uninterrupted: (work) => work(),
     }
   }
 

@@ -26,6 +26,8 @@ export class Hsms implements CloudHsmState {
   all: readonly PlacedHsm[] = []
   /** The backups are a day old when the world begins. */
   allBackups: readonly ReportedBackup[]
+  /** The state that AWS lists for a cluster, if it differs from the fleet's. */
+  readonly clusterStates = new Map<string, string>()
   readonly #factory: HsmFactory
   #created = 0
 
@@ -122,6 +124,7 @@ export class Hsms implements CloudHsmState {
   clusters(): ReturnType<CloudHsmState['clusters']> {
     return this.fleet.clusters.map((cluster) => ({
       ...cluster,
+      state: this.clusterStates.get(cluster.clusterId) ?? cluster.state,
       hsmTypeRollbackExpiration: null,
       hsms: this.in(cluster.clusterId).map(({ hsmId, region, address, hsm, state }) => {
         return { hsmId, state, zone: `${region}a`, ipv4: address, ipv6: null, hsmType: hsm.hsmType }

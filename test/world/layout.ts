@@ -29,8 +29,11 @@ export interface Layout {
   readonly alternate?: boolean
   /** What applications read. By default each Region has its own secrets, with `FIRST_PASSWORD`. */
   readonly secrets?: 'regional' | 'replicated' | 'empty' | 'none'
-  /** Whether applications are logged in in every Region, with hooks that stop and restart them. */
-  readonly hooks?: boolean
+  /**
+   * Whether applications are logged in in every Region, with hooks that stop and restart them. With
+   * `only-after`, there is no `before-change`.
+   */
+  readonly hooks?: boolean | 'only-after'
   /**
    * Sets `second-admin` and `admin-state`. The HSMs lack that admin, unless it's `existing`: then it
    * has a password that lockstep doesn't know.
@@ -131,7 +134,7 @@ export function settingsOf(layout: Layout): FamilySettings {
     stateKey: { kind: 'prompt', value: '' },
     secret: layout.secrets === 'none' ? undefined : secret,
     hooks: {
-      'before-change': hooks ? 'before-change' : undefined,
+      'before-change': hooks === true ? 'before-change' : undefined,
       'after-change': hooks ? 'after-change' : undefined,
     },
     bakeTimeMs: 0,

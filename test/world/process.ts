@@ -15,7 +15,9 @@ export class Process<Result = unknown> implements Clock, Operator {
   /** Gets each event, as the run reports it. */
   onEvent = (_event: RunEvent): void => undefined
   /** The open sessions with HSMs, which a kill closes. */
-  readonly sessions = new Set<{ close(): unknown }>()
+  readonly sessions = new Set<{ close(): unknown; drop(isSilent: boolean): void }>()
+  /** When Ctrl-C was pressed, in the world's time. */
+  ctrlCAt = -Infinity
   readonly #interrupt = new AbortController()
   readonly signal: AbortSignal = this.#interrupt.signal
   /** Whether it has waited its full half hour for a signer. */
@@ -52,7 +54,18 @@ export class Process<Result = unknown> implements Clock, Operator {
 
   /** Presses Ctrl-C once. */
   interrupt(): void {
+    if (!this.signal.aborted) this.ctrlCAt = this.time.now()
     this.#interrupt.abort('SIGINT')
+  }
+
+  /** Closes its terminal. */
+  hangUp(): void {
+    this.#interrupt.abort('SIGHUP')
+  }
+
+  /** Breaks its connections to the HSMs, as a firewall does with idle ones, perhaps without a word. */
+  dropConnections(isSilent = false): void {
+    for (const session of this.sessions) session.drop(isSilent)
   }
 
   /** Sends SIGKILL. Calls that are on their way still arrive. */
@@ -114,7 +127,7 @@ export class Process<Result = unknown> implements Clock, Operator {
   ): Promise<Answer | null> {
     if (this.state !== 'running') await this.#whileStopped()
     const { calls, time } = this
-    const call: Call = { ...subject, pid: this.pid, sentAt: time.now() }
+    const call: Call = { ...subject, pid: this.pid, sentAt: time.now(), isAnswered: null }
     this.calls.add(call)
     const { fault = '' } = call
     function arrive(): Answer {
@@ -125,14 +138,16 @@ export class Process<Result = unknown> implements Clock, Operator {
 
     if (fault.startsWith('kill')) this.kill()
     if (fault === 'signal') this.interrupt()
+    if (fault === 'hangup') this.hangUp()
     if (fault.endsWith('late')) time.after(calls.lateMs, arrive)
     // What a killed run has sent arrives before a test can look.
     if (fault !== 'kill-after') await time.wait(calls.latencyMs(call))
     const answer = /before|late/.test(fault) ? null : arrive()
     if (fault === 'suspend' && this.state === 'running') this.state = 'suspended'
     if (this.state !== 'running') await this.#whileStopped()
+    call.isAnswered = answer !== null && !fault.startsWith('drop')
     if (fault === 'unsure-late') return unsure
-    return fault.startsWith('drop') ? null : answer
+    return call.isAnswered ? answer : null
   }
 
   /** Waits while the run is suspended, and forever if it has been killed or has ended. */

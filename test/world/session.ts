@@ -26,6 +26,9 @@ import type { Call, Subject } from './calls.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 import type { Process } from './process.js'
 
+/** How long a utility waits for an answer that never comes. */
+const SILENCE_MS = 60_000
+
 interface Connection {
   readonly to: PlacedHsm
   readonly session: Session
@@ -40,6 +43,9 @@ export class MemorySession implements UtilitySession {
   readonly #isCmu: boolean
   #queue: Promise<unknown> = Promise.resolve()
   #isBroken = false
+  /** Set once the connections are gone: how long the utility takes to notice that. */
+  #noticeMs: number | null = null
+  readonly #closed = new AbortController()
 
   constructor(
     utility: UtilityName,
@@ -57,7 +63,7 @@ export class MemorySession implements UtilitySession {
   async connect(): Promise<this> {
     try {
       for (const target of this.targets) {
-        this.#connections.set(target.id, this.#connectTo(target))
+        this.#connections.set(target.id, await this.#connectOrRecord(target))
         await this.#run(target, { name: 'open' }, () => true)
       }
       return this
@@ -72,6 +78,10 @@ export class MemorySession implements UtilitySession {
       const lists = connections.map(({ to }): readonly ListedUser[] => to.hsm.users)
       return mergeUsers(lists, this.#isCmu)
     })
+  }
+
+  async ping(target: Target): Promise<void> {
+    await this.#run(target, { name: 'ping' }, () => true)
   }
 
   quorum(target: Target): Promise<Quorum> {
@@ -195,9 +205,20 @@ export class MemorySession implements UtilitySession {
     )
   }
 
+  /** Ends the connections, which the utility notices only at its next command. */
+  drop(isSilent: boolean): void {
+    this.#noticeMs ??= isSilent ? SILENCE_MS : 0
+    this.#endLogins()
+  }
+
   async close(): Promise<void> {
     this.#isBroken = true
+    this.#closed.abort()
     this.process.sessions.delete(this)
+    this.#endLogins()
+  }
+
+  #endLogins(): void {
     for (const { to, session } of [...this.#connections.values()].flat())
       to.hsm.closeSession(session)
   }
@@ -211,6 +232,16 @@ export class MemorySession implements UtilitySession {
       const lists = replies.flatMap((reply) => (reply.ok ? [reply.keys] : []))
       return lists.length > 0 ? mergeKeys(lists) : null
     })
+  }
+
+  /** A connection that fails is a call too, so that tests can see it. */
+  async #connectOrRecord(target: Target): Promise<Connection[]> {
+    try {
+      return this.#connectTo(target)
+    } catch (error) {
+      await this.process.call({ name: 'open', ...(error as HsmFailure).where }, () => null)
+      throw error
+    }
   }
 
   /** CloudHSM CLI also finds the running HSMs that its config lacks. */
@@ -277,7 +308,8 @@ export class MemorySession implements UtilitySession {
       const answer = await this.process.call(
         { ...subject, ...where, actor: connections[0]?.session.user?.name },
         (call) => {
-          const reached = connections.filter(({ to }) => to.isReachable)
+          const isDropped = this.#noticeMs !== null
+          const reached = connections.filter(({ to }) => to.isReachable && !isDropped)
           const answered = reached.length > 0 ? effect(reached, call) : null
           if (reached.length === connections.length) return answered
           call.fault ??= 'drop-after'
@@ -285,8 +317,9 @@ export class MemorySession implements UtilitySession {
         },
         unsure,
       )
-      if (answer === null) throw failure('disconnected', target)
-      return answer
+      if (answer !== null) return answer
+      if (this.#noticeMs) await this.process.wait(this.#noticeMs, this.#closed.signal)
+      throw failure('disconnected', target)
     })
     this.#queue = result.catch((error: unknown) => {
       this.#isBroken = true

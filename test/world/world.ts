@@ -52,7 +52,6 @@ type RunOptions = Parameters<typeof openFamily>[2] & { readonly skewMs?: number 
  * expect(world.works(EU)).toBe(true)
  */
 export class World {
-  readonly time = new VirtualTime()
   readonly calls = new Calls()
   readonly hsms: Hsms
   readonly cloud: Cloud
@@ -62,7 +61,7 @@ export class World {
   readonly processes: Process[] = []
   /** The plans that `confirm` has been shown. */
   readonly plans: PlanSummary[] = []
-  /** The hooks that have run, such as `before-change us-east-1,eu-west-1`. */
+  /** The hooks that have run to their end, such as `before-change us-east-1`. */
   readonly hooks: string[] = []
   /** What a person types at the next prompts. If it's empty, there is no terminal. */
   readonly typed: Secret[] = []
@@ -73,7 +72,11 @@ export class World {
   /** The judge looks at the same state many times. */
   readonly #parsed = new Map<string, Stored<RegionState> | null>()
 
-  constructor(layout: Layout = {}) {
+  /** @param time can be that of another world, for a command that works on both */
+  constructor(
+    layout: Layout = {},
+    readonly time = new VirtualTime(),
+  ) {
     this.settings = settingsOf(layout)
     this.hsms = new Hsms(fleetOf(layout))
     const { regions } = this.settings
@@ -176,6 +179,14 @@ export class World {
     )
   }
 
+  /** Tells whether a Region's applications are running, with passwords that all its HSMs accept. */
+  runs(region: string): boolean {
+    const logins = this.applications.running.get(region)
+    return (
+      logins?.every(({ user, password }) => this.hsms.accept(user.name, password, region)) ?? false
+    )
+  }
+
   /** Puts a password into a Region's secret, as another tool would. */
   overwriteSecret(region: string, password: Secret, user = this.settings.users[0].name): void {
     const text = JSON.stringify({ username: user, password: password.reveal() })
@@ -233,13 +244,19 @@ export class World {
     if (signer) return runSigner(process, signer, this.signingMs(signer), options)
     const password = this.#printed.get(name)
     if (password !== undefined) return { error: null, output: Buffer.from(password.reveal()) }
-    const { LOCKSTEP_REGION = '', LOCKSTEP_GENERATION } = options.variables ?? {}
-    const regions = [LOCKSTEP_REGION]
-    const succeeded = await process.call({ name, regions }, (call) => {
+    const { LOCKSTEP_REGION: region = '', LOCKSTEP_GENERATION } = options.variables ?? {}
+    const succeeded = await process.call({ name, region }, (call) => {
       if (call.fault === 'deny') return false
+      const isKilled = process.ctrlCAt >= call.sentAt
+      if (isKilled || call.fault === 'partial') {
+        // Halfway through either hook, applications are stopped.
+        if (this.settings.hooks['before-change']) this.applications.stop(region)
+        call.outcome = isKilled ? 'killed' : 'failed'
+        return false
+      }
       call.outcome = 'done'
-      this.hooks.push(`${name} ${regions}`)
-      for (const region of regions) this.#runHook(name, region, LOCKSTEP_GENERATION)
+      this.hooks.push(`${name} ${region}`)
+      this.#runHook(name, region, LOCKSTEP_GENERATION)
       return true
     })
     return { error: succeeded ? null : 'exited with code 1', output: Buffer.alloc(0) }

@@ -37,7 +37,7 @@ export default class FailOver extends DrillCommand {
     }
     const commands = {
       again: commandLine('failover', `--lost ${lost}`, ...this.skip.flags),
-      failback: commandLine('failback'),
+      failback: commandLine('failback', `--to ${lost}`),
     }
 
     const onRegion = (region: RemainingRegion, family: string) => {

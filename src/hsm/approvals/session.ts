@@ -86,6 +86,10 @@ class ApprovingSession implements HsmSession {
     return this.session.listUsers(target)
   }
 
+  ping(target: Target) {
+    return this.session.ping(target)
+  }
+
   quorum(target: Target) {
     return cached(this.#quorums, target.id, () => this.session.quorum(target))
   }

@@ -67,6 +67,10 @@ export class CliSession implements UtilitySession {
     })
   }
 
+  async ping(target: Target): Promise<void> {
+    await this.dialog.read([target], () => requireEveryHsmAnswers(this.dialog, target))
+  }
+
   /**
    * Reads the quorum for changes to users. `replicate` is always 0, because AWS documents no quorum
    * for `user replicate`, and the command takes no approval.

@@ -50,6 +50,10 @@ export class CmuSession implements UtilitySession {
     return this.dialog.read([target], () => this.servers.listUsers(target))
   }
 
+  async ping(target: Target): Promise<void> {
+    await this.listUsers(target)
+  }
+
   quorum(target: Target): Promise<Quorum> {
     return this.dialog.read([target], async () => ({
       change: await this.#readQuorum(target, SERVICE.change),

@@ -52,6 +52,7 @@ export async function decideAdmins(plan: DecisionContext): Promise<DecidedChange
       served: [],
       servedId: before.serving,
       before,
+      couldRun: false,
       stops: false,
       accepted,
       needsOnlyLogin: () => false,

@@ -3,6 +3,7 @@
 import { LockstepError } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { generatePassword, type Login } from '../../common/password.js'
+import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { adoptionHints, choiceOfPasswordHints } from '../../regions/advice/choose-password.js'
@@ -15,18 +16,19 @@ import {
   oneForEachSlot,
   slotsOf,
 } from '../../regions/slots.js'
+import { isUpToDate } from '../../regions/status.js'
 import type { Generation, RegionState } from '../../state/document.js'
 import {
   fallbackGeneration,
   generationById,
   type History,
   hasLogin,
-  isUnfinished,
   rollbackTarget,
   wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
 import { isDown, isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import { isStaged, namesOf } from './stages.js'
 
 /**
  * Returns the passwords that count as the current ones. A password that a person has given always
@@ -114,10 +116,10 @@ export function requireRollbackTarget(family: OpenFamily, history: History): Gen
 }
 
 /**
- * Throws if a repair would overwrite a password that lockstep didn't put in a secret. A person may
- * have set that password after a leak, and the repair would bring the leaked one back. So a person
+ * Throws if a repair or a rollback would overwrite a password that lockstep didn't put in a secret. A
+ * person may have set that password after a leak, and the leaked one would come back. So a person
  * must say which is right. No login is tried, since the user may be locked on the HSMs.
- * @param current the passwords that the repair would set
+ * @param current the passwords that would be set
  * @param chosen the passwords of `--current-password`
  * @throws {LockstepError} `PASSWORD_UNKNOWN`
  */
@@ -137,7 +139,7 @@ export function requireNotSetByHand(
     if (login === undefined) continue
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
-      `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set\nIt's in the applications' secret. If it was changed after a leak, a repair would bring the leaked password back.`,
+      `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set\nIt's in the applications' secret. If it was changed after a leak, a ${request.action} would bring the leaked password back.`,
       choiceOfPasswordHints(family, login.user, history, request.skip),
     )
   }
@@ -178,18 +180,49 @@ export function failoverGeneration(
 }
 
 /**
- * Tells whether a failback leaves a Region alone, because it works and an unfinished change hasn't
- * reached its applications yet. Such a Region may have all the traffic, so it must not be stopped.
+ * Tells whether a request with `only`, such as a failback, leaves a Region alone. A Region that is
+ * down never is. One that `only` names, or that is cold, is left alone if it needs nothing. Any
+ * other Region may have all the traffic, so it's left alone even if it's behind.
+ * @param history the merged history as it's stored
  */
-export function isLeftPending(
-  settings: FamilySettings,
-  request: ChangeRequest,
+export function isLeftAlone(
+  { family, request }: { family: OpenFamily; request: ChangeRequest },
   listed: ListedRegion,
-  wanted: Generation | undefined,
+  history: History,
 ): boolean {
-  const state = listed.region.state.document
-  if (!request.isFailback || !isUnfinished(state) || state.serving === wanted?.id) return false
-  return !isDown(listed, servedLogins(settings, listed.region))
+  const { region, clusters } = listed
+  const served = servedLogins(family.settings, region)
+  if (request.only === undefined || isDown(listed, served)) return false
+  if (clusters.length > 0 && !request.only.includes(region.name)) return true
+  return isUpToDate(family, region, history) && !refusesAnywhere(listed, served)
+}
+
+/**
+ * Throws if some Regions would be left on another password than the rest, in a family whose Regions
+ * may all get their password from one place.
+ * @throws {LockstepError} `UNFINISHED_CHANGE`
+ */
+export function requireNoSplit(
+  context: { family: OpenFamily; request: ChangeRequest },
+  regions: readonly ListedRegion[],
+): void {
+  const { family } = context
+  if (isStaged(family.settings)) return
+  const history = historyOf(regions.map(({ region }) => region))
+  const wanted = wantedGeneration(history)?.id ?? null
+  const behind = regions.filter(
+    (one) => isLeftAlone(context, one, history) && one.region.state.document.serving !== wanted,
+  )
+  if (behind.length === 0) return
+  const names = formatList(namesOf(behind))
+  throw new LockstepError(
+    'UNFINISHED_CHANGE',
+    `a failback would leave ${names} on another password than the rest\n${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
+    [
+      `At a time when the applications in ${names} may stop, finish the change everywhere:`,
+      family.commandLine('rotate resume'),
+    ],
+  )
 }
 
 /** Returns the family's users, without the standby of `alternate`. */

@@ -12,10 +12,17 @@ import { includesLogins, loginsOf } from '../../regions/slots.js'
 import { unlessExpired } from '../../state/document.js'
 import { generationWith, isUnfinished, wantedGeneration } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
-import { isStopped, mustStop } from '../region-condition.js'
+import { isStopped } from '../region-condition.js'
 import { inFlightOnTaking, safeFrom } from './late-commands.js'
-import { expectedStages, outdatedSecrets, type Plan, type RegionPlan } from './plan.js'
-import { bakeTimeOf } from './stages.js'
+import {
+  expectedStages,
+  outdatedSecrets,
+  type Plan,
+  type RegionPlan,
+  stopsApplications,
+  workingToStop,
+} from './plan.js'
+import { bakeTimeOf, namesOf } from './stages.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
@@ -42,6 +49,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
+    risk: riskOf(plan, stages),
     bakeTimeMs: bakeTimeOf(settings, request),
     pauseBefore: request.pauseBefore ?? null,
     restart: request.restart ?? false,
@@ -49,6 +57,16 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     takesOver: [...new Set(holders)],
     obstacle,
   }
+}
+
+function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'] {
+  const { regions: skipped } = plan.request.skip
+  // Stopped Regions come first, so only those of a family without stages share one with others.
+  const [first = []] = stages
+  const stopped = workingToStop(plan, first).length > 0 ? namesOf(first.filter(isStopped)) : []
+  const stops = workingToStop(plan, stages.flat())
+  const down = [...skipped, ...stopped]
+  return stops.length > 0 && down.length > 0 ? { stops, down } : null
 }
 
 function describePassword({ request, allRegions, expected }: Plan): PlanSummary['password'] {
@@ -82,9 +100,7 @@ function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
 }
 
 function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
-  const { settings } = plan.family
-  const { region, clusters, expected } = planned
-  const isRehearsed = Boolean(plan.request.restart && settings.hooks['before-change'])
+  const { region, clusters } = planned
   return {
     region: region.name,
     clusters: clusters.map(({ clusterId, targets }) => ({
@@ -92,9 +108,7 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
       hsmIds: hsmIdsOf(targets),
     })),
     commands: usualCommands(plan, planned, isFirst),
-    stops:
-      isRehearsed ||
-      (plan.rules.hasApplications && mustStop(planned, servedLogins(settings, region), expected)),
+    stops: stopsApplications(plan, planned),
     publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
 }

@@ -4,7 +4,14 @@
 import { findCaller } from '../../aws/aws.js'
 import { requireClones } from '../../clusters/clones.js'
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
-import { hasCode, LockstepError, orError, waitForAll } from '../../common/errors.js'
+import {
+  type Hint,
+  hasCode,
+  LockstepError,
+  orError,
+  waitForAll,
+  withoutErrors,
+} from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import { generatePassword, type Login } from '../../common/password.js'
@@ -18,6 +25,7 @@ import type { RequiredSigners } from '../../hsm/approvals/signers.js'
 import type { UserListing } from '../../hsm/hsm-client.js'
 import { likelyAdmin, requireAdmin, requireRotatable } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
+import { failoverHints } from '../../regions/advice/next-steps.js'
 import { AdminGuard } from '../../regions/logins/admin-guard.js'
 import { readAdminState } from '../../regions/logins/admin-state.js'
 import {
@@ -26,6 +34,7 @@ import {
   type Region,
   type RegionsByName,
   readableRegions,
+  servedLogins,
 } from '../../regions/region.js'
 import type { ServedSecret } from '../../regions/secrets/served-secret.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
@@ -35,20 +44,20 @@ import {
   changeableClusters,
 } from '../../regions/targets.js'
 import { type Generation, unlessExpired } from '../../state/document.js'
-import { isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
+import { isUnfinished, rollbackTarget } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
 import type { ChangeRequest } from '../change.js'
-import type { ListedRegion } from '../region-condition.js'
+import { isUp, type ListedRegion, mustStop } from '../region-condition.js'
 import {
   currentLogins,
   failoverGeneration,
-  isLeftPending,
+  isLeftAlone,
   needsFailover,
   newLogins,
   usersInUse,
 } from './choose-passwords.js'
 import { inFlightOnTaking } from './late-commands.js'
-import { requirePausable, stagesOf } from './stages.js'
+import { namesOf, requirePausable, stagesOf } from './stages.js'
 
 /** What a command asks for, and what it has to work with. */
 interface PlanInput {
@@ -152,11 +161,12 @@ export async function planChange(input: PlanInput): Promise<Plan> {
         ? region
         : await orError(planRegion(input, region, passwords)),
   }))
-  const regions: RegionPlan[] = []
+  const planned = await waitForAll(results)
+  const regions = withoutErrors(planned.map(({ result }) => result))
   const obstacles = new Map<RegionName, LockstepError>()
-  for (const { name, result } of await waitForAll(results)) {
-    if (result instanceof LockstepError) obstacles.set(name, withSkipHint(input, name, result))
-    else regions.push(result)
+  for (const { name, result } of planned) {
+    if (!(result instanceof LockstepError)) continue
+    obstacles.set(name, result.withHints(...waysPastRegion(input, regions, name, result)))
   }
   const [first] = obstacles.values()
   const draft = { ...input, ...passwords, regions, obstacles }
@@ -170,12 +180,30 @@ export async function planChange(input: PlanInput): Promise<Plan> {
  * Returns the Regions that a plan would change, stage by stage. The real stages may differ if a
  * Region turns out to refuse its password.
  */
-export function expectedStages({ family: { settings }, request, regions }: Plan): RegionPlan[][] {
-  const wanted = wantedGeneration(historyOf(regions.map(({ region }) => region)))
-  const changed = regions.filter(
-    (planned) => planned.expected.length > 0 && !isLeftPending(settings, request, planned, wanted),
+export function expectedStages(plan: Plan): RegionPlan[][] {
+  const history = historyOf(plan.regions.map(({ region }) => region))
+  const changed = plan.regions.filter(
+    (planned) => planned.expected.length > 0 && !isLeftAlone(plan, planned, history),
   )
-  return stagesOf(settings, request, changed)
+  return stagesOf(plan.family.settings, plan.request, changed)
+}
+
+/** Tells whether a plan expects that a Region's applications must stop. */
+export function stopsApplications(
+  { family: { settings }, request, rules }: PlanInput,
+  planned: RegionPlan,
+): boolean {
+  if (request.restart && settings.hooks['before-change']) return true
+  const served = servedLogins(settings, planned.region)
+  return rules.hasApplications && mustStop(planned, served, planned.expected)
+}
+
+/** Returns those of these Regions whose applications work now, and would be stopped. */
+export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
+  // A failover only stops applications that a login has shown to be in trouble.
+  if (input.request.action === 'failover') return []
+  const { settings } = input.family
+  return namesOf(regions.filter((one) => isUp(settings, one) && stopsApplications(input, one)))
 }
 
 /** Returns a Region's secrets that don't have the expected passwords yet, and must be written. */
@@ -322,18 +350,27 @@ async function requireFamilyReady(plan: Omit<Plan, 'obstacle'>): Promise<void> {
   plan.rules.requireReady?.(plan)
 }
 
-function withSkipHint(
-  { family, request, rules, allRegions }: PlanInput,
+/**
+ * Returns hints for a Region that doesn't answer, or whose cluster can't be changed. The Region may
+ * be down, so they offer `--skip` only if the command would then stop no other Region.
+ * @param others the Regions without an obstacle
+ */
+function waysPastRegion(
+  input: PlanInput,
+  others: readonly RegionPlan[],
   region: RegionName,
   error: LockstepError,
-): LockstepError {
-  const canSkip = rules.maySkip && allRegions.size > 1
-  if (!canSkip || !hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')) return error
-  if (request.isFailback)
-    return error.withHints(
+): Hint[] {
+  const { family, request, rules } = input
+  const isSilent = hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
+  if (!rules.maySkip || others.length === 0) return []
+  if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return []
+  if (request.isFailback && isSilent && request.only?.includes(region))
+    return [
       `${region} isn't back yet. Keep using the other Regions, and fail back when it answers.`,
-    )
-  return error.withHints(
-    ...rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`),
-  )
+    ]
+  const skip = rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`)
+  if (request.action === 'failover') return skip
+  const isSafe = workingToStop(input, others).length === 0
+  return [...(isSafe ? skip : []), ...failoverHints(family, [region])]
 }

@@ -60,7 +60,7 @@ export function namesOf(stage: readonly Pick<ListedRegion, 'region'>[]): RegionN
  * Tells whether the Regions change one stage at a time. Without `secret`, all Regions may get their
  * password from one place, so they change together unless `stages` is set.
  */
-function isStaged({ secret, stages }: FamilySettings): boolean {
+export function isStaged({ secret, stages }: FamilySettings): boolean {
   return secret !== undefined || stages !== undefined
 }
 

@@ -6,6 +6,7 @@ import { historyOf, type Region, readableRegions, servedLogins } from '../../reg
 import { emptySlots } from '../../regions/slots.js'
 import { hasUser, isKnown } from '../../state/history.js'
 import {
+  requireNoSplit,
   requireNotSetByHand,
   requireRepairable,
   requireRollbackTarget,
@@ -31,11 +32,15 @@ function requireReady(plan: Draft): void {
   const regions = plan.regions.map(({ region }) => region)
   const history = historyOf(regions)
   requireUsableHook(plan)
-  if (request.action === 'rollback') requireRollbackTarget(family, history)
+  if (request.action === 'rollback') {
+    requireRollbackTarget(family, history)
+    requireNotSetByHand(plan, regions, plan.expected, [])
+  }
   if (request.action === 'rotate') requireOneServedUser(plan, regions)
   if (request.action === 'repair') {
     requireRepairable(family, current)
     requireNotSetByHand(plan, regions, current, standIns)
+    requireNoSplit(plan, plan.regions)
   }
 
   // A user that lockstep has no password for must exist on the HSMs already. Other missing users

@@ -9,6 +9,7 @@ import { rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { MistypedPassword } from '../../common/second-try.js'
 import { type GivenLogin, typedLogins } from '../../family/given-passwords.js'
+import type { FamilySettings } from '../../family/settings.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { describeTotalLock } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
@@ -36,9 +37,10 @@ import {
 import {
   currentLogins,
   generationInUse,
-  isLeftPending,
+  isLeftAlone,
   needsFailover,
   newLogins,
+  requireNoSplit,
   requireNotSetByHand,
   requireRepairable,
   requireRollbackTarget,
@@ -83,6 +85,11 @@ export interface RegionGoal extends ListedRegion {
   readonly servedId: string | null
   /** The Region's state before this run marked its clusters as unknown. */
   readonly before: RegionState
+  /**
+   * Whether applications could run with the `served` passwords when the run began: on each cluster,
+   * at least one target accepted them.
+   */
+  readonly couldRun: boolean
   /** Whether the Region's applications must stop before the passwords are set. */
   readonly stops: boolean
   /**
@@ -133,6 +140,8 @@ export async function decide(context: DecisionContext): Promise<DecidedChange> {
       served: await tryServed(context, planned, decided),
     })),
   )
+  // The plan has checked this, but `--retry` may have shown that a Region works after all.
+  requireNoSplit(context, context.regions)
   for (const { planned, served } of tried) {
     const generation = chooseGeneration(context, planned, decided.history)
     if (generation) goals.push(goalOf(context, planned, generation, served, decided))
@@ -186,9 +195,12 @@ async function decideGeneration(context: DecisionContext): Promise<DecidedHistor
       else adopt()
       break
     }
-    case 'rollback':
-      want(requireRollbackTarget(family, history), { kind: 'rollback' })
+    case 'rollback': {
+      const target = requireRollbackTarget(family, history)
+      requireNotSetByHand(context, regions, loginsOf(settings, target), [])
+      want(target, { kind: 'rollback' })
       break
+    }
     case 'failover':
       break
   }
@@ -368,17 +380,18 @@ async function tryLogins(
  * Region alone.
  */
 function chooseGeneration(
-  { family: { settings }, request }: DecisionContext,
+  context: DecisionContext,
   planned: RegionPlan,
   history: History,
 ): Generation | undefined {
+  const { family, request, regions } = context
   if (request.action === 'failover') {
     // Check again: `--retry` may have shown that the Region works, or its secret may have changed
     // since the plan was made.
-    return needsFailover(settings, planned) ? planned.failsOverTo : undefined
+    return needsFailover(family.settings, planned) ? planned.failsOverTo : undefined
   }
-  const wanted = wantedGeneration(history)
-  return isLeftPending(settings, request, planned, wanted) ? undefined : wanted
+  const stored = historyOf(regions.map(({ region }) => region))
+  return isLeftAlone(context, planned, stored) ? undefined : wantedGeneration(history)
 }
 
 function goalOf(
@@ -408,6 +421,7 @@ function goalOf(
     served: served.logins,
     servedId: servedGenerationId(context, planned, served, decided),
     before: region.state.document,
+    couldRun: clusters.length === 0 || couldRun(settings, served),
     stops: context.request.restart || needsDelivery || mustStop(planned, served.logins, logins),
     accepted: served.results
       .filter(({ works, cluster }) => works && cluster.isWhole)
@@ -419,6 +433,11 @@ function goalOf(
           result.accepted.some(({ id }) => id === target.id),
       ),
   }
+}
+
+function couldRun(settings: FamilySettings, { results }: ServedLogins): boolean {
+  const tried = results.map(({ login }) => login)
+  return emptySlots(settings, tried).length === 0 && results.every((one) => one.accepted.length > 0)
 }
 
 /**

@@ -1,5 +1,5 @@
 import { hsmIdsOf } from '../../clusters/cluster.js'
-import { LockstepError, orError, waitForAll } from '../../common/errors.js'
+import { LockstepError, waitForAll } from '../../common/errors.js'
 import { findUser, formatUser } from '../../common/hsm-user.js'
 import type { HsmId, RegionName } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
@@ -12,7 +12,6 @@ import {
   type CommandResult,
   type HsmSession,
   isRefusedAsLoggedIn,
-  readListings,
   type WriteOptions,
 } from '../../hsm/hsm-client.js'
 import { lacksUser } from '../../hsm/listed-users.js'
@@ -55,6 +54,8 @@ export class HsmWriter {
   readonly #approvedBy = new Map<TargetId, string[]>()
   readonly #sent = new Set<string>()
   readonly #loggedIn = new WeakSet<HsmSession>()
+  /** Whether a verified HSM is copied to the others, if the utility can do that. */
+  #copies = true
 
   /** @param goals the Regions' goals, in the order in which they will be set */
   constructor(
@@ -85,18 +86,9 @@ export class HsmWriter {
     return this.#sent.has(`${target.id} ${formatUser(user)}`)
   }
 
-  /**
-   * Tests that these clusters' sessions still reach every HSM, and otherwise closes all sessions so
-   * that they're reopened. An idle session may have been dropped, and that must be found before
-   * applications are stopped.
-   */
-  async closeIfBroken(clusters: readonly ActiveClusterWithState[]): Promise<void> {
-    const listings = clusters.flatMap((cluster) =>
-      [this.sessions.get('user', cluster.targets), this.#adminSession(cluster)].map(
-        async (session) => readListings(await session, cluster.targets),
-      ),
-    )
-    if ((await orError(waitForAll(listings))) instanceof LockstepError) await this.sessions.close()
+  /** From now on, sets each password by itself, so that no write needs a second HSM. */
+  stopCopying(): void {
+    this.#copies = false
   }
 
   /**
@@ -145,18 +137,22 @@ export class HsmWriter {
   }
 
   /**
-   * Logs in again on a cluster that was verified earlier.
-   * @throws {LockstepError} `LOGIN_REFUSED` if the cluster no longer accepts its passwords
+   * Logs in on a cluster that should have its passwords by now.
+   * @throws {LockstepError} `LOGIN_REFUSED` if it doesn't accept them
    */
   async verifyAgain(cluster: ActiveClusterWithState): Promise<void> {
     for (const target of cluster.targets) {
       for (const login of this.goalOf(cluster).logins) {
+        // An undo leaves a target alone that got no write, even if it has refused this password.
+        const isRefused = wasRefusedBy(cluster.state.document, locationOf(target), login)
+        if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, login)
         if (await this.guard.verifyLogin(cluster, target, login)) continue
         for (const { hsmId } of target.hsms) this.#verifiedAt.delete(hsmId)
         throw refusedError(target, login).withHints(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
       }
+      this.markVerified(target)
     }
   }
 
@@ -173,8 +169,7 @@ export class HsmWriter {
       for (const login of this.goalOf(cluster).logins) {
         const subject = { cluster, target, login }
         if (await this.#hasAlready(subject)) continue
-        // Usually the admin is logged in already. In an undo, it logs in here, and so only on
-        // clusters that need a write.
+        // Usually the admin is logged in already, but not in an undo, or for an HSM that is new.
         const write = { ...subject, session: await this.#logInAdmin(cluster) }
         if (!(await this.#syncUser(write))) await this.changePassword(write)
       }
@@ -204,7 +199,7 @@ export class HsmWriter {
   async #syncUser(write: Write): Promise<boolean> {
     const { session, cluster, target, login } = write
     const [from] = this.#syncSourceOf(cluster).targets
-    if (from === target || this.verifiedAt([from]) === null) return false
+    if (!this.#copies || from === target || this.verifiedAt([from]) === null) return false
     // `syncUser` may report success and copy nothing. If this user was refused here before, don't
     // risk it: each run would add a failed login, until the user is locked.
     if (userRecord(cluster.state.document, cluster.clusterId, login.user).refused.length > 0)
@@ -345,12 +340,12 @@ export class HsmWriter {
   }
 
   /**
-   * Opens a cluster's admin session and reads the quorum, which the session remembers. Clusters can
-   * do this in parallel, so that `prepareWrites` needn't read it for one cluster after another.
+   * Opens a cluster's sessions and reads the quorum, which the admin's session remembers. Clusters
+   * can do this in parallel, so that `prepareWrites` needn't read it for one after another.
    */
   async #connect(cluster: ActiveClusterWithState): Promise<void> {
-    const session = await this.#adminSession(cluster)
-    await session.quorum(cluster.targets[0])
+    const quorum = this.#adminSession(cluster).then((admin) => admin.quorum(cluster.targets[0]))
+    await waitForAll<unknown>([quorum, this.sessions.get('user', cluster.targets)])
   }
 
   /**
@@ -364,10 +359,11 @@ export class HsmWriter {
 
   /**
    * Returns the cluster whose first HSM is the source of `syncUser`: the run's first cluster that
-   * gets the same generation. If the utility can't copy a password, it returns `cluster` itself.
+   * gets the same generation. If no password is copied, it returns `cluster` itself.
    */
   #syncSourceOf(cluster: ActiveClusterWithState): ActiveClusterWithState {
-    if (!capabilitiesOf(this.sessions.client.utility).copyReplacesPassword) return cluster
+    const { copyReplacesPassword } = capabilitiesOf(this.sessions.client.utility)
+    if (!this.#copies || !copyReplacesPassword) return cluster
     const { id } = this.goalOf(cluster).generation
     const alike = this.goals.filter(({ generation }) => generation.id === id)
     return alike.flatMap(({ clusters }) => clusters)[0] ?? cluster

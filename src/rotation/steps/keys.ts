@@ -37,18 +37,14 @@ export async function requireSameKeys({ family, history, goals, guard }: Stage):
  */
 export async function noteKeyless(
   { family, guard, progress }: Stage,
-  goals: readonly RegionGoal[],
+  { region, clusters, logins }: RegionGoal,
 ): Promise<void> {
   if (!family.settings.alternate) return
-  for (const { region, clusters, logins } of goals) {
-    for (const cluster of clusters) {
-      for (const login of logins) {
-        if ((await guard.listKeys(cluster, login)).length > 0) continue
-        progress.issues.push({
-          region: region.name,
-          error: noKeysError(formatUser(login.user), cluster),
-        })
-      }
+  for (const cluster of clusters) {
+    for (const login of logins) {
+      if ((await guard.listKeys(cluster, login)).length > 0) continue
+      const error = noKeysError(formatUser(login.user), cluster)
+      progress.issues.push({ region: region.name, error })
     }
   }
 }

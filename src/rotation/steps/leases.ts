@@ -4,6 +4,7 @@ import pLimit from 'p-limit'
 import { type Clock, isoTime } from '../../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
+import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Region } from '../../regions/region.js'
 import type { RegionState } from '../../state/document.js'
@@ -18,6 +19,8 @@ const LEASE_MS = 15 * 60_000
 const RENEW_AFTER_MS = 7 * 60_000
 /** How long a confirmation of a lease is trusted before the state must be read again. */
 const CONFIRMED_FOR_MS = 5_000
+/** Clusters that are set at the same time share a confirmation that is no older than this. */
+const SHARED_FOR_MS = 1_000
 const CONFIRM_ATTEMPTS = 3
 
 /**
@@ -56,7 +59,18 @@ export class Leases {
    * @throws {LockstepError} `IN_USE`, `INTERRUPTED`, or the error of a Region that doesn't answer
    */
   async confirm(regions: readonly RegionName[]): Promise<void> {
-    await waitForAll(regions.map((region) => this.#leaseOf(region).confirm()))
+    const { clock } = this.family
+    const leases = regions.map((region) => this.#leaseOf(region))
+    // A confirmation's age counts from when its request was sent. So it can be too old by the time
+    // that its own answer, or another Region's, has arrived. Then all are repeated.
+    for (let attempt = 0; ; attempt++) {
+      if (leases.every((lease) => clock.now() - lease.confirmedAt <= CONFIRMED_FOR_MS)) break
+      if (attempt === CONFIRM_ATTEMPTS) {
+        const message = `the state in ${formatList(regions, 'or')} answers too slowly to rule out another run`
+        throw new LockstepError('AWS_UNREACHABLE', message)
+      }
+      await waitForAll(leases.map((lease) => lease.confirmSince(clock.now() - SHARED_FOR_MS)))
+    }
     throwIfInterrupted(this.family.operator.signal)
   }
 
@@ -70,17 +84,22 @@ export class Leases {
   }
 
   /**
-   * Notes that a write got no answer. `release` records that in `inFlight`, so that the next run
-   * waits until the write can't arrive anymore.
+   * Notes that a write got no answer. `recordLateWrites` or `release` puts that into `inFlight`, so
+   * that a run with another password waits until the write can't arrive anymore.
    */
   expectLateWrite(region: RegionName, sentAt: number): void {
     const lease = this.#leaseOf(region)
     lease.unansweredAt = Math.max(lease.unansweredAt, sentAt)
   }
 
-  /** Whether one of this run's writes got no answer, and may still take effect. */
+  /** Whether one of this run's writes got no answer, and `inFlight` doesn't say so yet. */
   get expectsLateWrite(): boolean {
     return [...this.#held.values()].some(({ unansweredAt }) => unansweredAt > 0)
+  }
+
+  /** Writes `inFlight` in those of these Regions in which a write got no answer. */
+  async recordLateWrites(regions: readonly RegionName[]): Promise<void> {
+    await waitForAll(regions.map((region) => this.#leaseOf(region).recordLateWrite()))
   }
 
   /**
@@ -112,10 +131,11 @@ export class Leases {
 
 /** The lease in one Region. Times are milliseconds since 1970. */
 class Lease {
-  /** When the last write without an answer was sent, or 0. */
+  /** When the last write without an answer was sent, or 0 if `inFlight` covers all such writes. */
   unansweredAt = 0
+  /** When the last request was sent whose answer showed that the lease is this run's. */
+  confirmedAt = 0
   #renewedAt = 0
-  #confirmedAt = 0
   #renewals: Promise<void> | undefined
   readonly #released = new AbortController()
   readonly #inTurn = pLimit(1)
@@ -129,7 +149,7 @@ class Lease {
 
   async take(attempt: number): Promise<void> {
     this.#renewedAt = this.clock.now()
-    this.#confirmedAt = this.#renewedAt
+    this.confirmedAt = this.#renewedAt
     await this.state.update((draft) => {
       draft.inFlight = inFlightOnTaking(draft, this.clock.now(), this.responseTimeoutMs)
       draft.attempts = attempt
@@ -139,22 +159,10 @@ class Lease {
     this.#renewals = this.#keepRenewing()
   }
 
-  /**
-   * Confirms the lease, unless that was done within `CONFIRMED_FOR_MS`. Callers take turns, so that
-   * clusters that are being set at the same time share one read.
-   */
-  confirm(): Promise<void> {
+  /** Confirms the lease, unless another caller has done that since this time. */
+  confirmSince(time: number): Promise<void> {
     return this.#inTurn(async () => {
-      // A confirmation's age counts from when the request was sent. So a slow answer is already too
-      // old when it arrives, and the request is repeated.
-      for (let attempt = 0; this.clock.now() - this.#confirmedAt > CONFIRMED_FOR_MS; attempt++) {
-        if (attempt === CONFIRM_ATTEMPTS)
-          throw new LockstepError(
-            'AWS_UNREACHABLE',
-            `the state in ${this.state.region} answers too slowly to rule out another run`,
-          )
-        await this.#readOrRenew()
-      }
+      if (this.confirmedAt < time) await this.#readOrRenew()
     })
   }
 
@@ -162,15 +170,25 @@ class Lease {
     return this.#inTurn(() => this.#readOrRenew())
   }
 
+  async recordLateWrite(): Promise<void> {
+    if (this.unansweredAt === 0) return
+    await this.state.update((draft) => this.#addLateWrite(draft))
+    this.unansweredAt = 0
+  }
+
   async release(change: (draft: RegionState) => void): Promise<void> {
     this.#released.abort()
     await this.#renewals
     await this.state.update((draft) => {
       change(draft)
-      const timeoutAt = this.unansweredAt + this.responseTimeoutMs
-      draft.inFlight = withLateCommand(draft, timeoutAt, this.clock.now())
+      this.#addLateWrite(draft)
       draft.lease = null
     })
+  }
+
+  #addLateWrite(draft: RegionState): void {
+    const timeoutAt = this.unansweredAt + this.responseTimeoutMs
+    draft.inFlight = withLateCommand(draft, timeoutAt, this.clock.now())
   }
 
   async #keepRenewing(): Promise<void> {
@@ -191,7 +209,7 @@ class Lease {
     } else {
       await this.state.confirmLease()
     }
-    this.#confirmedAt = startedAt
+    this.confirmedAt = startedAt
   }
 
   #isRenewalDue(): boolean {

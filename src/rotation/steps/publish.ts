@@ -1,34 +1,18 @@
-import { hasCode, LockstepError, orError, waitForAll } from '../../common/errors.js'
+import { hasCode, LockstepError, waitForAll } from '../../common/errors.js'
 import type { Login } from '../../common/password.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { ServedSecret } from '../../regions/secrets/served-secret.js'
 import { includesLogins, loginFor } from '../../regions/slots.js'
 import type { RegionGoal } from './decide.js'
-import { inStep, type Stage } from './run.js'
+import type { Stage } from './run.js'
 import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000
 const POLL_MS = 500
 
-/**
- * Writes the passwords that were set to the applications' secrets, in all of the stage's Regions at
- * once.
- * @returns the goals of the Regions in which that succeeded, and the first error of the others
- */
-export async function publish(
-  stage: Stage,
-): Promise<{ published: RegionGoal[]; error: LockstepError | null }> {
-  const done = new Set<RegionGoal>()
-  const step = inStep(stage, 'publish', () =>
-    waitForAll(stage.goals.map((goal) => publishRegion(stage, goal).then(() => done.add(goal)))),
-  )
-  const result = await orError(step)
-  const error = result instanceof LockstepError ? result : null
-  return { published: stage.goals.filter((goal) => done.has(goal)), error }
-}
-
-async function publishRegion(stage: Stage, goal: RegionGoal): Promise<void> {
+/** Writes the passwords that were set in a Region to its applications' secrets. */
+export async function publish(stage: Stage, goal: RegionGoal): Promise<void> {
   const { region, generation, logins, served } = goal
   // Another tool may have edited a secret's other keys since the run began.
   await waitForAll(region.secrets.map((secret) => secret.refresh()))
@@ -80,7 +64,8 @@ async function awaitLogin(family: OpenFamily, served: ServedSecret, login: Login
     return served.servesOneOf([login])
   }
   const wait = { what: secret.label, limitMs: VISIBLE_WITHIN_MS, pollMs: POLL_MS, isOver }
-  if ((await isOver()) || (await waitFor(family, wait))) return
+  // Read once more at the end, in case this process was frozen while it waited for an answer.
+  if ((await isOver()) || (await waitFor(family, wait)) || (await isOver())) return
   throw new LockstepError(
     'SECRET_UNUSABLE',
     `${secret.label} doesn't show the password after a minute`,

@@ -49,11 +49,11 @@ export function recordStop(goals: readonly RegionGoal[]): Promise<void> {
 }
 
 /**
- * Records that `after-change` has run, and which clusters were verified. These Regions then no
- * longer count as stopped, so a failover leaves them alone.
+ * Records that `after-change` has run, and which clusters were verified. The Region then no longer
+ * counts as stopped, so a failover leaves it alone.
  */
-export function recordRestart(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
-  return updateEach(goals, (draft, goal) => {
+export function recordRestart(stage: Stage, goal: RegionGoal): Promise<void> {
+  return goal.region.state.update((draft) => {
     markVerified(draft, stage, goal)
     draft.serving = goal.generation.id
     draft.changing = { generation: goal.generation.id, stopped: false }
@@ -85,10 +85,10 @@ export function recordRelease(
   run: Run,
   pause: LockstepError | null,
 ): Promise<Map<RegionName, LockstepError>> {
-  const { last } = run.progress
   return run.leases.release((draft, region) => {
+    const last = run.progress.begun.get(region)
     const goal = last?.goals.find((one) => one.region.name === region)
-    if (last === null || goal === undefined || draft.changing === null) return
+    if (last === undefined || goal === undefined || draft.changing === null) return
     draft.changing.error = pause?.code
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `loginsSetByHand`). So don't mark any while the applications

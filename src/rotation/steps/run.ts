@@ -1,11 +1,10 @@
-import { hasCode, type LockstepError } from '../../common/errors.js'
+import { type LockstepError, orError, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import type { Step } from '../../common/operator.js'
+import type { StepScope } from '../../common/operator.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
-import { servedLogins } from '../../regions/region.js'
+import { includesLogins } from '../../regions/slots.js'
 import type { Plan } from '../plan/plan.js'
-import { namesOf } from '../plan/stages.js'
-import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import type { ListedRegion } from '../region-condition.js'
 import type { DecidedChange, RegionGoal } from './decide.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
@@ -16,7 +15,7 @@ import type { Leases } from './leases.js'
  */
 export interface Run
   extends Pick<Plan, 'family' | 'request' | 'rules' | 'sessions'>,
-    Omit<DecidedChange, 'goals'> {
+    Pick<DecidedChange, 'history' | 'firstAdopted'> {
   /** All Regions of the plan, also those that a failover or failback leaves alone. */
   readonly regions: readonly ListedRegion[]
   readonly leases: Leases
@@ -24,63 +23,84 @@ export interface Run
   readonly writer: HsmWriter
   /** The stages in their order, each with one goal for each of its Regions. */
   readonly stages: readonly (readonly RegionGoal[])[]
-  readonly progress: {
-    /** The stage or undo that began most recently. Null before the first stage. */
-    last: Stage | null
-    /** The goals whose Regions have gone through all steps, including the goals of an undo. */
-    readonly ended: RegionGoal[]
-    readonly undone: RegionName[]
-    /** The errors for clusters on which an alternating user sees no key. */
-    readonly issues: { readonly region: RegionName; readonly error: LockstepError }[]
-  }
+  readonly progress: RunProgress
 }
 
-/** A run at one of its stages. An undo is a stage too, with other goals and a writer of its own. */
+/** What has happened in a run so far. */
+interface RunProgress {
+  /** For each Region, the stage or undo that has begun there most recently. */
+  readonly begun: Map<RegionName, Stage>
+  /** The goals whose stages have ended. */
+  readonly ended: RegionGoal[]
+  /** The Regions whose applications an undo has started again. */
+  readonly undone: RegionName[]
+  /**
+   * How the last contact with each Region's HSMs ended: with an error, or with null if they all
+   * accepted the applications' password.
+   */
+  readonly lastContact: Map<RegionName, LockstepError | null>
+  /** The errors for clusters on which an alternating user sees no key. */
+  readonly issues: { readonly region: RegionName; readonly error: LockstepError }[]
+}
+
+/** A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own. */
 export interface Stage extends Run {
   readonly goals: readonly RegionGoal[]
+  /** The Regions that have dropped out while applications were being started, and why. */
+  readonly failures: Map<RegionGoal, LockstepError>
+}
+
+/** @param working the Regions that have accepted their applications' password so far */
+export function newProgress(working: readonly RegionName[]): RunProgress {
+  const lastContact = new Map(working.map((region) => [region, null]))
+  return { begun: new Map(), ended: [], undone: [], lastContact, issues: [] }
 }
 
 /** Returns a run's next stage, and notes that it has begun. */
 export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.writer): Stage {
-  const stage = { ...run, goals, writer }
-  run.progress.last = stage
+  const stage = { ...run, goals, writer, failures: new Map() }
+  for (const { region } of goals) run.progress.begun.set(region.name, stage)
   return stage
 }
 
 /** Does some work, and reports it to the operator as a step. */
 export async function inStep<T>(
   { family }: Pick<Run, 'family'>,
-  step: Step,
+  scope: StepScope,
   work: () => Promise<T>,
 ): Promise<T> {
-  family.operator.report({ type: 'step-started', step })
+  family.operator.report({ type: 'step-started', ...scope })
   const result = await work()
-  family.operator.report({ type: 'step-ended', step })
+  family.operator.report({ type: 'step-ended', ...scope })
   return result
 }
 
 /**
- * Returns the Regions that have accepted their applications' password in this run. It leaves out
- * those that have since been stopped, become unreachable or refused the password, and those in
- * which the user sees no key.
- * @param pause the error that paused the run, if any
+ * Does a step in these Regions at once, except in those that have dropped out of the stage. An
+ * error makes only its own Region drop out, so that it can't keep another Region stopped.
+ * @param scope how to report the step, or null not to report it
  */
-export function workingRegions(run: Run, pause: LockstepError | null): RegionName[] {
-  const { last, ended, issues } = run.progress
-  const doubtful = (last?.goals ?? []).filter(
-    (goal) => isStopped(goal) || hasCode(pause, 'HSM_UNREACHABLE', 'CLUSTER_UNUSABLE'),
-  )
-  const accepted = new Set([
-    ...run.workingAtStart.filter((name) => !namesOf(doubtful).includes(name)),
-    ...namesOf(ended.filter(({ clusters }) => clusters.length > 0)),
-  ])
-  // The plan's listings are left out, since they may show a locked user that the run has unlocked.
-  const refusing = run.regions.filter((planned) =>
-    refusesAnywhere(
-      { ...planned, listings: [] },
-      servedLogins(run.family.settings, planned.region),
-    ),
-  )
-  const broken = [...namesOf(refusing), ...issues.map(({ region }) => region)]
-  return [...accepted].filter((name) => !broken.includes(name))
+export async function inEachRegion(
+  stage: Stage,
+  goals: readonly RegionGoal[],
+  scope: StepScope | null,
+  work: (goal: RegionGoal) => Promise<void>,
+): Promise<void> {
+  const remaining = goals.filter((goal) => !stage.failures.has(goal))
+  async function workOn(goal: RegionGoal): Promise<void> {
+    const error = await orError(work(goal))
+    if (error === undefined) return
+    stage.failures.set(goal, error)
+    throw error
+  }
+  const workOnAll = () => waitForAll(remaining.map(workOn))
+  if (remaining.length > 0) await orError(scope ? inStep(stage, scope, workOnAll) : workOnAll())
+}
+
+/**
+ * Tells whether a Region's password is being changed, by this run or by an earlier run that didn't
+ * finish.
+ */
+export function isChanged({ before, served, logins }: RegionGoal): boolean {
+  return before.changing !== null || !includesLogins(served, logins)
 }

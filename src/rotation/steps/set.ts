@@ -1,24 +1,76 @@
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
-import { waitForAll } from '../../common/errors.js'
-import { type ActiveClusterWithState, changeableClusters } from '../../regions/targets.js'
+import { LockstepError, orError, waitForAll } from '../../common/errors.js'
+import { firstLine } from '../../common/text.js'
+import {
+  type ActiveClusterWithState,
+  activeClustersWithState,
+  changeableClusters,
+} from '../../regions/targets.js'
+import { namesOf } from '../plan/stages.js'
 import type { RegionGoal } from './decide.js'
-import { inStep, type Stage } from './run.js'
+import { inStep, type Run, type Stage } from './run.js'
 
-/** Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. */
-export function setPasswords(stage: Stage): Promise<void> {
-  const { goals, writer } = stage
-  return inStep(stage, 'set', async () => {
-    // AWS may add or replace an HSM at any time, from a backup that may have the old password. So
-    // repeat until AWS lists no HSM that is unverified.
-    do {
-      await writer.setClusters(clustersOf(goals))
-      await refreshClusters(stage)
-    } while (writer.unverifiedTargets(clustersOf(goals)).length > 0)
+/** Asks AWS again which HSMs a stage has, and returns the clusters on which to set the password. */
+type Relist = (stage: Stage) => Promise<readonly ActiveClusterWithState[]>
+
+/**
+ * Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. If a write
+ * gets no answer, it tries once more on new sessions. That is much faster than an undo, which must
+ * wait until the first write can't arrive anymore.
+ */
+export function setPasswords(
+  stage: Stage,
+  clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
+  relist: Relist = refreshClusters,
+): Promise<void> {
+  const { family, goals, leases, rules } = stage
+  return inStep(stage, { step: 'set' }, async () => {
+    const failure = await orError(setUntilVerified(stage, clusters, relist))
+    if (failure === undefined) return
+    const isUrgent = rules.hasApplications && !family.operator.signal.aborted
+    if (!leases.expectsLateWrite || !isUrgent) throw failure
+
+    const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
+    family.operator.report({ type: 'warning', message })
+    await leases.recordLateWrites(namesOf(goals))
+    await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })
 }
 
-/** Asks AWS again which HSMs the stage's Regions have, and updates the goals' `clusters`. */
-export async function refreshClusters(stage: Stage): Promise<void> {
+async function setUntilVerified(
+  stage: Stage,
+  clusters: readonly ActiveClusterWithState[],
+  relist: Relist,
+): Promise<void> {
+  // AWS may add or replace an HSM at any time, from a backup that may have the old password. So
+  // repeat until AWS lists no HSM that is unverified.
+  let listed = clusters
+  do {
+    await stage.writer.setClusters(listed)
+    listed = await relist(stage)
+  } while (stage.writer.unverifiedTargets(listed).length > 0)
+}
+
+/**
+ * Replaces all sessions after one has broken, and returns the clusters on which to set the
+ * password. The fault may be with the source of `syncUser`, so the run goes on without it.
+ */
+export async function reconnect(
+  stage: Stage,
+  relist: Relist = refreshClusters,
+): Promise<readonly ActiveClusterWithState[]> {
+  const { sessions, writer } = stage
+  const [clusters] = await Promise.all([relist(stage), sessions.close()])
+  writer.stopCopying()
+  await writer.logInAdmins(clusters)
+  return clusters
+}
+
+/**
+ * Asks AWS again which HSMs the stage's Regions have, and updates and returns the goals' `clusters`.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM, or AWS's error
+ */
+export async function refreshClusters(stage: Stage): Promise<ActiveClusterWithState[]> {
   const { family, request, sessions, goals } = stage
   await waitForAll(
     goals.map(async (goal) => {
@@ -33,6 +85,23 @@ export async function refreshClusters(stage: Stage): Promise<void> {
     }),
   )
   requireDistinctAddresses(stage.regions.flatMap(({ region }) => region.clusters))
+  return clustersOf(goals)
+}
+
+/**
+ * Returns a goal's clusters with the HSMs that are active now, whatever else AWS is doing to them.
+ * If AWS doesn't answer, or lists no active HSM, a cluster keeps the HSMs that it had.
+ */
+export async function listActiveClusters(
+  { family, request, sessions }: Run,
+  { region, clusters: known }: RegionGoal,
+): Promise<readonly ActiveClusterWithState[]> {
+  const clusters = await orError(family.listClusters(region.name))
+  if (clusters instanceof LockstepError) return known
+  const { utility } = sessions.client
+  const listed = { clusters, state: region.state }
+  const active = activeClustersWithState(family.settings, listed, utility, request.skip)
+  return known.map((old) => active.find(({ clusterId }) => clusterId === old.clusterId) ?? old)
 }
 
 /** Returns the clusters of these Regions that have HSMs. */

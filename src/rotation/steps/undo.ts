@@ -1,51 +1,144 @@
+// After a stage has failed, this gets its applications running again with the password that they
+// had. Whatever made the stage fail may still be there, so an undo needs as little as possible.
+
+import { distinctHints, LockstepError, orError } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import type { Login } from '../../common/password.js'
+import type { Target } from '../../hsm/target.js'
 import { emptySlots, includesLogins, loginsOf } from '../../regions/slots.js'
+import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { fallbackGeneration, generationById, isKnown } from '../../state/history.js'
-import { isStopped } from '../region-condition.js'
+import { safeFrom } from '../plan/late-commands.js'
+import { namesOf } from '../plan/stages.js'
+import { isStopped, wasStopped } from '../region-condition.js'
+import { startApplications } from './applications.js'
 import type { RegionGoal } from './decide.js'
-import type { Stage } from './run.js'
+import { HsmWriter } from './hsm-writer.js'
+import { recordBegin, recordEnd } from './records.js'
+import { beginStage, type Stage } from './run.js'
+import { listActiveClusters, setPasswords } from './set.js'
+import { awaitLateWrites } from './waits.js'
 
 /**
- * Returns the goals that bring a failed stage back to the passwords that its applications have, or
- * null if the stage can't be undone. Either all of its Regions are undone or none, since they may
- * get their password from one place.
+ * Undoes a failed stage in each Region where that is allowed, one Region after the other.
+ * @throws {LockstepError} `failure` unless every Region of the stage works again, or `IN_USE` if
+ * another run takes over during the undo
  */
-export function goalsOfUndo(stage: Stage): RegionGoal[] | null {
-  // A write that got no answer may still arrive, and overwrite the old password again. And after a
-  // signal, the operator wants the run to end.
-  if (stage.leases.expectsLateWrite || stage.family.operator.signal.aborted) return null
-  const goals = stage.goals.map((goal) => undoGoalOf(stage, goal))
-  return goals.every((goal) => goal !== null) ? goals : null
+export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> {
+  const goals = await goalsOfUndo(stage)
+  if (goals.length === 0) throw failure
+  const { code, message } = failure
+  stage.family.operator.report({ type: 'undo-started', code, message })
+
+  const errors: LockstepError[] = []
+  for (const goal of goals) {
+    const error = await orError(undo(stage, goal))
+    if (error) errors.push(error)
+  }
+  const takeover = errors.find((error) => error.code === 'IN_USE')
+  if (takeover) throw takeover
+  const further = errors.find((error) => error.message !== message)
+  if (further) {
+    const both = `${message}\nWhile lockstep undid the stage, there was another error: ${further.message}`
+    throw new LockstepError(code, both, distinctHints([failure, further]))
+  }
+  if (errors.length > 0 || goals.length < stage.goals.length) throw failure
+}
+
+/** Returns the goals that bring a failed stage's Regions back to their applications' passwords. */
+async function goalsOfUndo(stage: Stage): Promise<RegionGoal[]> {
+  const { family, leases } = stage
+  const allowed = stage.goals.flatMap((goal) => undoGoalOf(stage, goal) ?? [])
+  async function secure(region: RegionName): Promise<void> {
+    await leases.confirm([region])
+    await leases.recordLateWrites([region])
+  }
+  const errors = await Promise.all(namesOf(allowed).map((region) => orError(secure(region))))
+  const goals = allowed.filter((_, index) => errors[index] === undefined)
+  // Without a secret, all Regions may get their password from one place, so none goes back alone.
+  if (family.settings.secret === undefined && goals.length < stage.goals.length) return []
+
+  // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
+  function readyAt({ region, logins }: RegionGoal): number {
+    return safeFrom(family.settings, region.state.document, logins)
+  }
+  return goals.toSorted((a, b) => readyAt(a) - readyAt(b))
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
-function undoGoalOf(
-  { family, request, history, writer, workingAtStart }: Stage,
-  goal: RegionGoal,
-): RegionGoal | null {
-  const { name, state } = goal.region
-  const wasStopped = goal.before.changing?.stopped ?? false
-  const generation = wasStopped
-    ? fallbackGeneration(state.document)
-    : generationById(history, state.document.serving)
+function undoGoalOf({ family, history, writer }: Stage, goal: RegionGoal): RegionGoal | null {
+  const { document } = goal.region.state
+  const generation = wasStopped(goal)
+    ? fallbackGeneration(document)
+    : generationById(history, document.serving)
   if (!isStopped(goal) || generation === undefined) return null
-  // If the old password is the one that was being set, there is nothing to undo. The exception is a
-  // failed `repair --restart`, which must restart the applications that it stopped.
-  if (generation.id === goal.generation.id && (wasStopped || !request.restart)) return null
+  const logins = loginsOf(family.settings, generation)
+  const isSame = generation.id === goal.generation.id
 
   // An undo must neither replace a password that a person has set, nor start applications whose
-  // password didn't work before the stage.
-  const logins = loginsOf(family.settings, generation)
-  const worked = workingAtStart.includes(name) || goal.clusters.length === 0
-  const canReturn = wasStopped
-    ? goal.served.every((login) => isKnown(history, login))
-    : worked && includesLogins(logins, goal.served)
+  // password didn't work before the stage. If the stage was setting the old password in a Region
+  // that an earlier run had stopped, an undo would only repeat what has just failed.
+  const canReturn = wasStopped(goal)
+    ? !isSame && goal.served.every((login) => isKnown(history, login))
+    : goal.couldRun && includesLogins(logins, goal.served)
   if (!canReturn || emptySlots(family.settings, logins).length > 0) return null
-  return {
-    ...goal,
-    generation,
-    logins,
-    // A target that this run hasn't written to still has the old password. But if an earlier run
-    // stopped the Region, that run may have written to any target.
-    needsOnlyLogin: (target, login) => !wasStopped && !writer.hasSent(target, login),
+
+  function mayHaveChanged(target: Target, login: Login): boolean {
+    // An earlier run may have written to any target.
+    if (wasStopped(goal)) return true
+    if (isSame) return false
+    // An HSM that has joined since the plan may be a copy of one that has got a write.
+    const isNew = !goal.listings.some((listing) => listing.target.id === target.id)
+    const written = isNew ? goal.clusters.flatMap(({ targets }) => targets) : [target]
+    return written.some((one) => writer.hasSent(one, login))
   }
+  const needsOnlyLogin = (target: Target, login: Login) => !mayHaveChanged(target, login)
+  return { ...goal, generation, logins, stops: true, needsOnlyLogin }
+}
+
+/**
+ * Sets the old password again wherever it may have been replaced, and starts the applications. If
+ * the login afterward fails, they keep running, but the Region's change stays unfinished.
+ */
+async function undo(failed: Stage, goal: RegionGoal): Promise<void> {
+  const { family, sessions, guard, leases, progress } = failed
+  // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
+  await awaitLateWrites(family, [goal])
+
+  const writer = new HsmWriter(family, [goal], sessions, guard, leases)
+  writer.stopCopying()
+  const stage = beginStage(failed, [goal], writer)
+  async function relist(): Promise<ActiveClusterWithState[]> {
+    goal.clusters = await listActiveClusters(stage, goal)
+    return changedTargets(goal)
+  }
+  if (changedTargets(goal).length > 0) {
+    // The failure may have broken a session.
+    const [clusters] = await Promise.all([relist(), sessions.close()])
+    await recordBegin(stage)
+    await setPasswords(stage, clusters, relist)
+  }
+
+  await startApplications(stage)
+  if (!isStopped(goal)) progress.undone.push(goal.region.name)
+  const [error] = stage.failures.values()
+  if (error) throw error
+  await recordEnd(stage, [goal])
+}
+
+/**
+ * Narrows an undo's clusters to the targets that need a write. A session fails if any of its HSMs
+ * is gone, so it must not include the others.
+ */
+function changedTargets({
+  clusters,
+  logins,
+  needsOnlyLogin,
+}: RegionGoal): ActiveClusterWithState[] {
+  return clusters.flatMap((cluster) => {
+    const [first, ...others] = cluster.targets.filter((target) =>
+      logins.some((login) => !needsOnlyLogin(target, login)),
+    )
+    return first ? [{ ...cluster, targets: [first, ...others] }] : []
+  })
 }

@@ -1,9 +1,12 @@
 import { isoTime } from '../../common/clock.js'
 import { throwIfInterrupted } from '../../common/errors.js'
+import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
+import type { Region } from '../../regions/region.js'
+import { safeFrom } from '../plan/late-commands.js'
 
-/** The `what` of the wait for commands that a killed or cut-off run may have sent. */
-export const LATE_COMMANDS = 'commands of an earlier run that may still arrive'
+/** The `what` of the wait for commands that got no answer, or that a killed run may have sent. */
+export const LATE_COMMANDS = 'earlier commands that may still arrive'
 
 interface Wait {
   /** The words that complete "Waiting for …". */
@@ -36,4 +39,18 @@ export async function waitFor(
   } finally {
     operator.report({ type: 'wait-ended', what })
   }
+}
+
+/** Waits until no earlier command can replace these passwords anymore. */
+export async function awaitLateWrites(
+  family: OpenFamily,
+  toSet: readonly { region: Region; logins: readonly Login[] }[],
+): Promise<void> {
+  const times = toSet.map(({ region, logins }) =>
+    safeFrom(family.settings, region.state.document, logins),
+  )
+  await waitFor(family, {
+    what: LATE_COMMANDS,
+    limitMs: Math.max(0, ...times) - family.clock.now(),
+  })
 }

@@ -120,7 +120,7 @@ export function renderFailbacks(failbacks: readonly Failback[]): string {
 }
 
 function renderFailback({ change, check, error }: Failback): string[] {
-  if (error !== null) return [renderPausedChange(change, error), '', renderChange(change)]
+  if (change && error) return [renderPausedChange(change, error), '', renderChange(change)]
   return [check ? renderFamilyCheck(check) : 'The repair is done, but the check was interrupted.']
 }
 

@@ -25,12 +25,13 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   const head = ['STAGE', 'REGION', 'HSMS', 'COMMAND', 'APPLICATIONS'].map((title) =>
     paint('detail', title),
   )
-  const facts = plan.stages.length > 0 ? consequencesOf(plan, settings) : []
+  const facts = plan.stages.length > 0 || isIdleFailback(plan) ? consequencesOf(plan, settings) : []
   const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
   const state = (plan.ofAdmins && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
   return [
     paint('heading', `${plan.family}: ${headlineOf(plan)}`),
+    ...(plan.risk ? [describeRisk(plan.risk), ''] : []),
     ...(rows.length > 0 ? [...columns([head, ...rows]), ''] : []),
     ...columns([
       ...plan.regions.flatMap((region) => remarksOn(region, plan)),
@@ -61,7 +62,8 @@ export function questionOf({ action, takesOver, stages, restart, finishes }: Pla
 export function headlineOf(plan: PlanSummary): string {
   const { action, stages, finishes, restart } = plan
   if (plan.obstacle !== null) return "Can't change anything yet"
-  if (stages.length === 0) return 'Take over from any other run, and change no password'
+  if (isIdleFailback(plan)) return 'Fail back, and change no password unless a login fails'
+  if (stages.length === 0) return 'Take over from any other run or job, and change no password'
   const users = summarizeUsers(plan.users)
   const hsms = counted(stages.flat().flatMap(hsmsOf).length, 'HSM')
   const where = `${namesOf(stages.flat())} (${hsms})`
@@ -74,6 +76,14 @@ export function headlineOf(plan: PlanSummary): string {
   if (action === 'failover') return `Set the applications' password again in ${where}`
   if (plan.password === 'current') return `Repair ${users}: set the current password on ${hsms}`
   return `Repair ${users}: set its latest password on ${hsms}`
+}
+
+function isIdleFailback({ isFailback, stages, obstacle }: PlanSummary): boolean {
+  return isFailback && stages.length === 0 && obstacle === null
+}
+
+function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): string {
+  return `${paint('warning', 'Warning:')} ${formatList(down)} may be down, and this stops the applications in ${formatList(stops)}. For a while, you may have no Region that works.`
 }
 
 function describeOtherRun(holder: string, plan: PlanSummary, { hooks }: Settings): string {
@@ -143,7 +153,7 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
       'Password',
       `the one that lockstep stored on ${formatMinute(plan.password.createdAt)}`,
     ])
-  if (plan.bakeTimeMs > 0)
+  if (plan.bakeTimeMs > 0 && plan.stages.length > 0)
     rows.push([
       'Bake time',
       `${formatDuration(plan.bakeTimeMs)} after each stage that changes the password`,

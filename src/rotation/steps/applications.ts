@@ -1,0 +1,82 @@
+// Stops and starts a stage's applications.
+
+import { hasCode, orError } from '../../common/errors.js'
+import type { HookName } from '../../family/settings.js'
+import { isStopped, wasStopped } from '../region-condition.js'
+import { logInAgain } from './contact.js'
+import type { RegionGoal } from './decide.js'
+import { noteKeyless } from './keys.js'
+import { publish } from './publish.js'
+import { recordRestart } from './records.js'
+import { inEachRegion, inStep, isChanged, type Stage } from './run.js'
+
+/**
+ * Runs `before-change` in turn for those of these Regions that are marked as stopped.
+ * @returns whether it has run at all
+ * @throws {LockstepError} at the first Region for which it fails
+ */
+export async function stopApplications(
+  stage: Stage,
+  goals: readonly RegionGoal[],
+): Promise<boolean> {
+  const { family, request } = stage
+  const toStop = family.settings.hooks['before-change'] ? goals.filter(isStopped) : []
+  for (const goal of toStop) {
+    const error = await orError(runHook(stage, 'before-change', goal))
+    if (error === undefined) continue
+    // The hook may need the lost Region, for example to move the traffic there. That must not keep
+    // a failover from starting applications that are stopped already.
+    const isNeedless = request.action === 'failover' && wasStopped(goal)
+    if (!isNeedless || error.code !== 'HOOK_FAILED') throw error
+    const message = `${error.message}. The applications there were stopped already, so the failover goes on.`
+    family.operator.report({ type: 'warning', message })
+  }
+  return toStop.length > 0
+}
+
+/**
+ * Runs the second half of a stage, once the HSMs have the passwords: writes the secrets, starts the
+ * applications, and logs in again. It doesn't throw, but adds each Region's error to `failures`.
+ */
+export async function startApplications(stage: Stage): Promise<void> {
+  const { goals, rules, progress } = stage
+  await inEachRegion(stage, goals, { step: 'publish' }, (goal) => publish(stage, goal))
+  const stopped = goals.filter(isStopped)
+  for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
+
+  // Applications that have restarted with an old password lock their user. Logging in again reveals
+  // that before the next stage begins.
+  const running = goals.filter(({ clusters }) => clusters.length > 0)
+  const toTry = running.filter(
+    (goal) => rules.hasApplications && (stopped.includes(goal) || isChanged(goal)),
+  )
+  await inEachRegion(stage, toTry, { step: 'login-again' }, (goal) => logInAgain(stage, goal))
+  await inEachRegion(stage, running, null, async (goal) => {
+    // Every Region that has got this far has just accepted a login, here or after its write.
+    const error = await orError(noteKeyless(stage, goal))
+    progress.lastContact.set(goal.region.name, error ?? null)
+    if (error) throw error
+  })
+}
+
+async function restart(stage: Stage, goal: RegionGoal): Promise<void> {
+  // Applications can lock their user as they start, so only a later login shows that they work.
+  stage.progress.lastContact.delete(goal.region.name)
+  let error = await orError(runHook(stage, 'after-change', goal))
+  // Ctrl-C reaches the hook too, and has probably ended it.
+  if (hasCode(error, 'HOOK_FAILED') && stage.family.operator.wasInterrupted)
+    error = await orError(runHook(stage, 'after-change', goal))
+  if (error) throw error
+  await recordRestart(stage, goal)
+}
+
+async function runHook(stage: Stage, name: HookName, goal: RegionGoal): Promise<void> {
+  const { family, leases } = stage
+  if (family.settings.hooks[name] === undefined) return
+  const region = goal.region.name
+  const users = goal.logins.map(({ user }) => user)
+  await leases.confirm([region])
+  await inStep(stage, { step: name, region }, () =>
+    family.runHook(name, { region, users, generation: goal.generation.id }),
+  )
+}

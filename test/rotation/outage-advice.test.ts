@@ -1,0 +1,73 @@
+// Promise 9: while a Region may be down, no hint leads to stopping another one.
+import { expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { CommandLine, type Hint } from '../../src/common/errors.js'
+import { readStatus } from '../../src/regions/status.js'
+import type { ChangeRequest } from '../../src/rotation/change.js'
+import { runChange } from '../../src/rotation/run-change.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
+import { errorOf } from '../helpers/errors.js'
+import { expectScreen } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
+import { A, AP, EU, US } from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
+
+const FAILOVER = `lockstep dr failover payments --lost ${US}`
+
+test.each<[string, (world: World) => unknown]>([
+  ["doesn't answer", (world) => world.setLost(US)],
+  ["has HSMs that don't answer", (world) => world.hsms.setReachable(US, false)],
+  ['has no HSMs left', (world) => world.hsms.remove(US)],
+  ['has a DEGRADED cluster', (world) => world.hsms.clusterStates.set(A, 'DEGRADED')],
+])('for a Region that %s, --skip is offered only to a command that would stop no other', async (_, harm) => {
+  const world = await rotated({ hooks: true })
+  harm(world)
+  expect(await commandsAfterObstacle(world, 'rotate')).toEqual([FAILOVER])
+  expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`, FAILOVER])
+})
+
+test("the status and a check don't offer to finish a rotation without a Region that may be down", async () => {
+  const world = await rotated({ hooks: true })
+  await world.change('rotate', { pauseBefore: EU })
+  world.setLost(US)
+  for (const skip of [skipping(), skipping(US)]) {
+    const { next } = await world.run((family) => readStatus(family, skip))
+    const { findings } = await world.run((family) => checkFamily(family, { skip }))
+    const commands = commandsIn([...next, ...findings.flatMap((finding) => finding.next)])
+    // A rollback would stop nothing, since the remaining Regions still have the previous password.
+    const withSkip = commands.filter((command) => /(?<!rollback payments) --skip/.test(command))
+    expect([commands.includes('lockstep rotate resume payments'), withSkip]).toEqual([true, []])
+  }
+})
+
+test('if a Region is stopped while another is skipped, the status names the failover', async () => {
+  const world = await rotated({ hooks: true })
+  world.calls.at({ name: 'after-change', region: EU }, 'deny')
+  await world.change('rotate')
+  const { next } = await world.run((family) => readStatus(family, skipping(US)))
+  expect(commandsIn(next).slice(0, 2)).toEqual([FAILOVER, 'lockstep rotate resume payments'])
+})
+
+test('a plan that stops a Region while another is skipped says so first, and its pause keeps the --skip', async () => {
+  const world = new World({ hooks: true })
+  const { status } = await world.change('rotate', { skip: skipping(US), pauseBefore: AP })
+  expectScreen('plan-skip.txt', world.plans.map((plan) => renderPlan(plan, world.settings)).join())
+  expect(commandsIn(status.next)[0]).toBe(`lockstep rotate resume payments --skip ${US}`)
+})
+
+async function commandsAfterObstacle(
+  world: World,
+  action: ChangeRequest['action'],
+): Promise<string[]> {
+  const run = world.run((family) => {
+    family.operator.rerun = (flag) => new CommandLine('again', flag)
+    return runChange(family, { action, confirm: world.confirm })
+  })
+  const { hints } = await errorOf(run)
+  expect(hints.filter((hint) => typeof hint === 'string').join()).not.toContain('--skip')
+  return commandsIn(hints)
+}
+
+function commandsIn(hints: readonly Hint[]): string[] {
+  return hints.filter((hint) => hint instanceof CommandLine).map(String)
+}

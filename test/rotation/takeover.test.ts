@@ -1,0 +1,69 @@
+import { expect, test } from '@jest/globals'
+import { sha256Hex } from '../../src/common/sha256.js'
+import { Skip } from '../../src/common/skip.js'
+import { UTILITIES } from '../../src/common/utility.js'
+import { readableRegions, readRegions } from '../../src/regions/region.js'
+import { Leases } from '../../src/rotation/steps/leases.js'
+import { errorOf } from '../helpers/errors.js'
+import { skipping } from '../helpers/skip.js'
+import { HSM_WRITES, isHook } from '../world/calls.js'
+import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
+import { EU, STATE, US } from '../world/layout.js'
+import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../world/world.js'
+
+/** A run trusts a confirmation of its lease for 5 s. */
+const LONGER_THAN_TRUSTED_MS = 6000
+
+test.each(
+  UTILITIES,
+)('with %s, a rotation that is frozen at any call, and is rolled back meanwhile, does nothing more', async (utility) => {
+  await atEachCall({ ...TWO_REGIONS, utility, hooks: true }, async (world, nth) => {
+    world.calls.at({}, 'suspend', nth)
+    const frozen = await world.startChange('rotate').stopped()
+    await world.time.pass(LONGER_THAN_TRUSTED_MS)
+    const { outcome } = await world.change('rollback', { takeOver: true })
+    const stored = contentsOf(world)
+    // Until a run has read the states, it's simply a later rotation.
+    const hasRead =
+      world.calls.matching({ pid: frozen.pid, name: 'GetSecretValue', secret: STATE }).length > 0
+    world.calls.all.length = 0
+    await frozen.resume().stopped()
+    await world.time.pass(RESPONSE_TIMEOUT_MS)
+
+    const works = [US, EU].map((region) => world.works(region) && world.runs(region))
+    expect({ nth, outcome, works }).toEqual({ nth, outcome: 'done', works: [true, true] })
+    if (!hasRead) return
+    const changes = world.calls.all.filter((call) => isHook(call) || HSM_WRITES.includes(call.name))
+    expect({
+      nth,
+      changes: changes.map(({ name }) => name),
+      stored: contentsOf(world),
+    }).toEqual({ nth, changes: [], stored })
+  })
+})
+
+test("a lease isn't trusted if its confirmation has grown old while another Region's was awaited", async () => {
+  const world = await rotated(TWO_REGIONS)
+  const frozen = world.start(async (family) => {
+    const leases = new Leases(family, RESPONSE_TIMEOUT_MS)
+    await leases.take(readableRegions(await readRegions(family, Skip.NOTHING)))
+    await family.clock.wait(LONGER_THAN_TRUSTED_MS)
+    // The source's Region answers first, and the run freezes until it has the clone's answer.
+    world.calls.latencyMs = ({ region }) => (region === US ? 10 : 50)
+    world.calls.at({ region: EU }, 'suspend')
+    await leases.confirm([US, EU])
+  })
+  await frozen.stopped()
+  await world.time.pass(LONGER_THAN_TRUSTED_MS)
+  await world.change('repair', { takeOver: true, skip: skipping(EU) })
+  expect((await errorOf(frozen.resume().result())).code).toBe('IN_USE')
+})
+
+/** A run that has read only some states may still take and release a lease, so revisions don't count. */
+function contentsOf(world: World): string {
+  const contents = [US, EU].map((region) => [
+    { ...world.state(region), revision: 0 },
+    world.cloud.versionsOf(region, world.secretOf()),
+  ])
+  return sha256Hex(JSON.stringify(contents))
+}

@@ -1,0 +1,24 @@
+import { EU, type Layout, US } from './layout.js'
+import { rotated, type World } from './world.js'
+
+/** A small family, for tests that need many worlds. Reading certificates would slow them down. */
+export const TWO_REGIONS: Layout = {
+  clusters: [
+    { region: US, hsms: 2, certificate: 'absent' },
+    { region: EU, hsms: 1, certificate: 'absent' },
+  ],
+}
+
+/**
+ * Plays a scene once for each call that a calm rotation makes, each time in a new world that has
+ * been rotated once.
+ * @param scene gets the number of the call, counted from 1
+ */
+export async function atEachCall(
+  layout: Layout,
+  scene: (world: World, nth: number) => Promise<void>,
+): Promise<void> {
+  const calm = await rotated(layout)
+  await calm.change('rotate')
+  for (let nth = 1; nth <= calm.calls.all.length; nth++) await scene(await rotated(layout), nth)
+}
