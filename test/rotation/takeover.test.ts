@@ -9,6 +9,7 @@ import { skipping } from '../helpers/skip.js'
 import { HSM_WRITES, isHook } from '../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
 import { EU, STATE, US } from '../world/layout.js'
+import type { Process } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../world/world.js'
 
 /** A run trusts a confirmation of its lease for 5 s. */
@@ -21,7 +22,7 @@ test.each(
     world.calls.at({}, 'suspend', nth)
     const frozen = await world.startChange('rotate').stopped()
     await world.time.pass(LONGER_THAN_TRUSTED_MS)
-    const { outcome } = await world.change('rollback', { takeOver: true })
+    const outcome = await rollBack(world, frozen)
     const stored = contentsOf(world)
     // Until a run has read the states, it's simply a later rotation.
     const hasRead =
@@ -58,6 +59,14 @@ test("a lease isn't trusted if its confirmation has grown old while another Regi
   await world.change('repair', { takeOver: true, skip: skipping(EU) })
   expect((await errorOf(frozen.resume().result())).code).toBe('IN_USE')
 })
+
+/** A run that is frozen while it's logged in as the user blocks writes until its connections time out. */
+async function rollBack(world: World, frozen: Process): Promise<string> {
+  const { outcome, error } = await world.change('rollback', { takeOver: true })
+  if (error?.code !== 'USER_LOGGED_IN') return outcome
+  frozen.dropConnections()
+  return (await world.change('rollback')).outcome
+}
 
 /** A run that has read only some states may still take and release a lease, so revisions don't count. */
 function contentsOf(world: World): string {

@@ -16,8 +16,6 @@ export class Process<Result = unknown> implements Clock, Operator {
   onEvent = (_event: RunEvent): void => undefined
   /** The open sessions with HSMs, which a kill closes. */
   readonly sessions = new Set<{ close(): unknown; drop(isSilent: boolean): void }>()
-  /** When Ctrl-C was pressed, in the world's time. */
-  ctrlCAt = -Infinity
   readonly #interrupt = new AbortController()
   readonly signal: AbortSignal = this.#interrupt.signal
   /** Whether it has waited its full half hour for a signer. */
@@ -54,7 +52,6 @@ export class Process<Result = unknown> implements Clock, Operator {
 
   /** Presses Ctrl-C once. */
   interrupt(): void {
-    if (!this.signal.aborted) this.ctrlCAt = this.time.now()
     this.#interrupt.abort('SIGINT')
   }
 

@@ -245,9 +245,10 @@ export class World {
     const password = this.#printed.get(name)
     if (password !== undefined) return { error: null, output: Buffer.from(password.reveal()) }
     const { LOCKSTEP_REGION: region = '', LOCKSTEP_GENERATION } = options.variables ?? {}
+    const wasInterrupted = process.signal.aborted
     const succeeded = await process.call({ name, region }, (call) => {
       if (call.fault === 'deny') return false
-      const isKilled = process.ctrlCAt >= call.sentAt
+      const isKilled = !wasInterrupted && process.signal.reason === 'SIGINT'
       if (isKilled || call.fault === 'partial') {
         // Halfway through either hook, applications are stopped.
         if (this.settings.hooks['before-change']) this.applications.stop(region)

@@ -147,7 +147,7 @@ export class HsmWriter {
         const isRefused = wasRefusedBy(cluster.state.document, locationOf(target), login)
         if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, login)
         if (await this.guard.verifyLogin(cluster, target, login)) continue
-        for (const { hsmId } of target.hsms) this.#verifiedAt.delete(hsmId)
+        for (const hsmId of hsmIdsOf(cluster.targets)) this.#verifiedAt.delete(hsmId)
         throw refusedError(target, login).withHints(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
