@@ -11,7 +11,7 @@ const TITLES: Record<Step, string> = {
   publish: "Put the password into the applications' secret",
   'after-change': 'Start applications (after-change)',
   'login-again': "Log in again, to see that the user isn't locked",
-  bake: 'Wait for the bake time, and log in once more',
+  bake: 'Wait for the bake time, and log in every minute',
 }
 
 const RESULTS = {
