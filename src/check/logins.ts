@@ -12,6 +12,7 @@ import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
+import { failoverHints } from '../regions/advice/next-steps.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
 import { needsNewPassphrase, recordRefusal, refusalMarker } from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
@@ -103,7 +104,7 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
   const { keys, adminLogin } = context.options
   const verdict = await findings.tryOrAdd(() =>
     tryLogins(context, cluster).catch((error) => {
-      throw withSkipHint(context.health, cluster, error)
+      throw withWayPast(context.health, cluster, error)
     }),
   )
   if (verdict === null) return null
@@ -122,17 +123,18 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
 }
 
 /**
- * Adds a hint about `--skip` to the error if only some of the cluster's HSMs are unreachable. The
- * cluster may still work without those HSMs, but the utility refuses to continue.
+ * Adds hints to the error for HSMs that don't answer. If that is only some of the cluster's HSMs, it
+ * may still work without them, but the utility refuses to continue. Otherwise its Region may be lost.
  */
-function withSkipHint(
-  { family }: RegionHealth,
+function withWayPast(
+  { family, name, skip }: RegionHealth,
   { targets }: GuardedCluster,
   error: unknown,
 ): unknown {
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
   const { hsmIds } = error.where
-  if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length) return error
+  if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length)
+    return error.withHints(...failoverHints(family, [...skip.regions, name]))
   const purpose = "To see whether the cluster's other HSMs work"
   return error.withHints(...rerunHints(family.operator, purpose, `--skip ${hsmIds}`))
 }

@@ -5,7 +5,7 @@ import type { Operator } from './operator.js'
  * Holds an interruption back while work runs that must not be left half done, such as starting
  * applications again. At all other times, `signal` follows the signal that it was made from.
  */
-export class Shield {
+class Shield {
   #controller = newController()
   /** How many calls of `during` are running. */
   #holders = 0

@@ -40,6 +40,13 @@ test("the status and a check don't offer to finish a rotation without a Region t
   }
 })
 
+test("a check names the failover for a Region whose HSMs don't answer", async () => {
+  const world = await rotated()
+  world.hsms.setReachable(US, false)
+  const { findings } = await world.run(checkFamily)
+  expect(commandsIn(findings.flatMap(({ next }) => next))).toEqual([FAILOVER])
+})
+
 test('if a Region is stopped while another is skipped, the status names the failover', async () => {
   const world = await rotated({ hooks: true })
   world.calls.at({ name: 'after-change', region: EU }, 'deny')

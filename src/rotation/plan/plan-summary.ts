@@ -10,7 +10,7 @@ import { formatTarget } from '../../hsm/target.js'
 import { historyOf, readableRegions, servedLogins } from '../../regions/region.js'
 import { includesLogins, loginsOf } from '../../regions/slots.js'
 import { unlessExpired } from '../../state/document.js'
-import { generationWith, isUnfinished, wantedGeneration } from '../../state/history.js'
+import { awaitsJob, generationWith, isUnfinished, wantedGeneration } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { isStopped } from '../region-condition.js'
 import { inFlightOnTaking, safeFrom } from './late-commands.js'
@@ -135,6 +135,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
     ...notesOnRepetition(plan),
+    ...notesOnJob(plan),
     ...notesOnWait(plan),
     ...plan.rules.notesOnRollback(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
@@ -152,6 +153,15 @@ function notesOnRepetition({ request, allRegions }: Plan): string[] {
       'You have already rolled back. This sets the same password again, and goes no further back.',
     ]
   return []
+}
+
+/** Explains why a failover takes over although no other run has a lease. */
+function notesOnJob({ request, regions }: Plan): string[] {
+  const wouldResume = regions.some(({ region }) => awaitsJob(region.state.document))
+  if (request.action !== 'failover' || !wouldResume) return []
+  return [
+    "A scheduled rotation is unfinished. From now on, no job resumes it, so it can't stop a Region that has your traffic.",
+  ]
 }
 
 function notesOnWait({ family, request, rules, regions, sessions }: Plan): string[] {

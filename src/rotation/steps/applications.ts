@@ -2,6 +2,7 @@
 
 import { hasCode, orError } from '../../common/errors.js'
 import type { HookName } from '../../family/settings.js'
+import { namesOf } from '../plan/stages.js'
 import { isStopped, wasStopped } from '../region-condition.js'
 import { logInAgain } from './contact.js'
 import type { RegionGoal } from './decide.js'
@@ -75,7 +76,8 @@ async function runHook(stage: Stage, name: HookName, goal: RegionGoal): Promise<
   if (family.settings.hooks[name] === undefined) return
   const region = goal.region.name
   const users = goal.logins.map(({ user }) => user)
-  await leases.confirm([region])
+  // Stop nothing for a stage that can't go on. But start a Region whatever has become of the others.
+  await leases.confirm(name === 'before-change' ? namesOf(stage.goals) : [region])
   await inStep(stage, { step: name, region }, () =>
     family.runHook(name, { region, users, generation: goal.generation.id }),
   )
