@@ -21,7 +21,7 @@ const STANDBY = 'eu-west-1'
 
 /**
  * A Region's shortest downtime is a change, a login and one write of the secret. lockstep also waits for
- * a logout, AWS's list of HSMs, a write of the state and two reads of the secret.
+ * a test of its sessions, a logout, AWS's list of HSMs, a write of the state and two reads of the secret.
  */
 const DOWNTIME_LIMIT_MS = 2 * HSM_MS + AWS_MS
 
@@ -62,6 +62,7 @@ process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
 console.log(`Three Regions, ${HSM_MS} ms for an HSM operation, ${AWS_MS} ms for an AWS call\n`)
 const calmMs = await benchRotation()
 await benchFailover(calmMs)
+await benchSignal(calmMs)
 await benchRecovery(calmMs, 'failover')
 await benchRecovery(calmMs, 'resume')
 await benchCheck()
@@ -93,7 +94,7 @@ async function benchRotation(): Promise<number> {
     "a Region's longest downtime, against the limit",
     median(downtimes),
     DOWNTIME_LIMIT_MS,
-    2.5,
+    3,
   )
   if (awsVersion)
     printSpeed(
@@ -110,6 +111,24 @@ async function benchFailover(calmMs: number): Promise<void> {
   await using calm = await openFleet()
   await timeRotation(calm)
   printTime('failover, against a calm rotation', await timeFailover(calm), calmMs, 1)
+}
+
+/**
+ * Times how long the standby's applications stay stopped after a signal. It comes once the HSMs have
+ * the new password, so the undo has to set the old one again.
+ */
+async function benchSignal(calmMs: number): Promise<void> {
+  await using fleet = await openFleet()
+  const NEW = newPassword()
+  const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
+  await awaitStandbyWrite(fleet, child, NEW)
+  const signaledAt = Date.now()
+  child.kill('SIGTERM')
+  const { exitCode, stdout, stderr } = await ended
+  equal(exitCode, 4, stdout + stderr)
+  await requirePassword(fleet, OLD_PASSWORD, [STANDBY])
+  const ms = takeHookTime(fleet, 'started', STANDBY) - signaledAt
+  printTime('standby runs after a signal, against a rotation', ms, calmMs, 1)
 }
 
 /** Times how long the standby's applications stay stopped, after a rotation was killed in its stage. */
@@ -194,13 +213,24 @@ async function killRotation(fleet: RunningFleet): Promise<string> {
   await fleet.fault('die-after', `--region=${STANDBY}`)
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
-  while (child.exitCode === null && (await findRegionsWith(fleet, NEW)).length < 2)
-    await setTimeout(HSM_MS)
+  await awaitStandbyWrite(fleet, child, NEW)
   child.kill('SIGKILL')
   equal((await ended).exitCode, null)
   deepEqual(await findRegionsWith(fleet, NEW), REGIONS.slice(0, 2))
   await fleet.fault('die-after', '--off')
   return NEW
+}
+
+/** Returns once the standby's HSMs have the password, well before a login can have verified it. */
+async function awaitStandbyWrite(
+  fleet: RunningFleet,
+  child: Started['child'],
+  password: string,
+): Promise<void> {
+  while (!(await findRegionsWith(fleet, password)).includes(STANDBY)) {
+    equal(child.exitCode, null, `the rotation has ended before its write in ${STANDBY}`)
+    await setTimeout(HSM_MS / 10)
+  }
 }
 
 /** Throws unless every HSM and the secret in these Regions have the password. */
