@@ -409,6 +409,24 @@ describe('a silent Region', () => {
     expect(await call.result).toBe('INTERRUPTED')
   })
 
+  test.each([
+    'before',
+    'during',
+  ])("Ctrl-C %s uninterrupted work doesn't end its slow call, but ends the next", async (when) => {
+    if (when === 'before') operator.interrupt()
+    await aws.uninterrupted(async () => {
+      using call = await startCall()
+      operator.interrupt()
+      jest.advanceTimersByTime(9_000)
+      call.response.end('{"Clusters": []}')
+      expect(await call.result).toEqual([])
+    })
+
+    using next = await startCall()
+    jest.advanceTimersByTime(3_000)
+    expect(await next.result).toBe('INTERRUPTED')
+  })
+
   test('a call that begins after Ctrl-C still gets its answer', async () => {
     operator.interrupt()
     using call = await startCall()

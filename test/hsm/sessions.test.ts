@@ -1,13 +1,14 @@
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import type { Cluster } from '../../src/clusters/cluster.js'
-import { systemClock } from '../../src/common/clock.js'
+import { type Clock, systemClock } from '../../src/common/clock.js'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
 import { signDigest } from '../../src/hsm/approvals/rsa.js'
 import type { UnsignedToken } from '../../src/hsm/hsm-client.js'
 import { TerminalDriver } from '../../src/hsm/process/terminal-driver.js'
+import { SessionPool } from '../../src/hsm/session-pool.js'
 import type { Target } from '../../src/hsm/target.js'
 import { Transcript } from '../../src/hsm/transcript.js'
 import { clusterOf, hsmOf } from '../client-config/clusters.js'
@@ -41,6 +42,10 @@ async function sign({ digests }: UnsignedToken): Promise<Buffer[]> {
 }
 
 const NOT_TYPABLE = { code: 'USAGE' }
+
+/** On the first of these clocks, no time limit ever ends. On the second, each ends at once. */
+const PATIENT: Clock = { now: Date.now, wait: () => new Promise(() => undefined) }
+const IMPATIENT: Clock = { now: Date.now, wait: () => setImmediate() }
 
 /** Other interpretations of what AWS documents. */
 const VARIANTS = {
@@ -249,6 +254,46 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       { type: 'wait-started', what },
       { type: 'wait-ended', what },
     ])
+  })
+
+  test('a pool replaces the session that has lost a connection, and keeps the others', async () => {
+    const { sim, client, operator, a, b } = await startFleet(utility)
+    const pool = new SessionPool(client, operator)
+    await using _closing = { [Symbol.asyncDispose]: () => pool.close() }
+    const kept = await pool.get('admin', [a])
+    await kept.login(a, ADMIN, ADMIN_PASSWORD, SEND)
+    await pool.get('admin', [a, b])
+    expect(await pool.closeBroken([a, b], PATIENT)).toBe(false)
+
+    await sim.fault('unreachable', '--hsm', lastHsm(b))
+    await sim.fault('unreachable', '--off')
+    expect(await pool.closeBroken([a, b], PATIENT)).toBe(true)
+    expect(await pool.get('admin', [a])).toBe(kept)
+    expect(await kept.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
+    const replaced = await pool.get('admin', [a, b])
+    expect(await replaced.login(b, ADMIN, ADMIN_PASSWORD, SEND)).toEqual(DONE)
+  })
+
+  test('a ping fails if one HSM is silent', async () => {
+    const { sim, a, open } = await startFleet(utility, { responseTimeoutMs: 30_000 })
+    const session = await open([a])
+    await sim.fault('silent', '--hsm', lastHsm(a))
+    expect(await fastForward(() => failureOf(session.ping(a)))).toMatchObject({
+      where: { clusterId: A },
+    })
+  })
+
+  test("a pool closes a silent session without waiting for the utility's answer", async () => {
+    const { sim, client, operator, a } = await startFleet(utility)
+    const pool = new SessionPool(client, operator)
+    await using _closing = { [Symbol.asyncDispose]: () => pool.close() }
+    await pool.get('user', [a])
+    await sim.fault('silent', '--hsm', lastHsm(a))
+    expect(await pool.closeBroken([a], IMPATIENT)).toBe(true)
+    expect(operator.events).toEqual([])
+
+    await sim.fault('silent', '--off')
+    expect(await (await pool.get('user', [a])).login(a, APP, OLD, SEND)).toEqual(DONE)
   })
 
   test('a login on one busy HSM is repeated, and costs no failed login', async () => {
