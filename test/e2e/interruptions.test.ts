@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from '@jest/globals'
+import type { Ended } from '../helpers/lockstep.js'
+import { projectPath } from '../helpers/project.js'
 import { descendantsOf } from './descendants.js'
 import { FILE_STATE, ROTATE, Site } from './site.js'
 
@@ -9,7 +11,13 @@ const SKIP_LONG_WAITS = {
 
 const ALL_OLD = { hsms: ['old', 'old'], secrets: ['old', 'old'] }
 const SOURCE_CHANGED = { hsms: ['new', 'old'], secrets: ['old', 'old'] }
+const SOURCE_FINISHED = { hsms: ['new', 'old'], secrets: ['new', 'old'] }
 const ALL_NEW = { hsms: ['new', 'new'], secrets: ['new', 'new'] }
+
+/** These hooks write the file `timeline`. */
+const STOP = 'echo "stop $LOCKSTEP_REGION" >> timeline'
+const START = 'echo "start $LOCKSTEP_REGION" >> timeline'
+const SOURCE_RESTARTED = 'stop us-east-1\nstart us-east-1\n'
 
 test('after SIGKILL during a write, a resume from a file state finishes by syncUser', async () => {
   await using site = await Site.open('cmu', FILE_STATE)
@@ -38,18 +46,52 @@ test.each([
   ['INT', 'cloudhsm-cli'],
   ['TERM', 'cmu'],
   ['HUP', 'cloudhsm-cli'],
-] as const)('SIG%s to lockstep and to %s lets the write finish, and pauses', async (signal, utility) => {
-  await using site = await Site.open(utility)
+] as const)('SIG%s to lockstep and to %s during a write undoes the stage', async (signal, utility) => {
+  await using site = await Site.open(utility, { 'before-change': STOP, 'after-change': START })
   const { child, ended } = site.start(`${ROTATE} --json`)
   site.duringFirstWrite(() => signalEveryProcess(Number(child.pid), signal))
 
-  const { exitCode, stdout } = await ended
-  expect(JSON.parse(stdout)).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
-  expect(exitCode).toBe(4)
-  expect(await site.passwords()).toEqual(SOURCE_CHANGED)
-  // A write that had lost its answer would still be in flight.
-  const released = { lease: null, inFlight: null }
-  expect(await site.states()).toMatchObject([released, released])
+  await expectCleanPause(site, await ended)
+  expect(await site.passwords()).toEqual(ALL_OLD)
+  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
+  const [source] = (await site.fleet.state({ counters: true })).hsms
+  expect(source?.operations).toHaveProperty('change', 2)
+})
+
+test('after a hangup during before-change, applications start again without a write', async () => {
+  // `kill 0` signals the whole process group, as a terminal does.
+  const hooks = { 'before-change': `kill -HUP 0; ${STOP}`, 'after-change': START }
+  await using site = await Site.open('cloudhsm-cli', hooks)
+
+  await expectCleanPause(site, await site.start(`${ROTATE} --json`, { detached: true }).ended)
+  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
+  const [source] = (await site.fleet.state({ counters: true })).hsms
+  expect(source?.operations).not.toHaveProperty('change')
+})
+
+test('an after-change that Ctrl-C has ended runs again, and no further stage begins', async () => {
+  const pressOnce = 'if [ ! -e pressed ]; then touch pressed; kill -INT 0; exit 1; fi'
+  const hooks = { 'before-change': STOP, 'after-change': `${pressOnce}; ${START}` }
+  await using site = await Site.open('cmu', hooks)
+
+  await expectCleanPause(site, await site.start(`${ROTATE} --json`, { detached: true }).ended)
+  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
+  expect(await site.passwords()).toEqual(SOURCE_FINISHED)
+})
+
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+] as const)('%s connects again before its write, if before-change has outlasted a connection', async (utility) => {
+  const fault = '"$LOCKSTEP_NODE" "$SIMULATOR" fault unreachable --dir ..'
+  const dropOnce = `if [ ! -e dropped ]; then touch dropped; ${fault}; ${fault} --off; fi`
+  await using site = await Site.open(utility, { 'before-change': dropOnce, 'after-change': START })
+
+  const env = { SIMULATOR: projectPath('bin/lockstep-sim.js') }
+  expect(await site.run(`${ROTATE} --events events.jsonl`, env)).toMatchObject({ exitCode: 0 })
+  expect(await site.passwords()).toEqual(ALL_NEW)
+  // A write on the broken session would be repeated too, but with a warning.
+  expect((await site.events()).filter(({ type }) => type === 'warning')).toEqual([])
 })
 
 test("a second Ctrl-C exits without waiting for the HSM's answer", async () => {
@@ -77,6 +119,15 @@ test("a rotation and its hook finish, and exit with 0, after the output's reader
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
   expect(await site.passwords()).toEqual(ALL_NEW)
 })
+
+/** Expects that a signal has paused the run between two stages, with nothing left to wait for. */
+async function expectCleanPause(site: Site, { exitCode, stdout }: Ended): Promise<void> {
+  expect(JSON.parse(stdout)).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
+  expect(exitCode).toBe(4)
+  // A write that had lost its answer would still be in flight.
+  const atRest = { lease: null, changing: null, inFlight: null }
+  expect(await site.states()).toMatchObject([atRest, atRest])
+}
 
 async function killDuringFirstWrite(site: Site): Promise<void> {
   const { child, ended } = site.start(ROTATE)

@@ -27,7 +27,7 @@ test.each([
     seen.push(...readFiles(site.folder))
   })
   async function run(line: string): Promise<number | null> {
-    const { child, ended } = site.start(line, { DEBUG: '*' })
+    const { child, ended } = site.start(line, { env: { DEBUG: '*' } })
     pid = Number(child.pid)
     const { exitCode, stdout, stderr } = await ended
     seen.push({ place: line, text: stdout + stderr }, ...readFiles(site.folder))

@@ -6,7 +6,12 @@ import type { RunEvent } from '../../src/common/operator.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
 import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
-import { type Ended, type Started, startLockstep } from '../helpers/lockstep.js'
+import {
+  type Ended,
+  type ProgramOptions,
+  type Started,
+  startLockstep,
+} from '../helpers/lockstep.js'
 import { readSecret } from '../helpers/read-secret.js'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 
@@ -65,10 +70,14 @@ export class Site implements AsyncDisposable {
   }
 
   /** Starts the real program with the words of a line. */
-  start(line: string, env: Readonly<Record<string, string>> = {}): Started {
+  start(
+    line: string,
+    { env, detached = false }: Pick<ProgramOptions, 'env' | 'detached'> = {},
+  ): Started {
     const { fleet, folder } = this
     const run = startLockstep(line.split(' '), {
       cwd: folder,
+      detached,
       env: { ...fleet.env, HOME: folder, TMPDIR: folder, ADMIN: PASSWORDS.admin, ...env },
     })
     this.#runs.push(run)
@@ -77,7 +86,7 @@ export class Site implements AsyncDisposable {
 
   /** Runs the real program to its end. */
   run(line: string, env: Readonly<Record<string, string>> = {}): Promise<Ended> {
-    return this.start(line, env).ended
+    return this.start(line, { env }).ended
   }
 
   /** Calls `listener` whenever an HSM has a request, before it carries that out or answers. */
@@ -122,9 +131,14 @@ export class Site implements AsyncDisposable {
     return this.#readSecrets('lockstep/payments')
   }
 
+  /** Reads a file that the program or a hook has written. */
+  read(name: string): Promise<string> {
+    return readFile(join(this.folder, name), 'utf8')
+  }
+
   /** Reads what `--events events.jsonl` has written. */
   async events(): Promise<RunEvent[]> {
-    const text = await readFile(join(this.folder, 'events.jsonl'), 'utf8')
+    const text = await this.read('events.jsonl')
     return text
       .trimEnd()
       .split('\n')

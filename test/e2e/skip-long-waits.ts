@@ -1,7 +1,10 @@
 // With `node --import`, this moves the program's clock past each long wait instead of waiting.
 import { systemClock } from '../../src/common/clock.js'
 
-/** The loop that renews leases waits this long. It would never rest if its waits were skipped. */
+/**
+ * The loop that renews leases waits this long. It would never rest if its waits were skipped. A bake
+ * time passes in waits of the same length, so it isn't skipped either.
+ */
 const LONGEST_REAL_WAIT_MS = 60_000
 
 const { now, wait } = systemClock

@@ -12,6 +12,8 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly stdin?: string
+  /** Gives the program its own process group, as an interactive shell does. */
+  readonly detached?: boolean
 }
 
 /** What a program has printed. `exitCode` is null if a signal ended it. */
@@ -41,9 +43,9 @@ export function startLockstep(args: readonly string[], options: ProgramOptions =
 export function startProgram(
   program: string,
   args: readonly string[],
-  { env = {}, cwd = tmpdir(), stdin }: ProgramOptions = {},
+  { env = {}, cwd = tmpdir(), stdin, detached = false }: ProgramOptions = {},
 ): Started {
-  const child = spawn(program, args, { cwd, env: { PATH: process.env['PATH'], ...env } })
+  const child = spawn(program, args, { cwd, detached, env: { PATH: process.env['PATH'], ...env } })
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const) {
     child[name].setEncoding('utf8').on('data', (chunk: string) => {
