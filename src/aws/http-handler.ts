@@ -15,7 +15,7 @@ export const REQUEST_MS = 10_000
 
 /**
  * An interruption such as Ctrl-C aborts only requests that have already taken this long, so that a
- * run that is pausing can still write its state.
+ * run that is pausing can still read its state.
  */
 const INTERRUPTIBLE_AFTER_MS = 3_000
 

@@ -92,14 +92,15 @@ export class AwsSecret {
 
   /**
    * Writes a new version, which becomes the current one. Writing an existing version again, with
-   * the same ID and text, changes nothing.
+   * the same ID and text, changes nothing. A signal doesn't cut the request short, because the run
+   * wouldn't know then what its state says, and couldn't release its leases.
    * Source: AWS Secrets Manager API, `PutSecretValue` (`ClientRequestToken`).
    * @returns false if a version with this ID already exists with a different text
    */
   async put({ id, text }: SecretVersion): Promise<boolean> {
     const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
     const answer = await this.#call('PutSecretValue', /^ResourceExists/, (client) =>
-      client.send(new PutSecretValueCommand(input)),
+      this.aws.uninterrupted(() => client.send(new PutSecretValueCommand(input))),
     )
     return answer !== null
   }

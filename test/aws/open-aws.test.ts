@@ -9,8 +9,10 @@ import type { Aws, AwsScope } from '../../src/aws/aws.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import { findEndpoint } from '../../src/aws/profiles.js'
 import { proxyFor } from '../../src/aws/proxy.js'
+import { AwsSecret } from '../../src/aws/secret.js'
 import { describeClusters } from '../../src/clusters/describe.js'
 import { discoverClusters } from '../../src/clusters/discover.js'
+import { Secret } from '../../src/common/secret.js'
 import { openFamily } from '../../src/family/family.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
 import { errorOf } from '../helpers/errors.js'
@@ -346,12 +348,12 @@ describe('a proxy and a CA bundle', () => {
 
 describe('a silent Region', () => {
   /** Starts a call, and returns once the endpoint has its request. */
-  async function startCall() {
+  async function startCall(call: () => Promise<unknown> = () => describeClusters(aws, EU)) {
     nock.restore()
     const endpoint = await listen(createServer())
     process.env['AWS_ENDPOINT_URL'] = endpoint.url
     jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
-    const result = describeClusters(aws, EU).catch((error) => error.code)
+    const result = call().catch((error) => error.code)
     const [, response] = await once(endpoint.server, 'request')
     return { ...endpoint, result, response }
   }
@@ -425,6 +427,15 @@ describe('a silent Region', () => {
     using next = await startCall()
     jest.advanceTimersByTime(3_000)
     expect(await next.result).toBe('INTERRUPTED')
+  })
+
+  test("Ctrl-C doesn't end a slow write to a secret, such as a lease's release", async () => {
+    const version = { id: 'version', text: new Secret('{}') }
+    using call = await startCall(() => new AwsSecret(aws, EU, 'state').put(version))
+    operator.interrupt()
+    jest.advanceTimersByTime(9_000)
+    call.response.end('{}')
+    expect(await call.result).toBe(true)
   })
 
   test('a call that begins after Ctrl-C still gets its answer', async () => {
