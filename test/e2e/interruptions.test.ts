@@ -58,9 +58,13 @@ test.each([
   expect(source?.operations).toHaveProperty('change', 2)
 })
 
-test('after a hangup during before-change, applications start again without a write', async () => {
-  // `kill 0` signals the whole process group, as a terminal does.
-  const hooks = { 'before-change': `kill -HUP 0; ${STOP}`, 'after-change': START }
+test.each([
+  'HUP',
+  'INT',
+])('after SIG%s during before-change, applications start again without a write', async (signal) => {
+  // `kill 0` signals the whole process group, as a terminal does. A hook ignores a hangup, but
+  // Ctrl-C ends it.
+  const hooks = { 'before-change': `${STOP}; kill -${signal} 0`, 'after-change': START }
   await using site = await Site.open('cloudhsm-cli', hooks)
 
   await expectCleanPause(site, await site.start(`${ROTATE} --json`, { detached: true }).ended)

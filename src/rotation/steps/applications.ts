@@ -1,6 +1,6 @@
 // Stops and starts a stage's applications.
 
-import { hasCode, orError } from '../../common/errors.js'
+import { hasCode, orError, throwIfInterrupted } from '../../common/errors.js'
 import type { HookName } from '../../family/settings.js'
 import { namesOf } from '../plan/stages.js'
 import { isStopped, wasStopped } from '../region-condition.js'
@@ -25,6 +25,8 @@ export async function stopApplications(
   for (const goal of toStop) {
     const error = await orError(runHook(stage, 'before-change', goal))
     if (error === undefined) continue
+    // Ctrl-C reaches the hook too, and then nothing is wrong with the hook.
+    if (error.code === 'HOOK_FAILED') throwIfInterrupted(family.operator.signal)
     // The hook may need the lost Region, for example to move the traffic there. That must not keep
     // a failover from starting applications that are stopped already.
     const isNeedless = request.action === 'failover' && wasStopped(goal)
