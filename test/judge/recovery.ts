@@ -84,7 +84,7 @@ async function awaitNextRotation(trial: Trial): Promise<void> {
 
 /** Late commands to HSMs and secrets are still on their way afterward, and killed runs keep their leases. */
 async function endFaults(trial: Trial): Promise<void> {
-  const { world, layout, random } = trial
+  const { world, random } = trial
   world.signingMs = () => 0
   await world.time.pass(0)
   for (const process of world.processes) {
@@ -101,9 +101,6 @@ async function endFaults(trial: Trial): Promise<void> {
     (region) => world.cloud.versionsOf(region, STATE).length,
   )
   if (Math.max(...versions) > 80) await world.time.pass(24 * 3_600_000)
-  // Exception "no-hook": without `before-change`, a person must stop the applications.
-  if (layout.hooks !== true)
-    for (const region of world.settings.regions) world.applications.stop(region)
   correctAdminSecrets(trial)
 }
 
@@ -153,9 +150,12 @@ async function insist(trial: Trial, line: CommandLine): Promise<Claims | null> {
 
 /** Runs a command once, after a person has done what `Admins` exempts. It returns null after a verdict. */
 async function attempt(trial: Trial, line: CommandLine): Promise<Claims | Error | null> {
-  const { world, judge } = trial
+  const { world, layout, judge } = trial
   await world.time.pass(MAX_READ_LAG_MS + 1)
   if (judge.verdict !== null) return null
+  // Exception "no-hook": without `before-change`, a person must stop the applications.
+  if (layout.hooks !== true)
+    for (const region of world.settings.regions) world.applications.stop(region)
   // A person shares the keys, as a pause asks.
   world.hsms.shareKeys(world.settings.users.map(({ name }) => name))
   for (const { hsmId } of judge.admins.findStranded()) world.hsms.remove(hsmId)
