@@ -33,6 +33,8 @@ import { awaitLateWrites } from './steps/waits.js'
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
   extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'undone'> {
+  /** The Regions whose applications have started again, even if their state couldn't record it. */
+  readonly restarted: readonly RegionName[]
   /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
   readonly silent: readonly RegionName[]
   /** The Regions whose leases couldn't be released, with their errors. */
@@ -57,6 +59,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
       issues: run.progress.issues.map(({ error }) => error),
       working: workingRegions(run),
       silent: silentRegions(run),
+      restarted: run.progress.restarted,
       undone: run.progress.undone,
       unreleased,
     }
@@ -128,6 +131,7 @@ async function carryOut(run: Run): Promise<void> {
     if (failure && (request.action !== 'failover' || failure.code === 'INTERRUPTED')) throw failure
   }
   if (stages.length > 1) {
+    throwIfInterrupted(family.operator.signal)
     await run.leases.confirmAllNow()
     await requireStillWorking(run, stages.slice(0, -1).flat())
   }

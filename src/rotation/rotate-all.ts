@@ -63,7 +63,11 @@ async function rotateOne(
       ? rotateIfDue(family, request)
       : runUnlessBlocked(family, { ...request, action: 'rotate' }, request.troubleElsewhere),
   )
-  return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
+  if (end instanceof LockstepError) return failed(name, end)
+  // This family's own next step would stop a Region, which must wait for the other family too.
+  if (end.outcome === 'blocked' && end.reason === request.troubleElsewhere())
+    return { family: name, ...end, status: { ...end.status, next: [] } }
+  return { family: name, ...end }
 }
 
 /** Returns why no other family may be stopped now that this one has ended, or null. */

@@ -90,9 +90,11 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
 /** @param isRiskAccepted whether the plan warned of stopping Regions while others are skipped */
 function resultOf(plan: Plan, ending: ConvergeResult, isRiskAccepted: boolean): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, issues, undone, unreleased } = ending
+  const { error, issues, restarted, undone, unreleased } = ending
   const regions = readableRegions(allRegions)
-  const stopped = regions.filter(({ state }) => state.document.changing?.stopped)
+  const stopped = regions.filter(
+    ({ name, state }) => state.document.changing?.stopped && !restarted.includes(name),
+  )
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]

@@ -42,6 +42,10 @@ const MAX_ATTEMPTS = 4
 const EARLY_FRACTION = 0.05
 const MAX_EARLY_MS = 60 * 60_000
 
+/** After a failover, one Region may have all the traffic, and lockstep can't see that. */
+const AFTER_FAILOVER =
+  'If you have failed over, fail back first. Finishing the change may stop any Region for a while.'
+
 /**
  * Resumes a change that an earlier job began, or else rotates if `every` has passed. If several
  * jobs start together, only one rotates, because taking a lease fails if the state has been written
@@ -67,7 +71,8 @@ export async function rotateIfDue(
 
   function blocked(why: string): IdleResult {
     const byHand = changeHints({ family, allRegions }, 'rotate by hand', 'rotate start', undefined)
-    const next = status.state === 'current' ? byHand : status.next
+    const warning = isResuming && skip.regions.length === 0 ? [AFTER_FAILOVER] : []
+    const next = status.state === 'current' ? byHand : [...warning, ...status.next]
     return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
   }
 

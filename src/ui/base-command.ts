@@ -280,10 +280,11 @@ export abstract class BaseCommand extends Command {
     const { hasBegun } = this.operator.progress
     if (signal === 'SIGINT') this.#ctrlCs += 1
     if (hasBegun && !this.#stop.signal.aborted) {
-      const hint = signal === 'SIGINT' ? ' A second Ctrl-C exits now, and leaves them stopped.' : ''
-      this.operator.note(
-        `Canceling. If applications are stopped, lockstep starts them first.${hint}`,
-      )
+      const message = 'Canceling. If applications are stopped, lockstep starts them first.'
+      // The terminal has just printed "^C", without a line break.
+      if (signal === 'SIGINT')
+        this.operator.note('', message, 'To exit now without that, press Ctrl-C again.')
+      else this.operator.note(message)
     }
     this.#stop.abort(signal)
     if (this.#ctrlCs < 2) return

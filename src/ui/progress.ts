@@ -235,7 +235,7 @@ function titlesOf(stages: readonly (readonly string[])[], first = 1): string[] {
 }
 
 function describeUndo(reason: string): string {
-  return printable(`Undoing this stage, because ${firstLine(reason)}`)
+  return printable(`Undoing this stage: ${firstLine(reason)}`)
 }
 
 function describeWait(what: string, until: number): string {

@@ -257,6 +257,15 @@ test("one Region's failed after-change neither keeps the others stopped, nor wai
   expect(running(world)).toEqual([EU, AP])
 })
 
+test("applications that have started aren't called stopped, although the state can't record it", async () => {
+  const world = new World({ hooks: true })
+  world.calls.at({ name: 'after-change' }, () =>
+    world.calls.at({ name: 'PutSecretValue', region: US }, 'deny', 'always'),
+  )
+  const { outcome, stopped } = await world.change('rotate')
+  expect([outcome, stopped, running(world)]).toEqual(['paused', [], ALL])
+})
+
 function running(world: World): string[] {
   return ALL.filter((region) => world.runs(region))
 }

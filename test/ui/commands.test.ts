@@ -59,11 +59,11 @@ describe('a change', () => {
     expect(await hsmsWith('TEST-old-1')).toBe(2)
   })
 
-  test('a pause says first which Regions work and which are stopped', async () => {
+  test('a pause says first which Regions are stopped and which work', async () => {
     const file = await settingsWith('after-change: test $LOCKSTEP_REGION = us-east-1')
     const { stderr } = await run('rotate:start payments -y --file', file)
     expect(stderr).toMatch(
-      /\n\n.*work in us-east-1.*\n.*in eu-west-1 may be down.*\nPaused: the hook after-change/,
+      /\n\n.*in eu-west-1 may be down.*\n.*work in us-east-1.*\nPaused: the hook after-change/,
     )
   })
 

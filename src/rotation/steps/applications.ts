@@ -70,6 +70,7 @@ async function restart(stage: Stage, goal: RegionGoal): Promise<void> {
   if (hasCode(error, 'HOOK_FAILED') && stage.family.operator.wasInterrupted)
     error = await orError(runHook(stage, 'after-change', goal))
   if (error) throw error
+  stage.progress.restarted.push(goal.region.name)
   await recordRestart(stage, goal)
 }
 

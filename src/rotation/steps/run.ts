@@ -32,6 +32,8 @@ interface RunProgress {
   readonly begun: Map<RegionName, Stage>
   /** The goals whose stages have ended. */
   readonly ended: RegionGoal[]
+  /** The Regions whose applications have started again, even if their state couldn't record it. */
+  readonly restarted: RegionName[]
   /** The Regions whose applications an undo has started again. */
   readonly undone: RegionName[]
   /**
@@ -53,7 +55,7 @@ export interface Stage extends Run {
 /** @param working the Regions that have accepted their applications' password so far */
 export function newProgress(working: readonly RegionName[]): RunProgress {
   const lastContact = new Map(working.map((region) => [region, null]))
-  return { begun: new Map(), ended: [], undone: [], lastContact, issues: [] }
+  return { begun: new Map(), ended: [], restarted: [], undone: [], lastContact, issues: [] }
 }
 
 /** Returns a run's next stage, and notes that it has begun. */

@@ -120,7 +120,7 @@ async function undo(failed: Stage, goal: RegionGoal): Promise<void> {
   }
 
   await startApplications(stage)
-  if (!isStopped(goal)) progress.undone.push(goal.region.name)
+  if (progress.restarted.includes(goal.region.name)) progress.undone.push(goal.region.name)
   const [error] = stage.failures.values()
   if (error) throw error
   await recordEnd(stage, [goal])

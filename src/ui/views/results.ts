@@ -18,7 +18,7 @@ export function renderChange(result: ChangeResult, verbose = false): string {
 }
 
 /**
- * Renders the top of a paused change's screen: which Regions work and which are stopped, and then
+ * Renders the top of a paused change's screen: which Regions are stopped and which work, and then
  * why the change paused.
  */
 export function renderPausedChange(result: ChangeResult, error: LockstepError): string {
@@ -28,28 +28,41 @@ export function renderPausedChange(result: ChangeResult, error: LockstepError): 
 
 function describeRegions({ working, stopped, undone, status, error }: ChangeResult): Verdict[] {
   const mayRun = error?.code === 'HOOK_FAILED'
-  const others = status.regions
-    .filter(
-      ({ state, clusters }) => state === 'unknown' || clusters.some(({ hsms }) => hsms.length > 0),
+  const others = status.regions.filter(
+    ({ region, state, clusters }) =>
+      (state === 'unknown' || clusters.some(({ hsms }) => hsms.length > 0)) &&
+      !working.includes(region) &&
+      !stopped.includes(region),
+  )
+  const users = status.wanted?.users ?? []
+  const refusing = others
+    .filter(({ clusters }) =>
+      clusters.some(({ refused }) => refused.some((user) => users.includes(user))),
     )
     .map(({ region }) => region)
-    .filter((region) => !working.includes(region) && !stopped.includes(region))
+  const unknown = others.map(({ region }) => region).filter((region) => !refusing.includes(region))
   const lines: Verdict[] = []
   function say(tone: Tone, regions: readonly string[], words: (names: string) => string): void {
     if (regions.length > 0) lines.push({ tone, text: words(formatList(regions)) })
   }
-  say('ok', working, (names) => `Logins work in ${names}.`)
   say('failed', stopped, (names) =>
     mayRun
       ? `A hook failed, so applications in ${names} may be down, or have the wrong password.`
       : `Applications can't work in ${names}. Keep them stopped until the change is finished there.`,
   )
-  say('warning', others, (names) => `It isn't known whether applications can work in ${names}.`)
+  say(
+    'failed',
+    refusing,
+    (names) => `A login was refused in ${names}, so applications there may not work.`,
+  )
+  say('warning', unknown, (names) => `It isn't known whether applications can work in ${names}.`)
+  say('ok', working, (names) => `Logins work in ${names}.`)
+  const ended = error?.code === 'INTERRUPTED' ? 'was canceled' : 'failed'
   say(
     'warning',
     undone,
     (names) =>
-      `The change failed in ${names}, so lockstep undid it. Applications there keep the password that they had.`,
+      `The change ${ended} in ${names}, so lockstep undid it. Applications there keep the password that they had.`,
   )
   return lines
 }
@@ -63,7 +76,11 @@ function verdictOnChange({ issues, status, error }: ChangeResult): Verdict {
     // A run can fail and leave a healthy state, as when a rehearsal of the hooks is undone. The
     // headline must not look like a success then.
     const verdict = verdictOn(status)
-    return error && verdict.tone === 'ok' ? { ...verdict, tone: 'warning' } : verdict
+    if (error === null || verdict.tone !== 'ok') return verdict
+    return {
+      tone: 'warning',
+      text: `${status.family} has no unfinished change, but this run didn't get to its end`,
+    }
   }
   return {
     tone: 'failed',
