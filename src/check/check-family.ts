@@ -156,7 +156,7 @@ export async function checkFamily(
   await checkGivenPasswords(checked)
 
   const regions = checked.flatMap(({ region }) => region ?? [])
-  const status = statusOf(family, new Map(regions.map((region) => [region.name, region])))
+  const status = statusOf(family, new Map(regions.map((region) => [region.name, region])), skip)
   const keys = checked.flatMap((health) => health.keys)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
   const [restorePoints, simulated] = await Promise.all([

@@ -5,8 +5,9 @@ import { type Hint, hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { shortenList } from '../common/text.js'
+import { formatList, shortenList } from '../common/text.js'
 import { type GivenLogin, typedLogins } from '../family/given-passwords.js'
+import { includedRegions } from '../family/skip.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
@@ -176,14 +177,20 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
  */
 function repairHints({ family, region, skip, commandLine }: RegionHealth): Hint[] {
   const [byHand] = region ? loginsSetByHand(family.settings, region, region.state.document) : []
-  if (region === null || byHand === undefined)
+  if (region && byHand) {
     return [
-      "To set the applications' password again, which also unlocks or creates the user:",
-      commandLine('repair'),
+      "The secret has a password that lockstep didn't set.",
+      ...choiceOfPasswordHints(family, byHand.user, region.state.document, skip),
     ]
+  }
+  const purpose = "set the applications' password again, which also unlocks or creates the user"
+  if (skip.regions.length === 0 || includedRegions(family.settings, skip).length === 1)
+    return [`To ${purpose}:`, commandLine('repair')]
+  // A repair could also stop one of the other Regions, which a failover never does.
   return [
-    "The secret has a password that lockstep didn't set.",
-    ...choiceOfPasswordHints(family, byHand.user, region.state.document, skip),
+    ...failoverHints(family, skip.regions),
+    `Once you can use ${formatList(skip.regions)} again, ${purpose}:`,
+    family.commandLine('repair'),
   ]
 }
 

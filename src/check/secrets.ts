@@ -60,7 +60,8 @@ function checkLatestPassword(health: RegionHealth, regions: readonly Region[]): 
     )
     return
   }
-  const situation = { family, allRegions: new Map(regions.map((one) => [one.name, one])) }
+  const allRegions = new Map(regions.map((one) => [one.name, one]))
+  const situation = { family, allRegions, skip: health.skip }
   if (state === 'pending') {
     findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, [
       'Finishing it may restart the applications there, so move your traffic elsewhere first.',

@@ -133,8 +133,8 @@ export class OpenFamily {
   }
 
   /**
-   * Runs work that a signal must not cut short. The signal takes effect afterward, and at once for
-   * the command's other families.
+   * Runs work that a signal must not cut short. The signal takes effect afterward. The command's
+   * other families see it at once, except in their calls of AWS.
    */
   uninterrupted<T>(work: () => Promise<T>): Promise<T> {
     return this.operator.shield.during(() => this.aws.uninterrupted(work))

@@ -130,19 +130,14 @@ const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as con
  * @throws {LockstepError} `USAGE` for a wrong `skip`
  */
 export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<Status> {
-  return statusOf(family, await readRegions(family, skip))
+  return statusOf(family, await readRegions(family, skip), skip)
 }
 
 /**
  * Computes a family's status from Regions that were already read.
- * @param isRiskAccepted whether a person has just agreed to stop working Regions while others are
- *   skipped. Only then may the next step do that too.
+ * @param skip what the command has skipped, for the hints
  */
-export function statusOf(
-  family: OpenFamily,
-  allRegions: RegionsByName,
-  isRiskAccepted = false,
-): Status {
+export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Skip): Status {
   const { settings } = family
   const history = historyOf(readableRegions(allRegions))
   const wanted = wantedGeneration(history)
@@ -164,7 +159,7 @@ export function statusOf(
       const adoptedAt = generationById(history, generation)?.createdAt ?? null
       return { at: at === BEFORE_ALL ? adoptedAt : at, kind, generation, by, reason }
     }),
-    next: nextSteps({ family, allRegions, isRiskAccepted }, needOf(state, regions)),
+    next: nextSteps({ family, allRegions, skip }, needOf(state, regions)),
   }
 }
 

@@ -8,11 +8,11 @@ import {
 import type { RegionName } from '../common/ids.js'
 import { typedLogins } from '../family/given-passwords.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
-import type { ChangeResult } from './change.js'
+import type { ChangeRequest, ChangeResult } from './change.js'
 import type { Plan } from './plan/plan.js'
 import { bakeTimeOf, namesOf, requirePausable, stagesOf } from './plan/stages.js'
 import { procedureFor } from './procedures.js'
-import { mustStop, refusesAnywhere } from './region-condition.js'
+import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
 import { startApplications, stopApplications } from './steps/applications.js'
 import { bake, logInAgain, noteFailure, silentRegions, workingRegions } from './steps/contact.js'
 import type { GivenPasswords, RegionGoal } from './steps/decide.js'
@@ -26,15 +26,13 @@ import {
   recordStop,
 } from './steps/records.js'
 import { beginStage, inStep, isChanged, newProgress, type Run, type Stage } from './steps/run.js'
-import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
+import { clustersOf, refreshClusters, setPasswords } from './steps/set.js'
 import { undoOrThrow } from './steps/undo.js'
 import { awaitLateWrites } from './steps/waits.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
-  extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'undone'> {
-  /** The Regions whose applications have started again, even if their state couldn't record it. */
-  readonly restarted: readonly RegionName[]
+  extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'stopped' | 'undone'> {
   /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
   readonly silent: readonly RegionName[]
   /** The Regions whose leases couldn't be released, with their errors. */
@@ -59,7 +57,9 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
       issues: run.progress.issues.map(({ error }) => error),
       working: workingRegions(run),
       silent: silentRegions(run),
-      restarted: run.progress.restarted,
+      stopped: namesOf(run.regions.filter(isStopped)).filter(
+        (name) => !run.progress.running.has(name),
+      ),
       undone: run.progress.undone,
       unreleased,
     }
@@ -98,7 +98,8 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
   await writer.logInAdmins(clustersOf(stages.flat()))
   await leases.confirm(namesOf(plan.regions))
-  const progress = newProgress(change.workingAtStart)
+  requireNoTrouble(request, stages[0] ?? [])
+  const progress = newProgress(plan, change.workingAtStart)
   return { ...plan, ...change, leases, guard, writer, stages, progress }
 }
 
@@ -110,7 +111,7 @@ async function carryOut(run: Run): Promise<void> {
   await recordDecision(run)
   for (const [index, goals] of stages.entries()) {
     const regions = namesOf(goals)
-    if (index > 0) requireNoPause(run, regions)
+    if (index > 0) requireNoPause(run, goals)
     const later = stages.slice(index + 1).map(namesOf)
     family.operator.report({ type: 'stage-started', stage: index + 1, regions, later })
     const stage = beginStage(run, goals)
@@ -138,12 +139,17 @@ async function carryOut(run: Run): Promise<void> {
 }
 
 /** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */
-function requireNoPause({ family, request }: Run, regions: readonly RegionName[]): void {
+function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]): void {
   throwIfInterrupted(family.operator.signal)
-  if (request.pauseBefore && regions.includes(request.pauseBefore))
+  if (request.pauseBefore && namesOf(goals).includes(request.pauseBefore))
     throw new LockstepError('INTERRUPTED', `you asked to pause before ${request.pauseBefore}`)
+  requireNoTrouble(request, goals)
+}
+
+/** With `--all`, throws if another family is in trouble, unless this stage starts a stopped Region. */
+function requireNoTrouble(request: ChangeRequest, goals: readonly RegionGoal[]): void {
   const trouble = request.troubleElsewhere?.()
-  if (trouble) throw new LockstepError('UNFINISHED_CHANGE', trouble)
+  if (trouble && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', trouble)
 }
 
 /**
@@ -190,7 +196,7 @@ async function stopAndSet(stage: Stage): Promise<void> {
 }
 
 /**
- * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
+ * Runs `before-change`, which may take minutes, and then replaces the sessions that have broken
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
  */
 async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
@@ -198,7 +204,7 @@ async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): 
   if (!(await stopApplications(stage, goals))) return
   const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock)
   throwIfInterrupted(family.operator.signal)
-  if (wasBroken) await reconnect(stage)
+  if (wasBroken) await stage.writer.logInAdmins(await refreshClusters(stage))
 }
 
 /**

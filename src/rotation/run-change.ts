@@ -49,12 +49,11 @@ export async function runChange(
       sessions,
     })
     throwIfInterrupted(family.operator.signal)
-    const summary = await summarizePlan(plan)
-    const isConfirmed = await request.confirm(summary)
+    const isConfirmed = await request.confirm(await summarizePlan(plan))
     if (plan.obstacle) throw plan.obstacle
     if (!isConfirmed) {
       const nothing = { error: null, issues: [], working: [], stopped: [], undone: [] }
-      return { outcome: 'declined', ...nothing, status: statusOf(family, allRegions) }
+      return { outcome: 'declined', ...nothing, status: statusOf(family, allRegions, skip) }
     }
     // Testing that a secret is writable sends a real put, and some deployments react to every put.
     // So the test comes only after the plan was confirmed.
@@ -62,7 +61,7 @@ export async function runChange(
     const first = readPasswords(plan)
     await waitForAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
     const ending = await convergeWithSecondTry(plan, await first)
-    if (ending !== null) return resultOf(plan, ending, summary.risk !== null)
+    if (ending !== null) return resultOf(plan, ending)
   } finally {
     await sessions.close()
   }
@@ -87,14 +86,9 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
   })
 }
 
-/** @param isRiskAccepted whether the plan warned of stopping Regions while others are skipped */
-function resultOf(plan: Plan, ending: ConvergeResult, isRiskAccepted: boolean): ChangeResult {
+function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, issues, restarted, undone, unreleased } = ending
-  const regions = readableRegions(allRegions)
-  const stopped = regions.filter(
-    ({ name, state }) => state.document.changing?.stopped && !restarted.includes(name),
-  )
+  const { error, issues, stopped, undone, unreleased } = ending
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
@@ -102,7 +96,7 @@ function resultOf(plan: Plan, ending: ConvergeResult, isRiskAccepted: boolean): 
   if (takeover) throw takeover.withHints('To see how far it is:', family.commandLine('status'))
 
   const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
-  const status = statusOf(family, new Map([...allRegions, ...silent]), isRiskAccepted)
+  const status = statusOf(family, new Map([...allRegions, ...silent]), request.skip)
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
   const isPartial = request.skip.names.length > 0 || issues.length > 0 || isUnfinished
@@ -112,7 +106,7 @@ function resultOf(plan: Plan, ending: ConvergeResult, isRiskAccepted: boolean): 
     error,
     issues,
     working: ending.working.filter((name) => !silent.has(name)),
-    stopped: stopped.map(({ name }) => name),
+    stopped,
     undone,
     status:
       error && silent.size === 0 ? { ...status, next: afterPause(plan, ending, status) } : status,

@@ -63,14 +63,19 @@ export async function rotateIfDue(
     ])
   }
   const allRegions = await readRegions(family, skip)
-  const status = statusOf(family, allRegions)
+  const status = statusOf(family, allRegions, skip)
   requireReadAndFree(status)
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
 
   function blocked(why: string): IdleResult {
-    const byHand = changeHints({ family, allRegions }, 'rotate by hand', 'rotate start', undefined)
+    const byHand = changeHints(
+      { family, allRegions, skip },
+      'rotate by hand',
+      'rotate start',
+      undefined,
+    )
     const warning = isResuming && skip.regions.length === 0 ? [AFTER_FAILOVER] : []
     const next = status.state === 'current' ? byHand : [...warning, ...status.next]
     return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
@@ -87,7 +92,8 @@ export async function rotateIfDue(
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
   const isAnyStopped = status.regions.some(({ stopped }) => stopped)
-  // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone.
+  // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone. An
+  // empty `only` does that, since Regions that are down are always included.
   const only = isAnyStopped && skip.regions.length > 0 && isStaged(family.settings) ? [] : undefined
   const action = isResuming ? 'repair' : 'rotate'
   const request = {

@@ -280,7 +280,7 @@ export abstract class BaseCommand extends Command {
     const { hasBegun } = this.operator.progress
     if (signal === 'SIGINT') this.#ctrlCs += 1
     if (hasBegun && !this.#stop.signal.aborted) {
-      const message = 'Canceling. If applications are stopped, lockstep starts them first.'
+      const message = 'Canceling. If applications are stopped, lockstep first tries to start them.'
       // The terminal has just printed "^C", without a line break.
       if (signal === 'SIGINT')
         this.operator.note('', message, 'To exit now without that, press Ctrl-C again.')

@@ -423,6 +423,14 @@ describe('dr failback', () => {
     expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
   })
 
+  test("an HSM that is starting in a Region with the traffic doesn't hold up a failback", async () => {
+    const world = await rotated({ hooks: true })
+    await world.change('rotate', { skip: skipping(US) })
+    world.hsms.add(B, 'CREATE_IN_PROGRESS')
+    await returnSource(world)
+    expect(world.state(US)?.serving).toBe(world.state(EU)?.serving)
+  })
+
   test("a failback doesn't stop a Region that has missed a rotation, and may have the traffic", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { skip: skipping(EU) })

@@ -85,7 +85,11 @@ export class Restarts {
     // Exception "taken-over": the run that has taken over decides which password applications get.
     if (this.#wasTakenOver(stop)) return 'taken-over'
     // Exception "secrets-manager": without it, a run can neither confirm its lease nor publish.
-    if (calls.some((call) => call.secret && hasFailed(call))) return 'secrets-manager'
+    // An undo that needs no write needs only the state.
+    const needsSecret =
+      stop.undoCall === Infinity || stop.wasStopped || this.#writesOf(stop).length > 0
+    const needed = calls.filter(({ secret }) => secret === STATE || (secret && needsSecret))
+    if (needed.some(hasFailed)) return 'secrets-manager'
     // Exception "after-change": lockstep has no other way to start applications.
     const hook = calls.findLast(({ name }) => name === 'after-change')
     if (hook && hasFailed(hook) && hook.fault !== 'signal' && hook.outcome !== 'killed')
@@ -117,7 +121,7 @@ export class Restarts {
   /** Only trouble with an HSM that has got a write counts, or with one that may be a copy of it. */
   #hasUndoFailed(stop: Stop): boolean {
     const all = this.#callsSince(stop, 0)
-    const writes = all.filter(({ name }) => HSM_WRITES.includes(name))
+    const writes = this.#writesOf(stop)
     if (stop.undoCall === Infinity || (writes.length === 0 && !stop.wasStopped)) return false
     const listed = all.filter(
       ({ name, sentAt }) => name === 'listUsers' && sentAt < this.#timeOf(stop),
@@ -169,6 +173,10 @@ export class Restarts {
         .flatMap(({ hsmIds = [] }) => hsmIds)
       return planned.every((hsmId) => accepted.includes(hsmId))
     })
+  }
+
+  #writesOf(stop: Stop): Call[] {
+    return this.#callsSince(stop, 0).filter(({ name }) => HSM_WRITES.includes(name))
   }
 
   #timeOf({ firstCall }: Stop): number {

@@ -9,7 +9,7 @@ import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { A, AP, EU, US } from '../world/layout.js'
+import { A, AP, EU, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const FAILOVER = `lockstep dr failover payments --lost ${US}`
@@ -18,12 +18,29 @@ test.each<[string, (world: World) => unknown]>([
   ["doesn't answer", (world) => world.setLost(US)],
   ["has HSMs that don't answer", (world) => world.hsms.setReachable(US, false)],
   ['has no HSMs left', (world) => world.hsms.remove(US)],
-  ['has a DEGRADED cluster', (world) => world.hsms.clusterStates.set(A, 'DEGRADED')],
 ])('for a Region that %s, --skip is offered only to a command that would stop no other', async (_, harm) => {
   const world = await rotated({ hooks: true })
   harm(world)
   expect(await commandsAfterObstacle(world, 'rotate')).toEqual([FAILOVER])
   expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`, FAILOVER])
+})
+
+test('no failover is suggested for a Region that only has an HSM that is starting', async () => {
+  const world = await rotated({ hooks: true })
+  world.hsms.add(A, 'CREATE_IN_PROGRESS')
+  expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
+})
+
+test('for a locked user, a check names no repair that would stop a pending Region too', async () => {
+  const world = await rotated({ hooks: true })
+  await world.change('rotate', { pauseBefore: EU })
+  world.hsms.lock(USER, EU)
+  const { findings } = await world.run((family) => checkFamily(family, { skip: skipping(US) }))
+  const refusals = findings.filter(({ code }) => code === 'LOGIN_REFUSED')
+  expect(commandsIn(refusals.flatMap(({ next }) => next))).toEqual([
+    FAILOVER,
+    'lockstep repair payments',
+  ])
 })
 
 test("the status and a check don't offer to finish a rotation without a Region that may be down", async () => {
@@ -55,11 +72,18 @@ test('if a Region is stopped while another is skipped, the status names the fail
   expect(commandsIn(next).slice(0, 2)).toEqual([FAILOVER, 'lockstep rotate resume payments'])
 })
 
-test('a plan that stops a Region while another is skipped says so first, and its pause keeps the --skip', async () => {
+test('a plan that stops a Region while another is skipped says so first, and no hint repeats that', async () => {
   const world = new World({ hooks: true })
   const { status } = await world.change('rotate', { skip: skipping(US), pauseBefore: AP })
   expectScreen('plan-skip.txt', world.plans.map((plan) => renderPlan(plan, world.settings)).join())
-  expect(commandsIn(status.next)[0]).toBe(`lockstep rotate resume payments --skip ${US}`)
+  expect(commandsIn(status.next)[0]).toBe('lockstep rotate resume payments')
+})
+
+test("the hints after a pause keep an HSM's --skip", async () => {
+  const world = new World({ hooks: true })
+  const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
+  const { status } = await world.change('rotate', { skip: skipping(hsmId), pauseBefore: EU })
+  expect(commandsIn(status.next)[0]).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
 })
 
 async function commandsAfterObstacle(
@@ -71,7 +95,7 @@ async function commandsAfterObstacle(
     return runChange(family, { action, confirm: world.confirm })
   })
   const { hints } = await errorOf(run)
-  expect(hints.filter((hint) => typeof hint === 'string').join()).not.toContain('--skip')
+  expect(hints.filter((hint) => typeof hint === 'string').join()).not.toContain(`--skip ${US}`)
   return commandsIn(hints)
 }
 

@@ -43,6 +43,16 @@ test.each(
   })
 })
 
+test('a run that is taken over late in its bake time logs in no more', async () => {
+  const world = await rotated({ ...TWO_REGIONS, hooks: true, settings: { bakeTimeMs: 59_000 } })
+  const rotation = world.startChange('rotate')
+  await world.time.pass(10_000)
+  world.calls.all.length = 0
+  await world.change('rollback', { takeOver: true })
+  expect((await errorOf(rotation.result())).code).toBe('IN_USE')
+  expect(world.calls.matching({ pid: rotation.pid, name: 'login' })).toEqual([])
+})
+
 test("a lease isn't trusted if its confirmation has grown old while another Region's was awaited", async () => {
   const world = await rotated(TWO_REGIONS)
   const frozen = world.start(async (family) => {

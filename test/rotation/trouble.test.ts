@@ -5,7 +5,17 @@ import { Secret } from '../../src/common/secret.js'
 import { UTILITIES } from '../../src/common/utility.js'
 import type { Fault } from '../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
-import { A, AP, EU, FIRST_PASSWORD, type Layout, STANDBY, US, USER } from '../world/layout.js'
+import {
+  A,
+  AP,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STANDBY,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
@@ -33,6 +43,35 @@ describe('the undo', () => {
     world.calls.at({ name: 'before-change' }, 'deny')
     expect((await world.change('rotate')).undone).toEqual([US])
     expect([world.hooks, world.calls.hsmWrites]).toEqual([[`after-change ${US}`], []])
+  })
+
+  test("it runs no hook in a Region that before-change hasn't reached", async () => {
+    const world = new World({ hooks: true, settings: { stages: [ALL] } })
+    for (const name of ['before-change', 'after-change'])
+      world.calls.at({ name }, 'partial', 'always')
+    const { stopped, working } = await world.change('rotate')
+    expect([stopped, working, running(world)]).toEqual([[US], [EU, AP], [EU, AP]])
+  })
+
+  test("if no HSM has got a write, it doesn't need the applications' secret", async () => {
+    const world = new World({ hooks: true })
+    world.calls.at({ name: 'before-change' }, (call) => {
+      call.fault = 'partial'
+      world.calls.at({ secret: world.secretOf() }, 'deny', 'always')
+    })
+    expect([(await world.change('rotate')).undone, running(world)]).toEqual([[US], ALL])
+  })
+
+  test("if it can't confirm the lease, the pause says so", async () => {
+    const world = new World({ hooks: true })
+    world.calls.at({ name: 'before-change' }, (call) => {
+      call.fault = 'partial'
+      // The hook takes so long that the run no longer trusts its lease.
+      world.calls.latencyMs = ({ name }) => (name === 'before-change' ? 6000 : 50)
+      world.calls.at({ secret: STATE, region: US }, 'deny', 'always')
+    })
+    const { error, stopped } = await world.change('rotate')
+    expect([error?.message, stopped]).toEqual([expect.stringContaining('tried to undo'), [US]])
   })
 
   test('a password that was set but is then refused is never published', async () => {

@@ -23,14 +23,13 @@ export type Need = 'finish' | 'repair' | 'first-rotation' | 'new-hsms' | 'nothin
 interface Situation {
   readonly family: OpenFamily
   readonly allRegions: RegionsByName
-  /** Whether a person has just agreed to stop working Regions while others are skipped. */
-  readonly isRiskAccepted?: boolean
+  readonly skip: Skip
 }
 
 /** Returns the hints that end a family's status. */
 export function nextSteps(situation: Situation, need: Need): Hint[] {
   const { family, allRegions } = situation
-  const silent = silentRegions(allRegions)
+  const silent = unansweredRegions(allRegions)
   if (silent.length === family.settings.regions.length)
     return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
   if (!family.settings.ofAdmins)
@@ -64,12 +63,15 @@ export function changeHints(
   command: string,
   generation: Generation | undefined,
 ): Hint[] {
-  const { family, allRegions, isRiskAccepted } = situation
+  const { family, skip } = situation
   const away = awayRegions(situation)
-  const isAgreed = isRiskAccepted && silentRegions(allRegions).length === 0
-  if (away.length === 0 || isAgreed || !stopsWorkingRegion(situation, generation))
-    return [`To ${purpose}:`, family.commandLine(command, ...new Skip(away, []).flags)]
-  return [`Once you can use ${formatList(away)} again, ${purpose}:`, family.commandLine(command)]
+  const withoutHsms = new Skip([], skip.hsms)
+  if (away.length === 0 || !stopsWorkingRegion(situation, generation))
+    return [`To ${purpose}:`, family.commandLine(command, ...withoutHsms.withRegions(away).flags)]
+  return [
+    `Once you can use ${formatList(away)} again, ${purpose}:`,
+    family.commandLine(command, ...withoutHsms.flags),
+  ]
 }
 
 function stepsFor(situation: Situation, need: Need): Hint[] {
@@ -110,19 +112,19 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
  * stopped, the skipped ones count too, since a failover starts it without stopping any other.
  */
 function mayBeLost(situation: Situation): RegionName[] {
-  const { allRegions, isRiskAccepted } = situation
+  const { allRegions } = situation
   const isAnyStopped = readableRegions(allRegions).some(
     ({ state }) => state.document.changing?.stopped,
   )
-  return isAnyStopped && !isRiskAccepted ? awayRegions(situation) : silentRegions(allRegions)
+  return isAnyStopped ? awayRegions(situation) : unansweredRegions(allRegions)
 }
 
-function silentRegions(allRegions: RegionsByName): RegionName[] {
+function unansweredRegions(allRegions: RegionsByName): RegionName[] {
   return [...allRegions.keys()].filter((name) => hasCode(allRegions.get(name), 'AWS_UNREACHABLE'))
 }
 
 function awayRegions({ family, allRegions }: Situation): RegionName[] {
-  const silent = silentRegions(allRegions)
+  const silent = unansweredRegions(allRegions)
   return family.settings.regions.filter((name) => !allRegions.has(name) || silent.includes(name))
 }
 

@@ -256,9 +256,11 @@ async function planRegion(
   if (!request.takeOver) requireIdle(input, region)
   const failsOverTo = isFailover ? planFailover(input, region) : undefined
   const expected = isFailover ? loginsOf(family.settings, failsOverTo) : passwords.expected
-  // If a failover sets nothing in this Region, a cluster that is still starting is no obstacle.
-  const findClusters =
-    isFailover && failsOverTo === undefined ? activeClustersWithState : changeableClusters
+  // In a Region that will be left alone if it works, an HSM that is still starting is no obstacle.
+  const isBystander = isFailover
+    ? failsOverTo === undefined
+    : request.only?.includes(region.name) === false && hasActiveHsm(region)
+  const findClusters = isBystander ? activeClustersWithState : changeableClusters
   const clusters = findClusters(family.settings, region, sessions.client.utility, request.skip)
   for (const secret of outdatedSecrets({ region, expected }))
     secret.requirePublishable(family.settings, readableRegions(input.allRegions))
@@ -372,5 +374,11 @@ function waysPastRegion(
   const skip = rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`)
   if (request.action === 'failover') return skip
   const isSafe = workingToStop(input, others).length === 0
-  return [...(isSafe ? skip : []), ...failoverHints(family, [region])]
+  const read = readableRegions(input.allRegions).find(({ name }) => name === region)
+  const mayBeLost = isSilent || read === undefined || !hasActiveHsm(read)
+  return [...(isSafe ? skip : []), ...failoverHints(family, mayBeLost ? [region] : [])]
+}
+
+function hasActiveHsm({ clusters }: Region): boolean {
+  return clusters.some(({ hsms }) => hsms.some(({ state }) => state === 'ACTIVE'))
 }

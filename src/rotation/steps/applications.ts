@@ -40,10 +40,11 @@ export async function stopApplications(
 /**
  * Runs the second half of a stage, once the HSMs have the passwords: writes the secrets, starts the
  * applications, and logs in again. It doesn't throw, but adds each Region's error to `failures`.
+ * @param toPublish the Regions whose secrets may need a write
  */
-export async function startApplications(stage: Stage): Promise<void> {
+export async function startApplications(stage: Stage, toPublish = stage.goals): Promise<void> {
   const { goals, rules, progress } = stage
-  await inEachRegion(stage, goals, { step: 'publish' }, (goal) => publish(stage, goal))
+  await inEachRegion(stage, toPublish, { step: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
   for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
 
@@ -63,14 +64,19 @@ export async function startApplications(stage: Stage): Promise<void> {
 }
 
 async function restart(stage: Stage, goal: RegionGoal): Promise<void> {
-  // Applications can lock their user as they start, so only a later login shows that they work.
-  stage.progress.lastContact.delete(goal.region.name)
-  let error = await orError(runHook(stage, 'after-change', goal))
-  // Ctrl-C reaches the hook too, and has probably ended it.
-  if (hasCode(error, 'HOOK_FAILED') && stage.family.operator.wasInterrupted)
-    error = await orError(runHook(stage, 'after-change', goal))
-  if (error) throw error
-  stage.progress.restarted.push(goal.region.name)
+  const { family, progress } = stage
+  const region = goal.region.name
+  // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
+  if (!progress.running.has(region)) {
+    // Applications can lock their user as they start, so only a later login shows that they work.
+    progress.lastContact.delete(region)
+    let error = await orError(runHook(stage, 'after-change', goal))
+    // Ctrl-C reaches the hook too, and has probably ended it.
+    if (hasCode(error, 'HOOK_FAILED') && family.operator.wasInterrupted)
+      error = await orError(runHook(stage, 'after-change', goal))
+    if (error) throw error
+    progress.running.add(region)
+  }
   await recordRestart(stage, goal)
 }
 
@@ -81,6 +87,7 @@ async function runHook(stage: Stage, name: HookName, goal: RegionGoal): Promise<
   const users = goal.logins.map(({ user }) => user)
   // Stop nothing for a stage that can't go on. But start a Region whatever has become of the others.
   await leases.confirm(name === 'before-change' ? namesOf(stage.goals) : [region])
+  stage.progress.running.delete(region)
   await inStep(stage, { step: name, region }, () =>
     family.runHook(name, { region, users, generation: goal.generation.id }),
   )

@@ -46,7 +46,7 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
  * Regions of this stage and of the earlier ones.
  */
 export function bake(stage: Stage, limitMs: number): Promise<void> {
-  const { family, goals, sessions, progress } = stage
+  const { family, goals, sessions, leases, progress } = stage
   const end = family.clock.now() + limitMs
   async function watch(): Promise<boolean> {
     if (family.clock.now() >= end) return true
@@ -59,6 +59,7 @@ export function bake(stage: Stage, limitMs: number): Promise<void> {
     await sessions.close()
     const what = 'the bake time to end'
     await waitFor(family, { what, limitMs, pollMs: BAKE_LOGIN_EVERY_MS, isOver: watch })
+    await leases.confirm(namesOf(goals))
     await waitForAll(goals.map((goal) => logInAgain(stage, goal)))
   })
 }

@@ -1,6 +1,6 @@
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { LockstepError, waitForAll } from '../../common/errors.js'
-import { findUser, formatUser } from '../../common/hsm-user.js'
+import { findUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { HsmId, RegionName } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
 import type { Login } from '../../common/password.js'
@@ -82,7 +82,7 @@ export class HsmWriter {
   }
 
   /** Tells whether a command that changes this user was sent to a target, even if it failed. */
-  hasSent(target: Target, { user }: Login): boolean {
+  hasSent(target: Target, user: HsmUserRef): boolean {
     return this.#sent.has(`${target.id} ${formatUser(user)}`)
   }
 

@@ -25,6 +25,7 @@ export async function publish(stage: Stage, goal: RegionGoal): Promise<void> {
     draft.serving = generation.id
     draft.changing = { generation: generation.id, stopped: stage.rules.hasApplications }
   })
+  stage.progress.running.delete(region.name)
   await waitForAll(outdated.map((secret) => publishSecret(stage, secret, logins)))
 }
 

@@ -4,7 +4,8 @@ import type { StepScope } from '../../common/operator.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogins } from '../../regions/slots.js'
 import type { Plan } from '../plan/plan.js'
-import type { ListedRegion } from '../region-condition.js'
+import { namesOf } from '../plan/stages.js'
+import { isStopped, type ListedRegion } from '../region-condition.js'
 import type { DecidedChange, RegionGoal } from './decide.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
@@ -32,8 +33,11 @@ interface RunProgress {
   readonly begun: Map<RegionName, Stage>
   /** The goals whose stages have ended. */
   readonly ended: RegionGoal[]
-  /** The Regions whose applications have started again, even if their state couldn't record it. */
-  readonly restarted: RegionName[]
+  /**
+   * The Regions that don't need `after-change`: neither `before-change` nor a new secret has reached
+   * them, or it has run since. Their states may still say `stopped`, which is written in advance.
+   */
+  readonly running: Set<RegionName>
   /** The Regions whose applications an undo has started again. */
   readonly undone: RegionName[]
   /**
@@ -53,9 +57,22 @@ export interface Stage extends Run {
 }
 
 /** @param working the Regions that have accepted their applications' password so far */
-export function newProgress(working: readonly RegionName[]): RunProgress {
-  const lastContact = new Map(working.map((region) => [region, null]))
-  return { begun: new Map(), ended: [], restarted: [], undone: [], lastContact, issues: [] }
+export function newProgress(
+  { family, regions }: Plan,
+  working: readonly RegionName[],
+): RunProgress {
+  // Without `before-change`, a person may have stopped any Region's applications.
+  const running = family.settings.hooks['before-change']
+    ? regions.filter((one) => !isStopped(one))
+    : []
+  return {
+    begun: new Map(),
+    ended: [],
+    running: new Set(namesOf(running)),
+    undone: [],
+    lastContact: new Map(working.map((region) => [region, null])),
+    issues: [],
+  }
 }
 
 /** Returns a run's next stage, and notes that it has begun. */

@@ -23,7 +23,7 @@ export function setPasswords(
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, goals, leases, rules } = stage
+  const { family, goals, leases, rules, sessions, writer } = stage
   return inStep(stage, { step: 'set' }, async () => {
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
@@ -33,7 +33,11 @@ export function setPasswords(
     const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
     await leases.recordLateWrites(namesOf(goals))
-    await setUntilVerified(stage, await reconnect(stage, relist), relist)
+    const [listed] = await Promise.all([relist(stage), sessions.close()])
+    // The fault may be with the source of `syncUser`, so the run goes on without it.
+    writer.stopCopying()
+    await writer.logInAdmins(listed)
+    await setUntilVerified(stage, listed, relist)
   })
 }
 
@@ -49,21 +53,6 @@ async function setUntilVerified(
     await stage.writer.setClusters(listed)
     listed = await relist(stage)
   } while (stage.writer.unverifiedTargets(listed).length > 0)
-}
-
-/**
- * Replaces all sessions after one has broken, and returns the clusters on which to set the
- * password. The fault may be with the source of `syncUser`, so the run goes on without it.
- */
-export async function reconnect(
-  stage: Stage,
-  relist: Relist = refreshClusters,
-): Promise<readonly ActiveClusterWithState[]> {
-  const { sessions, writer } = stage
-  const [clusters] = await Promise.all([relist(stage), sessions.close()])
-  writer.stopCopying()
-  await writer.logInAdmins(clusters)
-  return clusters
 }
 
 /**

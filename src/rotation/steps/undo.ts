@@ -25,12 +25,9 @@ import { awaitLateWrites } from './waits.js'
  * another run takes over during the undo
  */
 export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> {
-  const goals = await goalsOfUndo(stage)
-  if (goals.length === 0) throw failure
+  const { goals, errors } = await prepareUndo(stage)
   const { code, message } = failure
-  stage.family.operator.report({ type: 'undo-started', code, message })
-
-  const errors: LockstepError[] = []
+  if (goals.length > 0) stage.family.operator.report({ type: 'undo-started', code, message })
   for (const goal of goals) {
     const error = await orError(undo(stage, goal))
     if (error) errors.push(error)
@@ -39,30 +36,37 @@ export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise
   if (takeover) throw takeover
   const further = errors.find((error) => error.message !== message)
   if (further) {
-    const both = `${message}\nWhile lockstep undid the stage, there was another error: ${further.message}`
+    const both = `${message}\nWhen lockstep tried to undo the stage, there was another error: ${further.message}`
     throw new LockstepError(code, both, distinctHints([failure, further]))
   }
   if (errors.length > 0 || goals.length < stage.goals.length) throw failure
 }
 
-/** Returns the goals that bring a failed stage's Regions back to their applications' passwords. */
-async function goalsOfUndo(stage: Stage): Promise<RegionGoal[]> {
+/**
+ * Returns the goals that bring a failed stage's Regions back to their applications' passwords, and
+ * the errors of the Regions that are left out because their leases couldn't be confirmed.
+ */
+async function prepareUndo(
+  stage: Stage,
+): Promise<{ goals: RegionGoal[]; errors: LockstepError[] }> {
   const { family, leases } = stage
   const allowed = stage.goals.flatMap((goal) => undoGoalOf(stage, goal) ?? [])
   async function secure(region: RegionName): Promise<void> {
     await leases.confirm([region])
     await leases.recordLateWrites([region])
   }
-  const errors = await Promise.all(namesOf(allowed).map((region) => orError(secure(region))))
-  const goals = allowed.filter((_, index) => errors[index] === undefined)
+  const results = await Promise.all(namesOf(allowed).map((region) => orError(secure(region))))
+  const errors = results.filter((result) => result !== undefined)
+  const goals = allowed.filter((_, index) => results[index] === undefined)
   // Without a secret, all Regions may get their password from one place, so none goes back alone.
-  if (family.settings.secret === undefined && goals.length < stage.goals.length) return []
+  if (family.settings.secret === undefined && goals.length < stage.goals.length)
+    return { goals: [], errors }
 
   // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
   function readyAt({ region, logins }: RegionGoal): number {
     return safeFrom(family.settings, region.state.document, logins)
   }
-  return goals.toSorted((a, b) => readyAt(a) - readyAt(b))
+  return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
@@ -90,7 +94,7 @@ function undoGoalOf({ family, history, writer }: Stage, goal: RegionGoal): Regio
     // An HSM that has joined since the plan may be a copy of one that has got a write.
     const isNew = !goal.listings.some((listing) => listing.target.id === target.id)
     const written = isNew ? goal.clusters.flatMap(({ targets }) => targets) : [target]
-    return written.some((one) => writer.hasSent(one, login))
+    return written.some((one) => writer.hasSent(one, login.user))
   }
   const needsOnlyLogin = (target: Target, login: Login) => !mayHaveChanged(target, login)
   return { ...goal, generation, logins, stops: true, needsOnlyLogin }
@@ -112,15 +116,21 @@ async function undo(failed: Stage, goal: RegionGoal): Promise<void> {
     goal.clusters = await listActiveClusters(stage, goal)
     return changedTargets(goal)
   }
-  if (changedTargets(goal).length > 0) {
+  const needsWrite = changedTargets(goal).length > 0
+  if (needsWrite) {
     // The failure may have broken a session.
     const [clusters] = await Promise.all([relist(), sessions.close()])
     await recordBegin(stage)
     await setPasswords(stage, clusters, relist)
   }
 
-  await startApplications(stage)
-  if (progress.restarted.includes(goal.region.name)) progress.undone.push(goal.region.name)
+  // If nothing was written, don't even read secrets that had this password when the run began.
+  const isIntact =
+    !needsWrite &&
+    !wasStopped(goal) &&
+    goal.region.secrets.every((secret) => secret.servesOneOf(goal.logins))
+  await startApplications(stage, isIntact ? [] : [goal])
+  if (progress.running.has(goal.region.name)) progress.undone.push(goal.region.name)
   const [error] = stage.failures.values()
   if (error) throw error
   await recordEnd(stage, [goal])
