@@ -77,9 +77,14 @@ export class Families {
     private readonly invalid: readonly FamilyOutcome<never>[],
   ) {}
 
+  /** The families whose settings are valid. */
+  get opened(): OpenFamily[] {
+    return this.chosen.map(({ family }) => family)
+  }
+
   /** @throws {LockstepError} `USAGE` if one of these Regions is in no family, or is skipped */
   requireIncluded(regions: readonly RegionName[]): void {
-    const settings = this.chosen.map(({ family }) => family.settings)
+    const settings = this.opened.map((family) => family.settings)
     requireKnownRegions(regions, settings)
     const skipped = regions.find((one) =>
       this.chosen.some(({ skip }) => skip.regions.includes(one)),

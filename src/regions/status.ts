@@ -130,7 +130,21 @@ const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as con
  * @throws {LockstepError} `USAGE` for a wrong `skip`
  */
 export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<Status> {
-  return statusOf(family, await readRegions(family, skip), skip)
+  return withFailbackWarning(statusOf(family, await readRegions(family, skip), skip))
+}
+
+/**
+ * Adds a warning to the hints for a change that an earlier run has left unfinished. Since then, a
+ * failover may have given one Region all the traffic, and lockstep can't see that.
+ */
+export function withFailbackWarning(status: Status): Status {
+  const { regions, next } = status
+  const isAnyAway = regions.some(({ state }) => state === 'skipped' || state === 'unknown')
+  const isAnyPending = regions.some(({ state }) => state === 'pending')
+  if (isAnyAway || !isAnyPending || regions.some(({ inUse }) => inUse)) return status
+  const warning =
+    'If you have failed over, run "dr failback" first: finishing the change may stop any Region.'
+  return { ...status, next: [warning, ...next] }
 }
 
 /**

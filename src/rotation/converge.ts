@@ -26,7 +26,7 @@ import {
   recordStop,
 } from './steps/records.js'
 import { beginStage, inStep, isChanged, newProgress, type Run, type Stage } from './steps/run.js'
-import { clustersOf, refreshClusters, setPasswords } from './steps/set.js'
+import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
 import { undoOrThrow } from './steps/undo.js'
 import { awaitLateWrites } from './steps/waits.js'
 
@@ -204,7 +204,7 @@ async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): 
   if (!(await stopApplications(stage, goals))) return
   const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock)
   throwIfInterrupted(family.operator.signal)
-  if (wasBroken) await stage.writer.logInAdmins(await refreshClusters(stage))
+  if (wasBroken) await reconnect(stage)
 }
 
 /**

@@ -1,11 +1,11 @@
-import { LockstepError, orError } from '../common/errors.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { asksForPassphrase } from '../family/settings.js'
-import { readStatus } from '../regions/status.js'
+import { readStatus, type Status } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { type IdleResult, rotateIfDue, runUnlessBlocked } from './schedule.js'
@@ -30,20 +30,25 @@ export type FamilyResult = { readonly family: string } & (
 )
 
 /**
- * Rotates several families. An error in one family doesn't stop the others, unless it leaves a
- * Region stopped, or another run has taken the family over. Families often share their hooks, and a
- * takeover may be a failover. So no further rotation begins then, and those under way pause. After
- * a signal, no further family starts either.
+ * Rotates several families. An error in one family doesn't stop the others, unless its applications
+ * are down in a Region, or another run has taken the family over. Families often share their hooks,
+ * and a takeover may be a failover. So no further rotation begins then, and those under way pause.
+ * After a signal, no further family starts either.
  */
 export async function rotateAll(
   families: Families,
   { onEnd, ...request }: AllRequest,
 ): Promise<FamilyResult[]> {
-  let trouble: string | null = null
+  // A family that an earlier run has left stopped holds back those before it in the file too.
+  const troubles = new Map<OpenFamily, string | null>()
+  await families.atOnce(async (family, skip) => {
+    troubles.set(family, describeStopped(family, await findStopped(family, skip, null)))
+  })
   const ends = await families.inTurn(async (family, skip) => {
-    const result = await rotateOne(family, { ...request, skip, troubleElsewhere: () => trouble })
-    const own = await findTrouble(family, skip, result)
-    trouble ??= own
+    const troubleElsewhere = () =>
+      [...troubles].find(([other, trouble]) => other !== family && trouble)?.[1] ?? null
+    const result = await rotateOne(family, { ...request, skip, troubleElsewhere })
+    troubles.set(family, await findTrouble(family, skip, result))
     onEnd?.(result)
     return result
   })
@@ -78,21 +83,30 @@ async function findTrouble(
 ): Promise<string | null> {
   const { name } = family.settings
   if (result.error instanceof TakenOver) return `another run has taken over ${name}`
-  const stopped =
-    result.outcome === 'paused' ? result.stopped : await findLeftStopped(family, skip, result)
-  if (stopped.length === 0) return null
-  return `the applications of ${name} are stopped in ${formatList(stopped)}`
+  if (result.outcome !== 'paused')
+    return describeStopped(family, await findStopped(family, skip, result.status))
+  const isLocked = hasCode(result.error, 'LOGIN_REFUSED') && result.undone.length === 0
+  if (isLocked) return `a login of ${name} was refused after its change`
+  return describeStopped(family, result.stopped)
 }
 
-/** Returns the Regions that are stopped, except those in which another run is still at work. */
-async function findLeftStopped(
+function describeStopped({ settings }: OpenFamily, regions: readonly RegionName[]): string | null {
+  if (regions.length === 0) return null
+  return `the applications of ${settings.name} are stopped in ${formatList(regions)}`
+}
+
+/**
+ * Returns the Regions that are stopped, except those in which another run is still at work.
+ * @param known the family's status, or null to read it
+ */
+async function findStopped(
   family: OpenFamily,
   skip: Skip,
-  result: FamilyResult,
+  known: Status | null,
 ): Promise<RegionName[]> {
   // Don't ask for a passphrase just for this.
-  if (result.status === null && asksForPassphrase(family.settings)) return []
-  const status = result.status ?? (await orError(readStatus(family, skip)))
+  if (known === null && asksForPassphrase(family.settings)) return []
+  const status = known ?? (await orError(readStatus(family, skip)))
   if (status instanceof LockstepError) return []
   return status.regions
     .filter(({ stopped, inUse }) => stopped && !inUse)

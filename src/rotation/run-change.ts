@@ -125,6 +125,12 @@ function afterPause(
     const rehearsal = family.repairCommand(request.skip, '--restart')
     return [...failover, 'After you have fixed the cause, rehearse again:', rehearsal]
   }
+  // `rotate resume` would also stop the Regions that have the traffic.
+  if (request.isFailback) {
+    const to = (request.only ?? []).map((region) => `--to ${region}`)
+    const failback = family.commandLine('dr failback', ...to, ...request.skip.flags)
+    return [...failover, 'After you have fixed the cause, fail back again:', failback]
+  }
   // If only the last logins have failed, the state shows nothing left to do.
   const check = ['To see whether every Region works:', family.commandLine('check')]
   return [...failover, ...(status.next.length > 0 ? status.next : check)]

@@ -6,7 +6,7 @@ import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { changeHints } from '../regions/advice/next-steps.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
-import { type Status, statusOf } from '../regions/status.js'
+import { type Status, statusOf, withFailbackWarning } from '../regions/status.js'
 import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
@@ -42,10 +42,6 @@ const MAX_ATTEMPTS = 4
 const EARLY_FRACTION = 0.05
 const MAX_EARLY_MS = 60 * 60_000
 
-/** After a failover, one Region may have all the traffic, and lockstep can't see that. */
-const AFTER_FAILOVER =
-  'If you have failed over, fail back first. Finishing the change may stop any Region for a while.'
-
 /**
  * Resumes a change that an earlier job began, or else rotates if `every` has passed. If several
  * jobs start together, only one rotates, because taking a lease fails if the state has been written
@@ -76,8 +72,7 @@ export async function rotateIfDue(
       'rotate start',
       undefined,
     )
-    const warning = isResuming && skip.regions.length === 0 ? [AFTER_FAILOVER] : []
-    const next = status.state === 'current' ? byHand : [...warning, ...status.next]
+    const next = status.state === 'current' ? byHand : withFailbackWarning(status).next
     return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
   }
 

@@ -17,6 +17,9 @@ import { type LogFile, openLogFile, requireOutputPath } from './output-files.js'
 import { formatFor } from './style.js'
 import { TerminalOperator } from './terminal-operator.js'
 
+/** One Ctrl-C can arrive twice: from the terminal, and from a wrapper such as `timeout` or `npx`. */
+const SAME_CTRL_C_MS = 1000
+
 type Values = Record<string, unknown>
 
 /** A form in which a command can print its result, or write it to `--out`. */
@@ -86,7 +89,8 @@ export abstract class BaseCommand extends Command {
   #settingsFile: Promise<SettingsFile> | undefined
   #eventsFile: LogFile | undefined
   #transcriptFile: LogFile | undefined
-  #ctrlCs = 0
+  /** When the first Ctrl-C came, by `performance.now()`. */
+  #firstCtrlCAt: number | undefined
 
   /**
    * Parses the command line, applies the shared flags, and starts to handle signals. It also opens
@@ -278,7 +282,6 @@ export abstract class BaseCommand extends Command {
    */
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
     const { hasBegun } = this.operator.progress
-    if (signal === 'SIGINT') this.#ctrlCs += 1
     if (hasBegun && !this.#stop.signal.aborted) {
       const message = 'Canceling. If applications are stopped, lockstep first tries to start them.'
       // The terminal has just printed "^C", without a line break.
@@ -287,7 +290,9 @@ export abstract class BaseCommand extends Command {
       else this.operator.note(message)
     }
     this.#stop.abort(signal)
-    if (this.#ctrlCs < 2) return
+    if (signal !== 'SIGINT') return
+    this.#firstCtrlCAt ??= performance.now()
+    if (performance.now() - this.#firstCtrlCAt < SAME_CTRL_C_MS) return
     void this.operator.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()

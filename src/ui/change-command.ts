@@ -3,7 +3,6 @@ import { EXIT, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
-import type { OpenFamily } from '../family/family.js'
 import type { AdminPasswordFlag } from '../family/password-source.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { SettingsFile } from '../family/yaml/settings-file.js'
@@ -64,12 +63,10 @@ export abstract class ChangeCommand extends BaseCommand {
     own: Omit<ChangeRequest, 'confirm'>,
   ): Promise<ChangeOutput> {
     const { families, request } = await this.prepareChange(name, flags)
-    return families.single(async (family, skip) => {
-      const result = await runChange(family, { ...request, skip, ...own })
-      const output = await this.finishChange(result)
-      if (result.outcome !== 'declined') this.#suggestDelivery(family, result)
-      return output
-    })
+    const result = await families.single((family, skip) =>
+      runChange(family, { ...request, skip, ...own }),
+    )
+    return this.finishChange(result, families)
   }
 
   /**
@@ -104,8 +101,9 @@ export abstract class ChangeCommand extends BaseCommand {
   /**
    * Shows the final screen, sends the notification, and sets the exit code. After a dry run, it
    * only returns the plan.
+   * @param families left out for admins, whose passwords no application needs
    */
-  protected async finishChange(result: ChangeResult): Promise<ChangeOutput> {
+  protected async finishChange(result: ChangeResult, families?: Families): Promise<ChangeOutput> {
     await this.operator.endProgress()
     const [plan] = this.dryRunPlans
     if (plan !== undefined) return { plan }
@@ -117,6 +115,7 @@ export abstract class ChangeCommand extends BaseCommand {
     this.operator.note('')
     if (result.error !== null) this.operator.note(renderPausedChange(result, result.error), '')
     this.log(renderChange(result, this.operator.verbose))
+    if (families) this.suggestDelivery(families, result)
     this.outbox.send(noticeOf(result))
     return result
   }
@@ -168,7 +167,9 @@ export abstract class ChangeCommand extends BaseCommand {
    * Prints the `password get` command if the family has neither a secret nor an `after-change`
    * hook. In that case, the operator has to give the password to the applications.
    */
-  #suggestDelivery(family: OpenFamily, { status }: ChangeResult): void {
+  protected suggestDelivery(families: Families, { outcome, status }: ChangeResult): void {
+    const family = families.opened.find(({ settings }) => settings.name === status.family)
+    if (family === undefined || outcome === 'declined') return
     const { secret, hooks, users, alternate } = family.settings
     // A Region that is still `changing` counts too if the new password is already the one that its
     // applications must use.

@@ -10,7 +10,7 @@ import { formatJson } from '../common/printable.js'
 import { addRun, type DrillRecord, identifyCaller, type RunFacts, recordRun } from '../dr/record.js'
 import type { Recovery } from '../dr/recovery.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
-import type { ChangeRequest, PlanSummary } from '../rotation/change.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
 import { ChangeCommand, type ChangeFlags } from './change-command.js'
 import { renderError } from './errors.js'
 import { Progress } from './progress.js'
@@ -46,7 +46,7 @@ export abstract class DrillCommand extends ChangeCommand {
    * Runs the failover or failback and shows its result. With `--out`, it writes the record even if
    * some families have failed.
    */
-  protected async drill<Result extends Recovery>(
+  protected async drill<Result extends Recovery & { change: ChangeResult | null }>(
     command: RunFacts['command'],
     name: string | undefined,
     flags: DrillFlags,
@@ -71,6 +71,8 @@ export abstract class DrillCommand extends ChangeCommand {
     const ends = await run(families, { ...request, confirm })
     const endedAt = isoTime(Date.now())
     const recoveries = await this.#announceEnds(ends, render)
+    for (const { change } of withoutErrors(ends.map(({ result }) => result)))
+      if (change) this.suggestDelivery(families, change)
 
     const { reason = null, lost = [], 'dry-run': dryRun } = flags
     const skipped = this.skip.names

@@ -16,6 +16,7 @@ import {
 } from '../../src/dr/record.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
+import { readStatus } from '../../src/regions/status.js'
 import { extractRecordJson, renderDrillPage } from '../../src/ui/views/drill-page.js'
 import { renderFailbacks, renderFailovers } from '../../src/ui/views/failover.js'
 import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
@@ -452,11 +453,24 @@ describe('dr failback', () => {
     await loseSource(world)
     world.hooks.length = 0
     const { code, hints } = await errorOf(returnSource(world, true))
-    expect([code, String(hints[1]), world.hooks]).toEqual([
+    expect([code, String(hints[1]), String(hints[3]), world.hooks]).toEqual([
       'UNFINISHED_CHANGE',
+      'lockstep rotate rollback payments',
       'lockstep rotate resume payments',
       [],
     ])
+  })
+
+  test('after a failover, both the status and a failback that pauses name the failback', async () => {
+    const world = await rotated({ hooks: true })
+    await killInStage(world, US)
+    await loseSource(world)
+    world.calls.at({ name: 'after-change' }, 'deny')
+    const { change } = await returnSource(world, true)
+    expect(change?.status.next.map(String).slice(1)).toEqual([
+      `lockstep dr failback payments --to ${US}`,
+    ])
+    expect((await world.run(readStatus)).next[0]).toContain('dr failback')
   })
 
   test.each([

@@ -73,6 +73,19 @@ test.each([
   expect(source?.operations).not.toHaveProperty('change')
 })
 
+test('a Ctrl-C that a wrapper passes on too counts only once', async () => {
+  const hooks = { 'before-change': `${STOP}; kill -INT 0`, 'after-change': START }
+  await using site = await Site.open('cloudhsm-cli', hooks)
+  const { child, ended } = site.start(`${ROTATE} --json`, { detached: true })
+  // Wait until lockstep has seen the first signal, or the two could arrive as one.
+  child.stderr.on('data', (text: string) => {
+    if (text.includes('Ctrl-C')) child.kill('SIGINT')
+  })
+
+  await expectCleanPause(site, await ended)
+  expect(await site.read('timeline')).toBe(SOURCE_RESTARTED)
+})
+
 test('an after-change that Ctrl-C has ended runs again, and no further stage begins', async () => {
   const pressOnce = 'if [ ! -e pressed ]; then touch pressed; kill -INT 0; exit 1; fi'
   const hooks = { 'before-change': STOP, 'after-change': `${pressOnce}; ${START}` }
@@ -103,9 +116,11 @@ test("a second Ctrl-C exits without waiting for the HSM's answer", async () => {
   await site.fleet.fault('die-after')
   const { child, ended } = site.start(`${ROTATE} --json`)
   site.duringFirstWrite(() => child.kill('SIGINT'))
-  // Two signals that are sent at once can arrive as one.
+  // Signals that follow the first too closely don't count, so keep pressing.
   child.stderr.on('data', (text: string) => {
-    if (text.includes('Ctrl-C')) child.kill('SIGINT')
+    if (!text.includes('Ctrl-C')) return
+    const pressing = setInterval(() => child.kill('SIGINT'), 100)
+    child.on('exit', () => clearInterval(pressing))
   })
 
   expect(await ended).toMatchObject({ exitCode: 4, stdout: '' })

@@ -105,11 +105,12 @@ export class Restarts {
   /** Exception "one-place": without a secret, Regions may share their password, so none goes back alone. */
   #findSharedException({ run, region, stage, undoCall }: Stop): string | null {
     if (this.world.settings.secret !== undefined || undoCall !== Infinity) return null
-    const isHeldBack = stage.some((other) => {
-      const stop = this.#stopOf(run, other)
-      return other !== region && (stop === undefined || this.#findException(stop) !== null)
-    })
-    return isHeldBack ? 'one-place' : null
+    const stops = stage.flatMap((one) => this.#stopOf(run, one) ?? [])
+    const isWritten = stops.some((stop) => stop.wasStopped || this.#writesOf(stop).length > 0)
+    const isHeldBack = stops.some(
+      (stop) => stop.region !== region && this.#findException(stop) !== null,
+    )
+    return isWritten && isHeldBack ? 'one-place' : null
   }
 
   #wasTakenOver({ run, region }: Stop): boolean {

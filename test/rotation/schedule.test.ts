@@ -267,6 +267,22 @@ describe('--all', () => {
     expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'done'])
   })
 
+  test('a family that an earlier job has left stopped holds back those before it too', async () => {
+    const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
+    await run()
+    await world.time.pass(DAY)
+    world.calls.at({ name: 'after-change' }, 'deny')
+    await run({ due: true }, ['b'])
+    expect(outcomesOf(await run({ due: true }))).toEqual(['blocked', 'done'])
+    expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'not-due'])
+  })
+
+  test('once applications have locked their user, no further rotation begins', async () => {
+    const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
+    world.calls.at({ name: 'after-change' }, () => world.hsms.lock('a', US))
+    expect(outcomesOf(await run())).toEqual(['paused', 'blocked'])
+  })
+
   test('a family that is under way pauses before its next stage once another is left stopped', async () => {
     const settings = { stages: [[US]], bakeTimeMs: 10 * MINUTE }
     const { world, run } = manyFamilies({ a: [0], b: [1, 4] }, { hooks: true, settings })

@@ -183,6 +183,14 @@ describe('the undo', () => {
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     expect(await world.change('rotate')).toMatchObject({ undone: [], stopped: ALL })
   })
+
+  test('without a secret, a Region starts again by itself as long as no HSM has got a write', async () => {
+    const world = await rotated({ secrets: 'none', hooks: true })
+    world.hsms.lock(USER, AP)
+    world.calls.at({ name: 'before-change', region: AP }, 'partial')
+    expect(await world.change('rotate')).toMatchObject({ undone: [US, EU], stopped: [AP] })
+    expect(running(world)).toEqual([US, EU])
+  })
 })
 
 describe('a broken connection', () => {

@@ -67,6 +67,17 @@ describe('a change', () => {
     )
   })
 
+  test('without a secret or a hook, every command that sets a password says how to deliver it', async () => {
+    const file = join(fleet.dir, 'undelivered.yaml')
+    await writeFile(file, SETTINGS.slice(0, SETTINGS.indexOf('    secret:')))
+    for (const command of [
+      'rotate:start --all',
+      'rotate:start --skip us-east-1',
+      'dr:failback --to us-east-1',
+    ])
+      expect((await run(`${command} -y --file ${file}`)).stdout).toContain('lockstep password get')
+  })
+
   test('a skipped Region exits with 6, and progress is timed lines on stderr', async () => {
     const { exitCode, stdout, stderr } = await run('rotate:start --skip eu-west-1 payments -y')
     expect(exitCode).toBe(6)

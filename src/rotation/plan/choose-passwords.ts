@@ -215,10 +215,18 @@ export function requireNoSplit(
   )
   if (behind.length === 0) return
   const names = formatList(namesOf(behind))
+  const previous = history.decisions.at(-1)?.kind === 'rotate' && rollbackTarget(history)
+  const canRollBack =
+    previous && behind.every(({ region }) => region.state.document.serving === previous.id)
+  const rollback = [
+    `To keep ${names} running, go back to the previous password:`,
+    family.commandLine('rotate rollback'),
+  ]
   throw new LockstepError(
     'UNFINISHED_CHANGE',
     `a failback would leave ${names} on another password than the rest\n${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
     [
+      ...(canRollBack ? rollback : []),
       `At a time when the applications in ${names} may stop, finish the change everywhere:`,
       family.commandLine('rotate resume'),
     ],

@@ -23,7 +23,7 @@ export function setPasswords(
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, goals, leases, rules, sessions, writer } = stage
+  const { family, goals, leases, rules, sessions } = stage
   return inStep(stage, { step: 'set' }, async () => {
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
@@ -33,11 +33,8 @@ export function setPasswords(
     const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
     await leases.recordLateWrites(namesOf(goals))
-    const [listed] = await Promise.all([relist(stage), sessions.close()])
-    // The fault may be with the source of `syncUser`, so the run goes on without it.
-    writer.stopCopying()
-    await writer.logInAdmins(listed)
-    await setUntilVerified(stage, listed, relist)
+    await sessions.close()
+    await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })
 }
 
@@ -53,6 +50,21 @@ async function setUntilVerified(
     await stage.writer.setClusters(listed)
     listed = await relist(stage)
   } while (stage.writer.unverifiedTargets(listed).length > 0)
+}
+
+/**
+ * Opens new sessions in place of those that were closed as broken, and returns the clusters on
+ * which to set the password. The fault may be with the source of `syncUser`, so the run goes on
+ * without it.
+ */
+export async function reconnect(
+  stage: Stage,
+  relist: Relist = refreshClusters,
+): Promise<readonly ActiveClusterWithState[]> {
+  const clusters = await relist(stage)
+  stage.writer.stopCopying()
+  await stage.writer.logInAdmins(clusters)
+  return clusters
 }
 
 /**

@@ -58,15 +58,30 @@ async function prepareUndo(
   const results = await Promise.all(namesOf(allowed).map((region) => orError(secure(region))))
   const errors = results.filter((result) => result !== undefined)
   const goals = allowed.filter((_, index) => results[index] === undefined)
-  // Without a secret, all Regions may get their password from one place, so none goes back alone.
-  if (family.settings.secret === undefined && goals.length < stage.goals.length)
-    return { goals: [], errors }
+  // Without a secret, all Regions may get their password from one place. So once an HSM may have
+  // the new password, none goes back alone.
+  const stopped = stage.goals.filter(isStopped)
+  const isBound =
+    family.settings.secret === undefined && stopped.some((goal) => mayBeWritten(stage, goal))
+  if (isBound && goals.length < stopped.length) return { goals: [], errors }
 
   // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
   function readyAt({ region, logins }: RegionGoal): number {
     return safeFrom(family.settings, region.state.document, logins)
   }
   return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
+}
+
+/** Tells whether this run or an earlier one may have sent a write to a Region. */
+function mayBeWritten({ writer }: Stage, goal: RegionGoal): boolean {
+  const targets = [
+    ...goal.listings.map(({ target }) => target),
+    ...goal.clusters.flatMap((cluster) => cluster.targets),
+  ]
+  const isSent = targets.some((target) =>
+    goal.logins.some(({ user }) => writer.hasSent(target, user)),
+  )
+  return isSent || wasStopped(goal)
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
