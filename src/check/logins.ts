@@ -189,7 +189,7 @@ function repairHints({ family, region, skip, commandLine }: RegionHealth): Hint[
   // A repair could also stop one of the other Regions, which a failover never does.
   return [
     ...failoverHints(family, skip.regions),
-    `Once you can use ${formatList(skip.regions)} again, ${purpose}:`,
+    `To ${purpose}, once you can use ${formatList(skip.regions)} again:`,
     family.commandLine('repair'),
   ]
 }

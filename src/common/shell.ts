@@ -39,6 +39,11 @@ export const BASH = '/bin/bash'
 /** These options keep Bash from running the host's startup files and exported functions. */
 const NO_STARTUP_CODE = ['--norc', '-p']
 
+const STOP_AT_ERRORS = '-eo pipefail'
+
+/** A command may turn on `extglob` before it uses those patterns, but `-n` wouldn't run that line. */
+const ONLY_PARSE = '-n -O extglob'
+
 /** A folder with only the script `lockstep`, which runs this package with `LOCKSTEP_NODE`. */
 const OWN_PROGRAM_FOLDER = fileURLToPath(new URL('../../../bin/for-hooks', import.meta.url))
 
@@ -60,6 +65,8 @@ export interface ShellOptions {
    * final newline is added.
    */
   onOutput?(text: Uint8Array | string): void
+  /** Whether Bash only reads the command, to find syntax errors, and runs nothing. */
+  readonly onlyParse?: boolean
   /** The shell gets SIGTERM when this aborts. */
   readonly signal?: AbortSignal
 }
@@ -79,10 +86,11 @@ export interface ShellResult {
  * isn't used, because it would wait until that application closes its output.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-  const { variables, cwd, input, output = 'stdout', onOutput, signal } = options
+  const { variables, cwd, input, output = 'stdout', onOutput, onlyParse, signal } = options
   if (!existsSync(BASH))
     return { error: `needs ${BASH}, which this host lacks`, output: Buffer.alloc(0) }
-  const args = [...NO_STARTUP_CODE, '-c', wrapperScript(REDIRECTIONS[output]), command]
+  const script = wrapperScript(onlyParse ? ONLY_PARSE : STOP_AT_ERRORS, REDIRECTIONS[output])
+  const args = [...NO_STARTUP_CODE, '-c', script, command]
   // The child doesn't get lockstep's stderr. A background application that inherited it would keep
   // cron or tee waiting.
   const child = spawnWithoutTerminals(BASH, args, ['pipe', 'pipe'], {
@@ -118,11 +126,11 @@ function withOwnProgram(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
  * Returns the Bash code that prepares the streams, and then replaces itself with a new shell for
  * the command in `$0`. In the same shell, the command's `wait` would also wait for `REAL_PIPES`.
  */
-function wrapperScript(redirection: string): string {
+function wrapperScript(mode: string, redirection: string): string {
   // Ignore SIGHUP, as nohup does. If lockstep leads its terminal's session, all its children get
   // that signal when it exits.
   const ignoreHangup = "trap '' HUP"
-  const start = `exec ${BASH} ${NO_STARTUP_CODE.join(' ')} -eo pipefail -c "$0" ${redirection}`
+  const start = `exec ${BASH} ${NO_STARTUP_CODE.join(' ')} ${mode} -c "$0" ${redirection}`
   if (!existsSync('/dev/fd')) return `${ignoreHangup}; ${start}`
   return `${ignoreHangup}; ${REAL_PIPES}; ${start}`
 }

@@ -209,6 +209,11 @@ async function conclude(
     )
   }
 
+  if (family.settings.everyMs !== undefined && lost.some((one) => skip.regions.includes(one)))
+    next.push(
+      'Turn scheduled rotations off until you have failed back, or one may stop your Regions.',
+    )
+
   // Listing the backups can take long, so it comes after the logins and the repair.
   const regions = await waitForAll(
     checked.map(async (one) => summarize(one, await checkBackups(one))),

@@ -15,7 +15,7 @@ import type { Secret } from '../common/secret.js'
 import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
 import { type ShieldedOperator, withShield } from '../common/shield.js'
 import { Skip } from '../common/skip.js'
-import { shellWord } from '../common/text.js'
+import { firstLine, shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { SignatureCollector } from '../hsm/approvals/collector.js'
 import { withApprovals } from '../hsm/approvals/session.js'
@@ -251,8 +251,27 @@ export class OpenFamily {
     })
     if (error !== null)
       throw new LockstepError('HOOK_FAILED', `the hook ${name} ${error} in ${region}`, [
-        'Its own output says why. Fix that before you go on, since the hook will run again.',
+        'Look at its own output, and fix the cause before you go on, since it will run again.',
       ])
+  }
+
+  /**
+   * Lets Bash read the hooks without running them. Otherwise a typo in `after-change` would show
+   * only once applications are stopped.
+   * @throws {LockstepError} `SETTINGS_INVALID`
+   */
+  async requireValidHooks(): Promise<void> {
+    for (const [name, command] of Object.entries(this.settings.hooks)) {
+      if (command === undefined) continue
+      const { error, output } = await this.runCommand(command, {
+        onlyParse: true,
+        output: 'stderr',
+      })
+      if (error === null) continue
+      // Bash's further lines quote the hook, which may contain a token.
+      const reason = firstLine(output.toString()) || error
+      throw new LockstepError('SETTINGS_INVALID', `Bash can't read the hook ${name}\n${reason}`)
+    }
   }
 
   /** Runs a command of lockstep.yaml in that file's folder, without `CLOUDHSM_PIN`. */

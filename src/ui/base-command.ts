@@ -283,7 +283,8 @@ export abstract class BaseCommand extends Command {
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
     const { hasBegun } = this.operator.progress
     if (hasBegun && !this.#stop.signal.aborted) {
-      const message = 'Canceling. If applications are stopped, lockstep first tries to start them.'
+      const message =
+        'Canceling. If this run has stopped applications, lockstep first tries to start them.'
       // The terminal has just printed "^C", without a line break.
       if (signal === 'SIGINT')
         this.operator.note('', message, 'To exit now without that, press Ctrl-C again.')

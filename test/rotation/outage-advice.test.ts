@@ -25,6 +25,15 @@ test.each<[string, (world: World) => unknown]>([
   expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`, FAILOVER])
 })
 
+test('for one HSM that is down, the first hint skips only that, and the repair is left for later', async () => {
+  const world = await rotated({ hooks: true })
+  const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
+  world.hsms.setReachable(hsmId, false)
+  expect((await commandsAfterObstacle(world, 'rotate'))[0]).toBe(`again --skip ${hsmId}`)
+  const { status } = await world.change('rotate', { skip: skipping(hsmId) })
+  expect(commandsIn(status.next)).toEqual(['lockstep repair payments'])
+})
+
 test('no failover is suggested for a Region that only has an HSM that is starting', async () => {
   const world = await rotated({ hooks: true })
   world.hsms.add(A, 'CREATE_IN_PROGRESS')

@@ -1,4 +1,4 @@
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
@@ -65,6 +65,14 @@ describe('a change', () => {
     expect(stderr).toMatch(
       /\n\n.*in eu-west-1 may be down.*\n.*work in us-east-1.*\nPaused: the hook after-change/,
     )
+  })
+
+  test("a hook's syntax error is an obstacle, and nothing of the hook is run", async () => {
+    const file = await settingsWith('after-change: "touch ran\\nif true; then exit 0 fi"')
+    const { exitCode, stderr } = await run('rotate:start payments -y --file', file)
+    expect([exitCode, await hsmsWith('TEST-old-1')]).toEqual([2, 4])
+    expect(stderr).toMatch(/can't read the hook after-change\n.*syntax error/)
+    expect(await readdir(fleet.dir)).not.toContain('ran')
   })
 
   test('without a secret or a hook, every command that sets a password says how to deliver it', async () => {

@@ -240,6 +240,7 @@ export class World {
   }
 
   async #runShell(process: Process, name: string, options: ShellOptions): Promise<ShellResult> {
+    if (options.onlyParse) return { error: null, output: Buffer.alloc(0) }
     const signer = /^sign (\w+)$/.exec(name)?.[1]
     if (signer) return runSigner(process, signer, this.signingMs(signer), options)
     const password = this.#printed.get(name)

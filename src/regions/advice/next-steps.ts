@@ -69,7 +69,7 @@ export function changeHints(
   if (away.length === 0 || !stopsWorkingRegion(situation, generation))
     return [`To ${purpose}:`, family.commandLine(command, ...withoutHsms.withRegions(away).flags)]
   return [
-    `Once you can use ${formatList(away)} again, ${purpose}:`,
+    `To ${purpose}, once you can use ${formatList(away)} again:`,
     family.commandLine(command, ...withoutHsms.flags),
   ]
 }
@@ -91,6 +91,13 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
       return [...resume, ...changeHints(situation, back, 'rotate rollback', previous)]
     }
     case 'repair': {
+      // A cluster with a skipped HSM stays unverified, however often it's repaired without that HSM.
+      const { hsms } = situation.skip
+      const isServed = readableRegions(allRegions).every(
+        ({ state }) => state.document.serving === wanted?.id,
+      )
+      if (hsms.length > 0 && isServed)
+        return [`Once ${formatList(hsms)} is back or replaced:`, family.commandLine('repair')]
       const purpose = 'set the latest password on every HSM, and give it to the applications'
       return changeHints(situation, purpose, 'repair', wanted)
     }

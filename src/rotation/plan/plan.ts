@@ -3,7 +3,7 @@
 
 import { findCaller } from '../../aws/aws.js'
 import { requireClones } from '../../clusters/clones.js'
-import { requireDistinctAddresses } from '../../clusters/cluster.js'
+import { activeHsms, requireDistinctAddresses } from '../../clusters/cluster.js'
 import {
   type Hint,
   hasCode,
@@ -16,13 +16,13 @@ import type { RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import type { Skip } from '../../common/skip.js'
-import { formatMinute } from '../../common/text.js'
+import { formatList, formatMinute } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { matchUsers, type UserSource } from '../../family/given-passwords.js'
 import { PROMPT } from '../../family/password-source.js'
 import { requireHsmsLeft } from '../../family/skip.js'
 import type { RequiredSigners } from '../../hsm/approvals/signers.js'
-import type { UserListing } from '../../hsm/hsm-client.js'
+import { HsmFailure, type UserListing } from '../../hsm/hsm-client.js'
 import { likelyAdmin, requireAdmin, requireRotatable } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { failoverHints } from '../../regions/advice/next-steps.js'
@@ -349,6 +349,7 @@ async function requireFamilyReady(plan: Omit<Plan, 'obstacle'>): Promise<void> {
       'CLUSTER_UNUSABLE',
       'only cold Regions are left, so no login could verify a password',
     )
+  await plan.family.requireValidHooks()
   plan.rules.requireReady?.(plan)
 }
 
@@ -365,18 +366,41 @@ function waysPastRegion(
 ): Hint[] {
   const { family, request, rules } = input
   const isSilent = hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
-  if (!rules.maySkip || others.length === 0) return []
+  if (!rules.maySkip) return []
   if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return []
+  const read = readableRegions(input.allRegions).find(({ name }) => name === region)
+  const skipHsms = read ? skipHsmHints(input, read, error) : []
   if (request.isFailback && isSilent && request.only?.includes(region))
     return [
-      `${region} isn't back yet. Keep using the other Regions, and fail back when it answers.`,
+      ...skipHsms,
+      `If ${region} isn't back yet, keep using the other Regions, and fail back when it answers.`,
     ]
   const skip = rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`)
-  if (request.action === 'failover') return skip
-  const isSafe = workingToStop(input, others).length === 0
-  const read = readableRegions(input.allRegions).find(({ name }) => name === region)
+  if (others.length === 0) return skipHsms
+  if (request.action === 'failover') return [...skipHsms, ...skip]
+  const canSkip =
+    others.some(({ clusters }) => clusters.length > 0) && workingToStop(input, others).length === 0
   const mayBeLost = isSilent || read === undefined || !hasActiveHsm(read)
-  return [...(isSafe ? skip : []), ...failoverHints(family, mayBeLost ? [region] : [])]
+  return [
+    ...skipHsms,
+    ...(canSkip ? skip : []),
+    ...failoverHints(family, mayBeLost ? [region] : []),
+  ]
+}
+
+/** Returns the hints for HSMs that don't answer, if their cluster has others that may. */
+function skipHsmHints(
+  { family, request }: PlanInput,
+  region: Region,
+  error: LockstepError,
+): Hint[] {
+  if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return []
+  const { clusterId, hsmIds } = error.where
+  const cluster = region.clusters.find((one) => one.clusterId === clusterId)
+  const active = cluster ? activeHsms(cluster, request.skip) : []
+  if (hsmIds.length === 0 || hsmIds.length >= active.length) return []
+  const purpose = `If only ${formatList(hsmIds)} is down, go on without it`
+  return rerunHints(family.operator, purpose, `--skip ${hsmIds}`)
 }
 
 function hasActiveHsm({ clusters }: Region): boolean {
