@@ -143,7 +143,7 @@ export function withFailbackWarning(status: Status): Status {
   const isAnyPending = regions.some(({ state }) => state === 'pending')
   if (isAnyAway || !isAnyPending || regions.some(({ inUse }) => inUse)) return status
   const warning =
-    'If you have failed over, run "dr failback" first: finishing the change may stop any Region.'
+    'Finishing the change may stop any Region. If you have failed over, fail back before that.'
   return { ...status, next: [warning, ...next] }
 }
 
@@ -173,19 +173,43 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
       const adoptedAt = generationById(history, generation)?.createdAt ?? null
       return { at: at === BEFORE_ALL ? adoptedAt : at, kind, generation, by, reason }
     }),
-    next: nextSteps({ family, allRegions, skip }, needOf(state, regions)),
+    next: nextSteps({ family, allRegions, skip }, needOf(state, regions, wanted?.id, skip)),
   }
 }
 
-function needOf(state: Status['state'], regions: readonly RegionStatus[]): Need {
+function needOf(
+  state: Status['state'],
+  regions: readonly RegionStatus[],
+  wanted: string | undefined,
+  skip: Skip,
+): Need {
   if (state === 'changing' || state === 'pending') return 'finish'
-  if (state === 'behind') return 'repair'
+  if (state === 'behind') {
+    const behind = regions.filter((region) => region.state === 'behind')
+    return behind.every((region) => awaitsSkippedHsm(region, wanted, skip))
+      ? 'skipped-hsms'
+      : 'repair'
+  }
   if (state === 'empty') return 'first-rotation'
   if (state === 'unknown') return 'unknown'
   const hasJoined = regions.some(({ clusters }) =>
     clusters.some((one) => joinedHsms(one).length > 0),
   )
   return hasJoined ? 'new-hsms' : 'nothing'
+}
+
+/**
+ * Tells whether a Region may be behind only because of a skipped HSM. Its cluster stays unverified,
+ * however often it's repaired without that HSM.
+ */
+function awaitsSkippedHsm(
+  { serves, clusters }: RegionStatus,
+  wanted: string | undefined,
+  skip: Skip,
+): boolean {
+  const hasSkipped = clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId)))
+  const isRefused = clusters.some(({ refused }) => refused.length > 0)
+  return hasSkipped && !isRefused && serves !== 'other' && serves?.id === wanted
 }
 
 /** Returns the HSMs that AWS has added to a cluster since its password was verified. */

@@ -8,6 +8,7 @@ import {
 import type { RegionName } from '../common/ids.js'
 import { typedLogins } from '../family/given-passwords.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
+import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { Plan } from './plan/plan.js'
 import { bakeTimeOf, namesOf, requirePausable, stagesOf } from './plan/stages.js'
@@ -94,6 +95,9 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   const change = await decide({ ...plan, given, guard })
   const stages = stagesOf(settings, request, change.goals)
   requirePausable(settings, request, stages)
+  // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
+  for (const { region } of request.only ? change.goals : [])
+    requireChangeable(settings.members, region.clusters, request.skip)
 
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
   await writer.logInAdmins(clustersOf(stages.flat()))

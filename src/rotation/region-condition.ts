@@ -31,7 +31,7 @@ export function isUp(settings: FamilySettings, listed: ListedRegion): boolean {
 }
 
 /** Tells whether a Region's state says that its applications are stopped. */
-export function isStopped({ region }: ListedRegion): boolean {
+export function isStopped({ region }: Pick<ListedRegion, 'region'>): boolean {
   return region.state.document.changing?.stopped ?? false
 }
 

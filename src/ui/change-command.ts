@@ -184,11 +184,15 @@ export abstract class ChangeCommand extends BaseCommand {
     const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
     // Name the generation, because for a few seconds after a change, a read without it may still
     // return the old password.
-    const flags = [...user, `--generation ${status.wanted?.id}`, '--to file:app-password']
+    const flags = [
+      ...user,
+      `--generation ${status.wanted?.id}`,
+      `--to file:${status.family}-password`,
+    ]
     if (changed[0] !== status.regions[0]?.region) flags.unshift(`--region ${changed[0]}`)
     const command = family.commandLine('password get', ...flags)
     this.log(
-      `\nApplications in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:\n  ${command}`,
+      `\nApplications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:\n  ${command}`,
     )
   }
 }

@@ -432,6 +432,16 @@ describe('dr failback', () => {
     expect(world.state(US)?.serving).toBe(world.state(EU)?.serving)
   })
 
+  test("a failback stops nothing in a Region that refuses its password, but can't be changed", async () => {
+    const world = await rotated({ hooks: true })
+    world.hsms.setPassword(USER, new Secret('changed-by-hand'), EU)
+    world.hsms.add(B, 'CREATE_IN_PROGRESS')
+    expect([(await errorOf(returnSource(world))).code, world.hooks]).toEqual([
+      'CLUSTER_UNUSABLE',
+      [],
+    ])
+  })
+
   test("a failback doesn't stop a Region that has missed a rotation, and may have the traffic", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { skip: skipping(EU) })
@@ -470,7 +480,7 @@ describe('dr failback', () => {
     expect(change?.status.next.map(String).slice(1)).toEqual([
       `lockstep dr failback payments --to ${US}`,
     ])
-    expect((await world.run(readStatus)).next[0]).toContain('dr failback')
+    expect((await world.run(readStatus)).next[0]).toContain('fail back')
   })
 
   test.each([

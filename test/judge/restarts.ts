@@ -107,13 +107,15 @@ export class Restarts {
     if (this.world.settings.secret !== undefined || undoCall !== Infinity) return null
     const stops = stage.flatMap((one) => this.#stopOf(run, one) ?? [])
     const isWritten = stops.some((stop) => stop.wasStopped || this.#writesOf(stop).length > 0)
-    const isHeldBack = stops.some(
-      (stop) => stop.region !== region && this.#findException(stop) !== null,
-    )
+    const isHeldBack = stage.some((other) => {
+      const stop = this.#stopOf(run, other)
+      if (other === region) return false
+      return stop ? this.#findException(stop) !== null : this.#wasTakenOver({ run, region: other })
+    })
     return isWritten && isHeldBack ? 'one-place' : null
   }
 
-  #wasTakenOver({ run, region }: Stop): boolean {
+  #wasTakenOver({ run, region }: Pick<Stop, 'run' | 'region'>): boolean {
     const writes = this.world.calls.matching({ name: 'PutSecretValue', secret: STATE, region })
     const holder = writes.findLast(({ outcome }) => outcome === 'done')
     return holder?.pid !== run.process.pid

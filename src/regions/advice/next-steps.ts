@@ -17,7 +17,14 @@ import {
 import { loginsOf } from '../slots.js'
 
 /** What a family's states and secrets show to be necessary. */
-export type Need = 'finish' | 'repair' | 'first-rotation' | 'new-hsms' | 'nothing' | 'unknown'
+export type Need =
+  | 'finish'
+  | 'repair'
+  | 'first-rotation'
+  | 'skipped-hsms'
+  | 'new-hsms'
+  | 'nothing'
+  | 'unknown'
 
 /** A family, and those of its Regions that a command hasn't skipped. */
 interface Situation {
@@ -91,18 +98,16 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
       return [...resume, ...changeHints(situation, back, 'rotate rollback', previous)]
     }
     case 'repair': {
-      // A cluster with a skipped HSM stays unverified, however often it's repaired without that HSM.
-      const { hsms } = situation.skip
-      const isServed = readableRegions(allRegions).every(
-        ({ state }) => state.document.serving === wanted?.id,
-      )
-      if (hsms.length > 0 && isServed)
-        return [`Once ${formatList(hsms)} is back or replaced:`, family.commandLine('repair')]
       const purpose = 'set the latest password on every HSM, and give it to the applications'
       return changeHints(situation, purpose, 'repair', wanted)
     }
     case 'first-rotation':
       return changeHints(situation, 'rotate for the first time', 'rotate start', undefined)
+    case 'skipped-hsms':
+      return [
+        `When you no longer need to skip ${formatList(situation.skip.hsms)}:`,
+        family.commandLine('repair'),
+      ]
     case 'new-hsms':
     case 'nothing':
       if (awayRegions(situation).length > 0)

@@ -47,7 +47,7 @@ import { type Generation, unlessExpired } from '../../state/document.js'
 import { isUnfinished, rollbackTarget } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
 import type { ChangeRequest } from '../change.js'
-import { isUp, type ListedRegion, mustStop } from '../region-condition.js'
+import { isStopped, isUp, type ListedRegion, mustStop } from '../region-condition.js'
 import {
   currentLogins,
   failoverGeneration,
@@ -259,7 +259,9 @@ async function planRegion(
   // In a Region that will be left alone if it works, an HSM that is still starting is no obstacle.
   const isBystander = isFailover
     ? failsOverTo === undefined
-    : request.only?.includes(region.name) === false && hasActiveHsm(region)
+    : request.only?.includes(region.name) === false &&
+      hasActiveHsm(region) &&
+      !isStopped({ region })
   const findClusters = isBystander ? activeClustersWithState : changeableClusters
   const clusters = findClusters(family.settings, region, sessions.client.utility, request.skip)
   for (const secret of outdatedSecrets({ region, expected }))
@@ -399,7 +401,7 @@ function skipHsmHints(
   const cluster = region.clusters.find((one) => one.clusterId === clusterId)
   const active = cluster ? activeHsms(cluster, request.skip) : []
   if (hsmIds.length === 0 || hsmIds.length >= active.length) return []
-  const purpose = `If only ${formatList(hsmIds)} is down, go on without it`
+  const purpose = `If the other HSMs work, go on without ${formatList(hsmIds)}`
   return rerunHints(family.operator, purpose, `--skip ${hsmIds}`)
 }
 

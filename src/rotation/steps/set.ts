@@ -23,7 +23,7 @@ export function setPasswords(
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, goals, leases, rules, sessions } = stage
+  const { family, goals, leases, rules, sessions, progress } = stage
   return inStep(stage, { step: 'set' }, async () => {
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
@@ -32,6 +32,8 @@ export function setPasswords(
 
     const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
+    // Whatever ends the second try, these Regions no longer count as working.
+    for (const region of namesOf(goals)) progress.lastContact.delete(region)
     await leases.recordLateWrites(namesOf(goals))
     await sessions.close()
     await setUntilVerified(stage, await reconnect(stage, relist), relist)
