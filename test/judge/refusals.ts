@@ -11,6 +11,8 @@ interface Refusal {
   readonly call: Call
   /** Runs that begin after this time must know of it. */
   knownAt: number
+  /** The run that has made it known, and so must know of it at once. */
+  recordedBy?: number
 }
 
 /** Promise 5: lockstep neither repeats a refused login, nor tries enough passwords to lock a user. */
@@ -30,7 +32,7 @@ export class Refusals {
     if (call.name === 'setPassword') this.forget(call)
     if (call.name === 'login') this.#accepted(call, run)
     if (call.name === 'PutSecretValue' && (call.secret === STATE || call.secret === ADMIN_STATE))
-      this.#markKnown((refused) => this.#isInState(refused))
+      this.#markKnown(call.pid, (refused) => this.#isInState(refused))
   }
 
   /** Exception "forgotten-refusal": a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
@@ -40,7 +42,7 @@ export class Refusals {
         call.pid === pid &&
         (call.fault || (call.name === 'PutSecretValue' && call.outcome !== 'done')),
     )
-    if (!wasHindered) this.#markKnown((refused) => refused.pid === pid)
+    if (!wasHindered) this.#markKnown(pid, (refused) => refused.pid === pid)
   }
 
   /** Forgets a user's refusals on the HSMs where this call has set or verified it. */
@@ -62,7 +64,8 @@ export class Refusals {
     const known = this.#open
       .filter((one) => isSameUser(one.call, call))
       .filter(
-        ({ knownAt, call: { pid } }) => knownAt < (pid === call.pid ? Infinity : run.startedAt),
+        ({ knownAt, recordedBy, call: { pid } }) =>
+          knownAt < run.startedAt || (pid === call.pid && recordedBy === pid),
       )
     const repeated = known.find((one) => this.#isSameLogin(one.call, call))
     if (repeated)
@@ -71,10 +74,11 @@ export class Refusals {
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)
   }
 
-  #markKnown(isKnown: (refused: Call) => boolean): void {
+  #markKnown(pid: number, isKnown: (refused: Call) => boolean): void {
     for (const refusal of this.#open) {
-      if (refusal.knownAt === Infinity && isKnown(refusal.call))
-        refusal.knownAt = this.world.time.now() + MAX_READ_LAG_MS
+      if (refusal.knownAt !== Infinity || !isKnown(refusal.call)) continue
+      refusal.knownAt = this.world.time.now() + MAX_READ_LAG_MS
+      refusal.recordedBy = pid
     }
   }
 

@@ -12,7 +12,7 @@ interface Stop {
   readonly region: string
   /** The Regions of the run's stage. */
   readonly stage: readonly string[]
-  /** The index of that write among all calls, and of the first call of the undo, if there is one. */
+  /** The index of the stage's first call among all calls, and of the undo's, if there is one. */
   readonly firstCall: number
   undoCall: number
   /** Whether an earlier run had stopped the Region already. */
@@ -34,7 +34,7 @@ export class Restarts {
   /** The exceptions that were needed, one for each Region that a run has left stopped. */
   readonly excused: string[] = []
   readonly #states = new Map<string, State>()
-  readonly #stages = new Map<Run, readonly string[]>()
+  readonly #stages = new Map<Run, Pick<Stop, 'stage' | 'firstCall'>>()
   #stops: Stop[] = []
 
   constructor(
@@ -51,11 +51,10 @@ export class Restarts {
     if (after === null || after.revision === before?.revision) return
     this.#states.set(region, after)
 
-    const stage = this.#stages.get(run) ?? []
+    const { stage = [], firstCall = 0 } = this.#stages.get(run) ?? {}
     if (!after.changing?.stopped) this.#stops = this.#stops.filter((one) => one.region !== region)
     else if (stage.includes(region) && !this.#stopOf(run, region)) {
       const wasStopped = before?.changing?.stopped ?? false
-      const firstCall = this.world.calls.all.indexOf(call)
       const stop = { run, region, stage, firstCall, undoCall: Infinity, wasStopped }
       this.#stops.push({ ...stop, ...this.#describePassword(run, region, after) })
     }
@@ -63,7 +62,8 @@ export class Restarts {
 
   /** Notes where a run's stages and undos begin. */
   reported(event: RunEvent, run: Run): void {
-    if (event.type === 'stage-started') this.#stages.set(run, event.regions)
+    if (event.type === 'stage-started')
+      this.#stages.set(run, { stage: event.regions, firstCall: this.world.calls.all.length })
     if (event.type !== 'undo-started') return
     for (const stop of this.#stops)
       if (stop.run === run) stop.undoCall = this.world.calls.all.length
@@ -105,13 +105,14 @@ export class Restarts {
   /** Exception "one-place": without a secret, Regions may share their password, so none goes back alone. */
   #findSharedException({ run, region, stage, undoCall }: Stop): string | null {
     if (this.world.settings.secret !== undefined || undoCall !== Infinity) return null
+    const others = stage.filter((other) => other !== region)
+    // The run that has taken over may have ended that Region's stop, so its writes aren't known here.
+    if (others.some((other) => this.#wasTakenOver({ run, region: other }))) return 'one-place'
     const stops = stage.flatMap((one) => this.#stopOf(run, one) ?? [])
     const isWritten = stops.some((stop) => stop.wasStopped || this.#writesOf(stop).length > 0)
-    const isHeldBack = stage.some((other) => {
-      const stop = this.#stopOf(run, other)
-      if (other === region) return false
-      return stop ? this.#findException(stop) !== null : this.#wasTakenOver({ run, region: other })
-    })
+    const isHeldBack = stops.some(
+      (stop) => stop.region !== region && this.#findException(stop) !== null,
+    )
     return isWritten && isHeldBack ? 'one-place' : null
   }
 
