@@ -121,7 +121,7 @@ describe('the policies', () => {
 
     await lockUserIn(B)
     await succeed(`dr:failover payments --yes --lost ${US}`)
-    await succeed('dr:failback payments --yes')
+    await succeed(`dr:failback payments --yes --to ${US}`)
     await succeed('repair signing --yes')
     expect(compareWithPolicies('Rotate')).toEqual({ denied: [], unused: [] })
   })
