@@ -83,6 +83,11 @@ export function rollbackTarget(history: History): Generation | undefined {
   return generationById(history, rotation?.previous)
 }
 
+/** Returns the `rollbackTarget` if the last decision is a rotation, so that a hint may offer it. */
+export function rollbackToSuggest(history: History): Generation | undefined {
+  return history.decisions.at(-1)?.kind === 'rotate' ? rollbackTarget(history) : undefined
+}
+
 /**
  * Returns the generation that a Region goes back to if a change can't be finished there. Usually
  * that is `serving`. A password that was adopted later takes its place, because a person may have

@@ -6,7 +6,7 @@ import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type Generation, unlessExpired } from '../../state/document.js'
-import { rollbackTarget, wantedGeneration } from '../../state/history.js'
+import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
 import {
   historyOf,
   losesPassword,
@@ -72,12 +72,12 @@ export function changeHints(
 ): Hint[] {
   const { family, skip } = situation
   const away = awayRegions(situation)
-  const withoutHsms = new Skip([], skip.hsms)
+  const onlyHsms = new Skip([], skip.hsms)
   if (away.length === 0 || !stopsWorkingRegion(situation, generation))
-    return [`To ${purpose}:`, family.commandLine(command, ...withoutHsms.withRegions(away).flags)]
+    return [`To ${purpose}:`, family.commandLine(command, ...onlyHsms.withRegions(away).flags)]
   return [
     `To ${purpose}, once you can use ${formatList(away)} again:`,
-    family.commandLine(command, ...withoutHsms.flags),
+    family.commandLine(command, ...onlyHsms.flags),
   ]
 }
 
@@ -92,7 +92,7 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
       )
       const purpose = isHeld ? 'finish the change, if that run was killed' : 'finish the change'
       const resume = changeHints(situation, purpose, 'rotate resume', wanted)
-      const previous = history.decisions.at(-1)?.kind === 'rotate' && rollbackTarget(history)
+      const previous = rollbackToSuggest(history)
       if (!previous) return resume
       const back = 'go back to the previous password instead'
       return [...resume, ...changeHints(situation, back, 'rotate rollback', previous)]

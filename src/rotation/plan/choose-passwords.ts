@@ -24,6 +24,7 @@ import {
   type History,
   hasLogin,
   rollbackTarget,
+  rollbackToSuggest,
   wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
@@ -215,7 +216,7 @@ export function requireNoSplit(
   )
   if (behind.length === 0) return
   const names = formatList(namesOf(behind))
-  const previous = history.decisions.at(-1)?.kind === 'rotate' && rollbackTarget(history)
+  const previous = rollbackToSuggest(history)
   const canRollBack =
     previous && behind.every(({ region }) => region.state.document.serving === previous.id)
   const rollback = [
