@@ -40,6 +40,13 @@ test('no failover is suggested for a Region that only has an HSM that is startin
   expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
 })
 
+test('for a DEGRADED cluster, --skip is offered only to a command that would stop no other Region', async () => {
+  const world = await rotated({ hooks: true })
+  world.hsms.clusterStates.set(A, 'DEGRADED')
+  expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
+  expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`])
+})
+
 test('for a locked user, a check names no repair that would stop a pending Region too', async () => {
   const world = await rotated({ hooks: true })
   await world.change('rotate', { pauseBefore: EU })
