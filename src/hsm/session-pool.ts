@@ -12,7 +12,11 @@ import type { Target } from './target.js'
  */
 const PING_MS = 5_000
 
+/** What a session is for: an admin's writes, or the logins that verify a user's password. */
+type Role = 'user' | 'admin'
+
 interface PooledSession {
+  readonly role: Role
   readonly targets: readonly Target[]
   readonly session: Promise<HsmSession>
 }
@@ -34,19 +38,25 @@ export class SessionPool {
    * separate sessions, because an admin stays logged in. A session that has failed isn't replaced
    * until `closeBroken` or `close` is called.
    */
-  get(role: 'user' | 'admin', targets: readonly Target[]): Promise<HsmSession> {
-    const open = () => ({ targets, session: this.client.open(targets, this.operator.signal) })
+  get(role: Role, targets: readonly Target[]): Promise<HsmSession> {
+    const open = () => ({ role, targets, session: this.client.open(targets, this.operator.signal) })
     return cached(this.#sessions, JSON.stringify([role, targets]), open).session
   }
 
   /**
    * Tests the open sessions with these clusters, all at once, and closes those that no longer reach
    * every HSM. An idle connection may have been dropped.
+   * @param role tests only the sessions of this role, if given
    * @returns whether it has closed any
    */
-  async closeBroken(clusters: readonly { clusterId: ClusterId }[], clock: Clock): Promise<boolean> {
+  async closeBroken(
+    clusters: readonly { clusterId: ClusterId }[],
+    clock: Clock,
+    role?: Role,
+  ): Promise<boolean> {
     const ids = clusters.map(({ clusterId }) => clusterId)
     const tests = [...this.#sessions]
+      .filter(([, pooled]) => role === undefined || pooled.role === role)
       .filter(([, { targets }]) => targets.some(({ clusterId }) => ids.includes(clusterId)))
       .map(async ([key, pooled]) => {
         if (await answers(pooled, clock)) return false

@@ -200,13 +200,16 @@ async function stopAndSet(stage: Stage): Promise<void> {
 }
 
 /**
- * Runs `before-change`, which may take minutes, and then replaces the sessions that have broken
+ * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
+ *
+ * Applications are waiting, so only the admins' sessions are tested. They send the writes, and a
+ * write without an answer may still arrive later, whereas a login can simply be repeated.
  */
 async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
   const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
-  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock)
+  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, 'admin')
   throwIfInterrupted(family.operator.signal)
   if (wasBroken) await reconnect(stage)
 }

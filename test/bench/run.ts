@@ -21,7 +21,7 @@ const STANDBY = 'eu-west-1'
 
 /**
  * A Region's shortest downtime is a change, a login and one write of the secret. lockstep also waits for
- * a test of its sessions, a logout, AWS's list of HSMs, a write of the state and two reads of the secret.
+ * a test of the admin's session, a logout, AWS's list of HSMs, a write of the state and two reads of the secret.
  */
 const DOWNTIME_LIMIT_MS = 2 * HSM_MS + AWS_MS
 

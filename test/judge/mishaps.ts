@@ -135,8 +135,11 @@ function changeClusterState({ world, random, log }: Trial): void {
 
 function dropConnections({ world, random, log }: Trial): void {
   const isSilent = random.chance(0.5)
-  log.say(`all connections to the HSMs are dropped${isSilent ? ' without a word' : ''}`)
-  for (const process of world.processes) process.dropConnections(isSilent)
+  const share = random.pick([1, 0.5])
+  const which = share === 1 ? 'all' : 'some'
+  log.say(`${which} connections to the HSMs are dropped${isSilent ? ' without a word' : ''}`)
+  for (const process of world.processes)
+    process.dropConnections(isSilent, () => random.chance(share))
 }
 
 /** Adds an HSM, which starts a cold cluster, joins a running one, or replaces an HSM. */

@@ -210,6 +210,19 @@ describe('a broken connection', () => {
   })
 
   test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)('with %s, the session for the verifying login is replaced if it alone was dropped', async (utility) => {
+    const world = new World({ utility, hooks: true })
+    const rotation = world.startChange('rotate')
+    const drop = () => rotation.dropConnections(false, ({ isLoggedIn }) => !isLoggedIn)
+    world.calls.at({ name: 'before-change' }, drop, 'always')
+    expect(await rotation.result()).toMatchObject({ outcome: 'done', undone: [] })
+    expect([running(world), world.hsms.accept(USER, FIRST_PASSWORD, US)]).toEqual([ALL, false])
+    expect(longestDowntimeMs(world)).toBeLessThan(10_000)
+  })
+
+  test.each([
     ['cloudhsm-cli', 'setPassword', 'drop-late'],
     ['cloudhsm-cli', 'setPassword', 'unsure-late'],
     ['cmu', 'replicate', 'drop-before'],

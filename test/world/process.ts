@@ -6,6 +6,13 @@ import type { Secret } from '../../src/common/secret.js'
 import type { Call, Calls, Subject } from './calls.js'
 import type { VirtualTime } from './virtual-time.js'
 
+/** What a run knows of its session with some HSMs. */
+interface OpenSession {
+  readonly isLoggedIn: boolean
+  close(): unknown
+  drop(isSilent: boolean): void
+}
+
 /** One run of lockstep on some host. All its calls and waits go through here, and meet their faults. */
 export class Process<Result = unknown> implements Clock, Operator {
   state: 'running' | 'suspended' | 'killed' | 'ended' = 'running'
@@ -15,7 +22,7 @@ export class Process<Result = unknown> implements Clock, Operator {
   /** Gets each event, as the run reports it. */
   onEvent = (_event: RunEvent): void => undefined
   /** The open sessions with HSMs, which a kill closes. */
-  readonly sessions = new Set<{ close(): unknown; drop(isSilent: boolean): void }>()
+  readonly sessions = new Set<OpenSession>()
   readonly #interrupt = new AbortController()
   readonly signal: AbortSignal = this.#interrupt.signal
   /** Whether it has waited its full half hour for a signer. */
@@ -60,9 +67,12 @@ export class Process<Result = unknown> implements Clock, Operator {
     this.#interrupt.abort('SIGHUP')
   }
 
-  /** Breaks its connections to the HSMs, as a firewall does with idle ones, perhaps without a word. */
-  dropConnections(isSilent = false): void {
-    for (const session of this.sessions) session.drop(isSilent)
+  /**
+   * Breaks its connections to the HSMs, as a firewall does with idle ones, perhaps without a word.
+   * @param isHit chooses the sessions, if only some are to break
+   */
+  dropConnections(isSilent = false, isHit = (_session: OpenSession) => true): void {
+    for (const session of [...this.sessions].filter(isHit)) session.drop(isSilent)
   }
 
   /** Sends SIGKILL. Calls that are on their way still arrive. */

@@ -205,6 +205,11 @@ export class MemorySession implements UtilitySession {
     )
   }
 
+  /** Whether somebody is logged in. Between two commands, that can only be an admin. */
+  get isLoggedIn(): boolean {
+    return [...this.#connections.values()].flat().some(({ session }) => session.user)
+  }
+
   /** Ends the connections, which the utility notices only at its next command. */
   drop(isSilent: boolean): void {
     this.#noticeMs ??= isSilent ? SILENCE_MS : 0

@@ -1,6 +1,7 @@
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
 import { LockstepError, orError, waitForAll } from '../../common/errors.js'
 import { firstLine } from '../../common/text.js'
+import { HsmFailure } from '../../hsm/hsm-client.js'
 import {
   type ActiveClusterWithState,
   activeClustersWithState,
@@ -14,30 +15,35 @@ import { inStep, type Run, type Stage } from './run.js'
 type Relist = (stage: Stage) => Promise<readonly ActiveClusterWithState[]>
 
 /**
- * Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. If a write
- * gets no answer, it tries once more on new sessions. That is much faster than an undo, which must
- * wait until the first write can't arrive anymore.
+ * Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. If a command
+ * gets no answer, it tries once more on new sessions. After a write, that is much faster than an
+ * undo, which must wait until the first write can't arrive anymore.
  */
 export function setPasswords(
   stage: Stage,
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, goals, leases, rules, sessions, progress } = stage
+  const { family, goals, leases, rules, progress } = stage
   return inStep(stage, { step: 'set' }, async () => {
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
     const isUrgent = rules.hasApplications && !family.operator.signal.aborted
-    if (!leases.expectsLateWrite || !isUrgent) throw failure
+    const isUnanswered = leases.expectsLateWrite || hasLostConnection(failure)
+    if (!isUnanswered || !isUrgent) throw failure
 
     const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
     // Whatever ends the second try, these Regions no longer count as working.
     for (const region of namesOf(goals)) progress.lastContact.delete(region)
     await leases.recordLateWrites(namesOf(goals))
-    await sessions.close()
     await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })
+}
+
+/** Tells whether a session's connection has ended or fallen silent, so that a new one may work. */
+function hasLostConnection(error: LockstepError): boolean {
+  return error instanceof HsmFailure && ['disconnected', 'not-responding'].includes(error.kind)
 }
 
 async function setUntilVerified(
@@ -55,14 +61,15 @@ async function setUntilVerified(
 }
 
 /**
- * Opens new sessions in place of those that were closed as broken, and returns the clusters on
- * which to set the password. The fault may be with the source of `syncUser`, so the run goes on
- * without it.
+ * Replaces all sessions after one has broken, since the same cause may have hit the others. Returns
+ * the clusters on which to set the password. The fault may be with the source of `syncUser`, so the
+ * run goes on without it.
  */
 export async function reconnect(
   stage: Stage,
   relist: Relist = refreshClusters,
 ): Promise<readonly ActiveClusterWithState[]> {
+  await stage.sessions.close()
   const clusters = await relist(stage)
   stage.writer.stopCopying()
   await stage.writer.logInAdmins(clusters)
