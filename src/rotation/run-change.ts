@@ -3,6 +3,7 @@ import { formatUser } from '../common/hsm-user.js'
 import { type MistypedPassword, withSecondTry } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
 import { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { readLogins } from '../family/given-passwords.js'
 import { SessionPool } from '../hsm/session-pool.js'
@@ -114,26 +115,39 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
 }
 
 /** Returns what to do after a pause, with what the run knows beyond the state. */
-function afterPause(
-  { family, request, rules }: Plan,
-  ending: ConvergeResult,
-  status: Status,
-): Hint[] {
-  const failover = rules.hasApplications ? failoverHints(family, ending.silent) : []
+function afterPause(plan: Plan, ending: ConvergeResult, status: Status): Hint[] {
+  const { family, request, rules } = plan
   // `rotate resume` wouldn't run the hooks in the remaining Regions.
-  if (request.restart) {
-    const rehearsal = family.repairCommand(request.skip, '--restart')
-    return [...failover, 'After you have fixed the cause, rehearse again:', rehearsal]
-  }
+  if (request.restart) return repeatHints(plan, ending, 'rehearse', 'repair', ['--restart'])
   // `rotate resume` would also stop the Regions that have the traffic.
   if (request.isFailback) {
     const to = (request.only ?? []).map((region) => `--to ${region}`)
-    const failback = family.commandLine('dr failback', ...to, ...request.skip.flags)
-    return [...failover, 'After you have fixed the cause, fail back again:', failback]
+    return repeatHints(plan, ending, 'fail back', 'dr failback', to)
   }
+  const failover = rules.hasApplications ? failoverHints(family, ending.silent) : []
   // If only the last logins have failed, the state shows nothing left to do.
   const check = ['To see whether every Region works:', family.commandLine('check')]
   return [...failover, ...(status.next.length > 0 ? status.next : check)]
+}
+
+/**
+ * Returns the hints for running a paused command again. It may stop Regions that work, so it has to
+ * wait for the skipped ones. Meanwhile, a failover can start a Region that has stayed stopped.
+ */
+function repeatHints(
+  { family, request: { skip } }: Plan,
+  { stopped, silent }: ConvergeResult,
+  verb: string,
+  command: string,
+  flags: readonly string[],
+): Hint[] {
+  const isAnyDown = stopped.length > 0 || silent.length > 0
+  const andBack = skip.regions.length > 0 ? ` and can use ${formatList(skip.regions)}` : ''
+  return [
+    ...failoverHints(family, isAnyDown ? [...skip.regions, ...silent] : []),
+    `After you have fixed the cause${andBack}, ${verb} again:`,
+    family.commandLine(command, ...flags, ...new Skip([], skip.hsms).flags),
+  ]
 }
 
 /** Asks again for the mistyped password: the users' current one, or else the admin's. */

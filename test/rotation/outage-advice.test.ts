@@ -95,6 +95,17 @@ test('a plan that stops a Region while another is skipped says so first, and no 
   expect(commandsIn(status.next)[0]).toBe('lockstep rotate resume payments')
 })
 
+test.each([
+  ['before-change', ['lockstep repair payments --restart']],
+  ['after-change', [FAILOVER, 'lockstep repair payments --restart']],
+])('a rehearsal that pauses in %s is repeated only with the skipped Region', async (name, commands) => {
+  const world = await rotated({ hooks: true })
+  world.calls.at({ name }, 'deny')
+  const { status } = await world.change('repair', { restart: true, skip: skipping(US) })
+  expect(commandsIn(status.next)).toEqual(commands)
+  expect(status.next).toContain(`After you have fixed the cause and can use ${US}, rehearse again:`)
+})
+
 test("the hints after a pause keep an HSM's --skip", async () => {
   const world = new World({ hooks: true })
   const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
