@@ -242,6 +242,16 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     })
   })
 
+  test("a login on a connection that was dropped meanwhile isn't taken for a refusal", async () => {
+    const { sim, a, open } = await startFleet(utility)
+    const session = await open([a])
+    await sim.fault('unreachable', '--hsm', lastHsm(a))
+    await sim.fault('unreachable', '--off')
+    expect(await failureOf(session.login(a, APP, OLD, SEND))).toMatchObject({
+      kind: 'disconnected',
+    })
+  })
+
   test('a silent HSM is reported as a wait, and named when the time is up', async () => {
     const { sim, a, b, open, operator } = await startFleet(utility, { responseTimeoutMs: 30_000 })
     await sim.fault('silent', '--hsm', lastHsm(b))
