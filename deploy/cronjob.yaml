@@ -84,7 +84,7 @@ spec:
           serviceAccountName: lockstep-rotate
           automountServiceAccountToken: false
           restartPolicy: Never
-          # After SIGTERM, lockstep finishes its current command and pauses.
+          # After SIGTERM, lockstep undoes or finishes its stage. Leave enough time for your hooks.
           terminationGracePeriodSeconds: 600
           securityContext:
             runAsNonRoot: true

@@ -307,7 +307,7 @@ Resources:
           # ECS has no time limit, and a hook that hangs would keep its leases forever.
           EntryPoint: [tini, --, timeout, --foreground, --kill-after=10m, 6h, lockstep]
           Command: [rotate, start, --all, --due, --yes]
-          # After SIGTERM, lockstep finishes its current command and pauses. Fargate allows no more time than this.
+          # After SIGTERM, lockstep undoes or finishes its stage. Fargate allows no more time than this.
           StopTimeout: 120
           ReadonlyRootFilesystem: true
           MountPoints: [{ SourceVolume: scratch, ContainerPath: /scratch }]
