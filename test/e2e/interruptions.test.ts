@@ -9,6 +9,9 @@ const SKIP_LONG_WAITS = {
   NODE_OPTIONS: `--import=${new URL('skip-long-waits.js', import.meta.url)}`,
 }
 
+/** However slow the machine is, lockstep then sees no time pass between two signals. */
+const STOPPED_TIMER = { NODE_OPTIONS: '--import=data:text/javascript,performance.now=()=>0' }
+
 const ALL_OLD = { hsms: ['old', 'old'], secrets: ['old', 'old'] }
 const SOURCE_CHANGED = { hsms: ['new', 'old'], secrets: ['old', 'old'] }
 const SOURCE_FINISHED = { hsms: ['new', 'old'], secrets: ['new', 'old'] }
@@ -76,7 +79,7 @@ test.each([
 test('a Ctrl-C that a wrapper passes on too counts only once', async () => {
   const hooks = { 'before-change': `${STOP}; kill -INT 0`, 'after-change': START }
   await using site = await Site.open('cloudhsm-cli', hooks)
-  const { child, ended } = site.start(`${ROTATE} --json`, { detached: true })
+  const { child, ended } = site.start(`${ROTATE} --json`, { detached: true, env: STOPPED_TIMER })
   // Wait until lockstep has seen the first signal, or the two could arrive as one.
   child.stderr.on('data', (text: string) => {
     if (text.includes('Ctrl-C')) child.kill('SIGINT')
