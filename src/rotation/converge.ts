@@ -202,14 +202,15 @@ async function stopAndSet(stage: Stage): Promise<void> {
 /**
  * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
- *
- * Applications are waiting, so only the admins' sessions are tested. They send the writes, and a
- * write without an answer may still arrive later, whereas a login can simply be repeated.
  */
 async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
   const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
-  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, 'admin')
+  // Each test adds to the downtime. A user's session that has broken alone only makes
+  // `setPasswords` try again, which is cheap unless people have to sign again.
+  const { approvers, adminMfa } = family.settings.signers
+  const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
+  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)
   throwIfInterrupted(family.operator.signal)
   if (wasBroken) await reconnect(stage)
 }

@@ -222,6 +222,18 @@ describe('a broken connection', () => {
     expect(longestDowntimeMs(world)).toBeLessThan(10_000)
   })
 
+  test.each<Layout>([
+    { quorum: 2 },
+    { mfa: true },
+  ])('with %j, that costs no second write, which people would have to sign', async (layout) => {
+    const world = new World({ ...layout, hooks: true })
+    const rotation = world.startChange('rotate')
+    const drop = () => rotation.dropConnections(false, ({ isLoggedIn }) => !isLoggedIn)
+    world.calls.at({ name: 'before-change' }, drop)
+    expect((await rotation.result()).outcome).toBe('done')
+    expect(world.calls.matching({ name: 'setPassword', region: US })).toHaveLength(1)
+  })
+
   test.each([
     ['cloudhsm-cli', 'setPassword', 'drop-late'],
     ['cloudhsm-cli', 'setPassword', 'unsure-late'],
