@@ -141,10 +141,10 @@ function repeatHints(
   command: string,
   flags: readonly string[],
 ): Hint[] {
-  const isAnyDown = stopped.length > 0 || silent.length > 0
   const andBack = skip.regions.length > 0 ? ` and can use ${formatList(skip.regions)}` : ''
   return [
-    ...failoverHints(family, isAnyDown ? [...skip.regions, ...silent] : []),
+    ...(silent.length > 0 ? failoverHints(family, [...skip.regions, ...silent]) : []),
+    ...(stopped.length > 0 ? failoverHints(family, skip.regions) : []),
     `After you have fixed the cause${andBack}, ${verb} again:`,
     family.commandLine(command, ...flags, ...new Skip([], skip.hsms).flags),
   ]

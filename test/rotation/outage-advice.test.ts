@@ -9,7 +9,9 @@ import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { TWO_REGIONS } from '../world/each-call.js'
 import { A, AP, EU, US, USER } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const FAILOVER = `lockstep dr failover payments --lost ${US}`
@@ -104,6 +106,24 @@ test.each([
   const { status } = await world.change('repair', { restart: true, skip: skipping(US) })
   expect(commandsIn(status.next)).toEqual(commands)
   expect(status.next).toContain(`After you have fixed the cause and can use ${US}, rehearse again:`)
+})
+
+test('a failback that leaves its Region stopped names a way to start it without the lost one', async () => {
+  const world = await rotated({ ...TWO_REGIONS, hooks: true })
+  world.calls.at({ name: 'after-change', region: EU }, 'deny')
+  await world.change('rotate')
+  world.setLost(US)
+  world.calls.at({ name: 'setPassword', region: EU }, () => world.hsms.setReachable(EU, false))
+  const failback = { only: [EU], isFailback: true, skip: skipping(US) }
+  const { status, stopped } = await world.change('repair', failback)
+  expect([stopped, commandsIn(status.next)]).toEqual([
+    [EU],
+    [FAILOVER, `lockstep dr failback payments --to ${EU}`],
+  ])
+
+  world.hsms.setReachable(EU, true)
+  await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+  expect(world.runs(EU)).toBe(true)
 })
 
 test("the hints after a pause keep an HSM's --skip", async () => {
