@@ -207,7 +207,8 @@ async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): 
   const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
   // Each test adds to the downtime. A user's session that has broken alone only makes
-  // `setPasswords` try again, which is cheap unless people have to sign again.
+  // `setPasswords` try again, which is cheap. But if that needs signatures, they may not come, so
+  // it's better to find out before the first write.
   const { approvers, adminMfa } = family.settings.signers
   const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
   const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)

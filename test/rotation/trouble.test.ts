@@ -225,7 +225,7 @@ describe('a broken connection', () => {
   test.each<Layout>([
     { quorum: 2 },
     { mfa: true },
-  ])('with %j, that costs no second write, which people would have to sign', async (layout) => {
+  ])('with %j, where people have to sign, that is noticed before the first write', async (layout) => {
     const world = new World({ ...layout, hooks: true })
     const rotation = world.startChange('rotate')
     const drop = () => rotation.dropConnections(false, ({ isLoggedIn }) => !isLoggedIn)
