@@ -725,6 +725,16 @@ describe('with alternate', () => {
     expect([failedLogins(world), working(world)]).toEqual([1, ALL])
   })
 
+  test('that also holds for a password that the same run had verified', async () => {
+    const world = await rotated({ alternate: true, keys })
+    // The first login tries the password, and the second verifies it.
+    const listing = { name: 'login', user: STANDBY, region: EU }
+    world.calls.at(listing, () => world.hsms.setPassword(STANDBY, OTHER, EU), 3)
+    expect((await world.change('repair')).error?.code).toBe('LOGIN_REFUSED')
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect([failedLogins(world), working(world)]).toEqual([1, ALL])
+  })
+
   test('no rotation begins while the Regions have different users', async () => {
     const world = new World({ alternate: true, keys })
     await world.change('rotate', { skip: skipping(EU) })

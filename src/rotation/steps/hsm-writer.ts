@@ -1,5 +1,5 @@
 import { hsmIdsOf } from '../../clusters/cluster.js'
-import { LockstepError, waitForAll } from '../../common/errors.js'
+import { hasCode, LockstepError, waitForAll } from '../../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { HsmId, RegionName } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
@@ -12,6 +12,7 @@ import {
   type CommandResult,
   type HsmSession,
   isRefusedAsLoggedIn,
+  type TokenKey,
   type WriteOptions,
 } from '../../hsm/hsm-client.js'
 import { lacksUser } from '../../hsm/listed-users.js'
@@ -147,12 +148,25 @@ export class HsmWriter {
         const isRefused = wasRefusedBy(cluster.state.document, locationOf(target), login)
         if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, login)
         if (await this.guard.verifyLogin(cluster, target, login)) continue
-        for (const hsmId of hsmIdsOf(cluster.targets)) this.#verifiedAt.delete(hsmId)
+        this.#forgetVerified(cluster)
         throw refusedError(target, login).withHints(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
       }
       this.markVerified(target)
+    }
+  }
+
+  /**
+   * Lists the keys that a user sees with a password that was just verified. Requires CloudHSM CLI.
+   * @throws {LockstepError} `LOGIN_REFUSED` if the cluster no longer accepts the password
+   */
+  async listKeys(cluster: ActiveClusterWithState, login: Login): Promise<readonly TokenKey[]> {
+    try {
+      return await this.guard.listKeys(cluster, login)
+    } catch (error) {
+      if (hasCode(error, 'LOGIN_REFUSED')) this.#forgetVerified(cluster)
+      throw error
     }
   }
 
@@ -179,6 +193,11 @@ export class HsmWriter {
 
   protected markVerified({ hsms }: Target): void {
     for (const { hsmId } of hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
+  }
+
+  /** Call this after a refusal. Recording the cluster as verified would erase it from the state. */
+  #forgetVerified({ targets }: ActiveClusterWithState): void {
+    for (const hsmId of hsmIdsOf(targets)) this.#verifiedAt.delete(hsmId)
   }
 
   /**

@@ -8,7 +8,6 @@ import type { Login } from '../../common/password.js'
 import { counted, shellWord, shortenList } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import { noKeysError } from '../../regions/logins/login.js'
-import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { loginsOf } from '../../regions/slots.js'
 import { generationById } from '../../state/history.js'
 import type { RegionGoal } from './decide.js'
@@ -22,13 +21,14 @@ const SHOWN_COMMANDS = 10
  * can't block it.
  * @throws {LockstepError} `KEYS_MISSING`
  */
-export async function requireSameKeys({ family, history, goals, guard }: Stage): Promise<void> {
+export async function requireSameKeys(stage: Stage): Promise<void> {
+  const { family, history, goals } = stage
   const last = history.decisions.at(-1)
   if (!family.settings.alternate || last?.kind === 'rollback') return
   // If a Region's secret is empty, its applications get their login in another way. Assume that
   // they have the previous generation's user.
   const [previous] = loginsOf(family.settings, generationById(history, last?.previous))
-  await waitForAll(goals.map((goal) => compareKeys(goal, goal.served[0] ?? previous, guard)))
+  await waitForAll(goals.map((goal) => compareKeys(stage, goal, goal.served[0] ?? previous)))
 }
 
 /**
@@ -36,13 +36,13 @@ export async function requireSameKeys({ family, history, goals, guard }: Stage):
  * key at all. The run goes on.
  */
 export async function noteKeyless(
-  { family, guard, progress }: Stage,
+  { family, writer, progress }: Stage,
   { region, clusters, logins }: RegionGoal,
 ): Promise<void> {
   if (!family.settings.alternate) return
   for (const cluster of clusters) {
     for (const login of logins) {
-      if ((await guard.listKeys(cluster, login)).length > 0) continue
+      if ((await writer.listKeys(cluster, login)).length > 0) continue
       const error = noKeysError(formatUser(login.user), cluster)
       progress.issues.push({ region: region.name, error })
     }
@@ -50,9 +50,9 @@ export async function noteKeyless(
 }
 
 async function compareKeys(
+  { guard, writer }: Stage,
   goal: RegionGoal,
   served: Login | undefined,
-  guard: LoginGuard,
 ): Promise<void> {
   const [next] = goal.logins
   if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
@@ -61,7 +61,7 @@ async function compareKeys(
     // If the cluster refuses the applications' present password, they have no keys to lose there.
     if (!(await guard.tryPassword(cluster, served)).works) continue
     const needed = await guard.listKeys(cluster, served)
-    const usable = (await guard.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))
+    const usable = (await writer.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))
     const references = new Set(usable.map(({ reference }) => reference))
     const missing = needed.filter(({ reference }) => !references.has(reference))
     if (missing.length === 0) continue
