@@ -257,6 +257,16 @@ describe('a broken connection', () => {
     expect([status.regions[1]?.state, working, running(world)]).toEqual(['current', [EU, AP], ALL])
   })
 
+  test("if the second try fails too, the source's Region that didn't answer isn't said to work", async () => {
+    const world = new World({ utility: 'cmu', hooks: true })
+    world.calls.at({ name: 'before-change', region: EU }, () =>
+      world.calls.at({ name: 'listUsers', region: US }, () => world.hsms.setReachable(US, false)),
+    )
+    world.calls.at({ name: 'setPassword', region: EU }, 'deny')
+    const { error, undone, working } = await world.change('rotate')
+    expect([error?.code, undone, working]).toEqual(['WRITE_FAILED', [EU], [EU, AP]])
+  })
+
   test('if the second write gets no answer either, the undo waits until neither can arrive', async () => {
     const world = new World({ hooks: true })
     for (const nth of [1, 2]) world.calls.at({ name: 'setPassword' }, 'drop-late', nth)

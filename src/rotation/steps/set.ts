@@ -1,5 +1,6 @@
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
 import { LockstepError, orError, waitForAll } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
 import { firstLine } from '../../common/text.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import {
@@ -35,10 +36,18 @@ export function setPasswords(
     const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
     // Whatever ends the second try, these Regions no longer count as working.
-    for (const region of namesOf(goals)) progress.lastContact.delete(region)
+    for (const region of regionsInDoubt(stage, failure)) progress.lastContact.delete(region)
     await leases.recordLateWrites(namesOf(goals))
     await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })
+}
+
+/**
+ * Returns the Regions that an error of a stage's work on its HSMs counts against: the stage's, and
+ * the one that it names, which with `syncUser` may be that of the source.
+ */
+export function regionsInDoubt({ goals }: Stage, error: LockstepError): RegionName[] {
+  return [...namesOf(goals), ...(error instanceof HsmFailure ? [error.where.region] : [])]
 }
 
 /** Tells whether a session's connection has ended or fallen silent, so that a new one may work. */
