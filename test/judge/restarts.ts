@@ -2,7 +2,7 @@ import type { RunEvent } from '../../src/common/operator.js'
 import type { Login } from '../../src/common/password.js'
 import { includesLogins } from '../../src/regions/slots.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
-import { STATE } from '../world/layout.js'
+import { isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Run } from './commands.js'
 
@@ -133,7 +133,11 @@ export class Restarts {
     const untouched = listed
       .flatMap(({ hsmIds = [] }) => hsmIds)
       .filter((id) => !stop.wasStopped && !writes.some(({ hsmIds }) => hsmIds?.includes(id)))
-    const hasHsmFailed = this.#callsSince(stop, stop.undoCall).some(
+    // The undo mustn't repeat an admin's login that was refused earlier in the stage.
+    const refusals = this.#callsSince(stop, stop.firstCall).filter(
+      ({ user, outcome }) => isAdmin(user) && outcome === 'login-refused',
+    )
+    const hasHsmFailed = [...refusals, ...this.#callsSince(stop, stop.undoCall)].some(
       (call) => hasFailed(call) && call.hsmIds?.some((id) => !untouched.includes(id)),
     )
     // Exception "undo-signers": the undo's writes need signatures, as all others do.
