@@ -1,3 +1,4 @@
+import { groupBy } from '../../src/common/maps.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { Login } from '../../src/common/password.js'
 import { includesLogins } from '../../src/regions/slots.js'
@@ -133,10 +134,13 @@ export class Restarts {
     const untouched = listed
       .flatMap(({ hsmIds = [] }) => hsmIds)
       .filter((id) => !stop.wasStopped && !writes.some(({ hsmIds }) => hsmIds?.includes(id)))
-    // The undo mustn't repeat an admin's login that was refused earlier in the stage.
-    const refusals = this.#callsSince(stop, stop.firstCall).filter(
-      ({ user, outcome }) => isAdmin(user) && outcome === 'login-refused',
+    // The undo mustn't repeat a refused login, so an HSM's last answer to an admin counts too.
+    const adminLogins = this.#callsSince(stop, stop.firstCall).filter(
+      ({ name, user }) => name === 'login' && isAdmin(user),
     )
+    const refusals = [...groupBy(adminLogins, ({ hsmIds }) => String(hsmIds)).values()]
+      .flatMap((logins) => logins.at(-1) ?? [])
+      .filter(({ outcome }) => outcome === 'login-refused')
     const hasHsmFailed = [...refusals, ...this.#callsSince(stop, stop.undoCall)].some(
       (call) => hasFailed(call) && call.hsmIds?.some((id) => !untouched.includes(id)),
     )
