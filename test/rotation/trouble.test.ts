@@ -8,6 +8,7 @@ import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
 import {
   A,
   AP,
+  B,
   EU,
   FIRST_PASSWORD,
   type Layout,
@@ -257,10 +258,13 @@ describe('a broken connection', () => {
     expect([status.regions[1]?.state, working, running(world)]).toEqual(['current', [EU, AP], ALL])
   })
 
-  test("if the second try fails too, the source's Region that didn't answer isn't said to work", async () => {
+  test.each([
+    'ping',
+    'listUsers',
+  ])("a source that is lost at a later stage's %s isn't said to work, although that stage fails for another reason", async (name) => {
     const world = new World({ utility: 'cmu', hooks: true })
     world.calls.at({ name: 'before-change', region: EU }, () =>
-      world.calls.at({ name: 'listUsers', region: US }, () => world.hsms.setReachable(US, false)),
+      world.calls.at({ name, region: US }, () => world.hsms.setReachable(US, false)),
     )
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     const { error, undone, working } = await world.change('rotate')
@@ -274,6 +278,19 @@ describe('a broken connection', () => {
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect([world.hsms.accept(USER, FIRST_PASSWORD), running(world)]).toEqual([true, ALL])
   })
+})
+
+test("a refusal by an HSM that has replaced the verified ones isn't forgotten", async () => {
+  const world = await rotated({ ...TWO_REGIONS, utility: 'cmu', hooks: true })
+  world.calls.at({ name: 'after-change', region: EU }, () => {
+    const [verified] = world.hsms.in(EU)
+    const { hsmId } = world.hsms.add(B)
+    world.hsms.setPassword(USER, FIRST_PASSWORD, hsmId)
+    world.hsms.remove(verified?.hsmId ?? '')
+  })
+  expect((await world.change('rotate')).error?.code).toBe('LOGIN_REFUSED')
+  expect((await world.change('repair')).outcome).toBe('done')
+  expect(world.calls.matching({ name: 'login', outcome: 'login-refused' })).toHaveLength(1)
 })
 
 describe('a signal', () => {

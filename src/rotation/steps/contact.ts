@@ -9,7 +9,7 @@ import { namesOf } from '../plan/stages.js'
 import { isStopped, refusesAnywhere } from '../region-condition.js'
 import type { RegionGoal } from './decide.js'
 import { inStep, type Run, type Stage } from './run.js'
-import { listActiveClusters, regionsInDoubt } from './set.js'
+import { listActiveClusters } from './set.js'
 import { waitFor } from './waits.js'
 
 const BAKE_LOGIN_EVERY_MS = 60_000
@@ -74,11 +74,16 @@ async function requireUnlocked(stage: Stage, goal: RegionGoal): Promise<void> {
   if (error && !hasCode(error, ...NO_ANSWER)) throw error
 }
 
-/** Notes an error of a stage's work on its HSMs, if it casts doubt on whether they answer. */
-export function noteFailure(stage: Stage, error: unknown): void {
+/**
+ * Notes an error of a stage's work on its HSMs, if it casts doubt on whether they answer. It counts
+ * against the stage's Regions, and against the Region that it names, which with `syncUser` may be
+ * that of the source.
+ */
+export function noteFailure({ goals, leases, progress }: Stage, error: unknown): void {
   if (!(error instanceof LockstepError)) return
-  if (!hasCode(error, ...NO_ANSWER) && !stage.leases.expectsLateWrite) return
-  for (const region of regionsInDoubt(stage, error)) stage.progress.lastContact.set(region, error)
+  if (!hasCode(error, ...NO_ANSWER) && !leases.expectsLateWrite) return
+  const named = error instanceof HsmFailure ? [error.where.region] : []
+  for (const region of [...namesOf(goals), ...named]) progress.lastContact.set(region, error)
 }
 
 /**

@@ -87,6 +87,11 @@ export class HsmWriter {
     return this.#sent.has(`${target.id} ${formatUser(user)}`)
   }
 
+  /** Returns the Regions from which `syncUser` would copy to these clusters, or else their own. */
+  sourcesOf(clusters: readonly ActiveClusterWithState[]): RegionName[] {
+    return clusters.map((cluster) => this.#syncSourceOf(cluster).region)
+  }
+
   /** From now on, sets each password by itself, so that no write needs a second HSM. */
   stopCopying(): void {
     this.#copies = false
@@ -196,7 +201,12 @@ export class HsmWriter {
   }
 
   /** Call this after a refusal. Recording the cluster as verified would erase it from the state. */
-  #forgetVerified({ targets }: ActiveClusterWithState): void {
+  #forgetVerified(cluster: ActiveClusterWithState): void {
+    // The goal may still list HSMs that AWS has replaced since.
+    const listed = this.goalOf(cluster).clusters.filter(
+      (one) => one.clusterId === cluster.clusterId,
+    )
+    const targets = [cluster, ...listed].flatMap((one) => one.targets)
     for (const hsmId of hsmIdsOf(targets)) this.#verifiedAt.delete(hsmId)
   }
 

@@ -1,6 +1,5 @@
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
 import { LockstepError, orError, waitForAll } from '../../common/errors.js'
-import type { RegionName } from '../../common/ids.js'
 import { firstLine } from '../../common/text.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import {
@@ -25,7 +24,7 @@ export function setPasswords(
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, goals, leases, rules, progress } = stage
+  const { family, leases, rules } = stage
   return inStep(stage, { step: 'set' }, async () => {
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
@@ -35,19 +34,8 @@ export function setPasswords(
 
     const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
-    // Whatever ends the second try, these Regions no longer count as working.
-    for (const region of regionsInDoubt(stage, failure)) progress.lastContact.delete(region)
-    await leases.recordLateWrites(namesOf(goals))
     await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })
-}
-
-/**
- * Returns the Regions that an error of a stage's work on its HSMs counts against: the stage's, and
- * the one that it names, which with `syncUser` may be that of the source.
- */
-export function regionsInDoubt({ goals }: Stage, error: LockstepError): RegionName[] {
-  return [...namesOf(goals), ...(error instanceof HsmFailure ? [error.where.region] : [])]
 }
 
 /** Tells whether a session's connection has ended or fallen silent, so that a new one may work. */
@@ -78,10 +66,15 @@ export async function reconnect(
   stage: Stage,
   relist: Relist = refreshClusters,
 ): Promise<readonly ActiveClusterWithState[]> {
-  await stage.sessions.close()
+  const { goals, leases, sessions, writer, progress } = stage
+  // These Regions count as working again only once they have accepted a login.
+  for (const region of [...namesOf(goals), ...writer.sourcesOf(clustersOf(goals))])
+    progress.lastContact.delete(region)
+  await leases.recordLateWrites(namesOf(goals))
+  await sessions.close()
   const clusters = await relist(stage)
-  stage.writer.stopCopying()
-  await stage.writer.logInAdmins(clusters)
+  writer.stopCopying()
+  await writer.logInAdmins(clusters)
   return clusters
 }
 
