@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import { type Started, startProgram } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { readSecret } from '../helpers/read-secret.js'
@@ -114,16 +115,19 @@ async function benchFailover(calmMs: number): Promise<void> {
 }
 
 /**
- * Times how long the standby's applications stay stopped after a signal. It comes once the HSMs have
+ * Times how long the standby's applications stay stopped after a signal. It comes while the HSMs set
  * the new password, so the undo has to set the old one again.
  */
 async function benchSignal(calmMs: number): Promise<void> {
   await using fleet = await openFleet()
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
-  await awaitStandbyWrite(fleet, child, NEW)
-  const signaledAt = Date.now()
-  child.kill('SIGTERM')
+  let signaledAt = 0
+  // The first two changes are those of the source's HSMs.
+  beforeAnswerToChange(3, () => {
+    signaledAt = Date.now()
+    child.kill('SIGTERM')
+  })
   const { exitCode, stdout, stderr } = await ended
   equal(exitCode, 4, stdout + stderr)
   await requirePassword(fleet, OLD_PASSWORD, [STANDBY])
@@ -213,7 +217,10 @@ async function killRotation(fleet: RunningFleet): Promise<string> {
   await fleet.fault('die-after', `--region=${STANDBY}`)
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
-  await awaitStandbyWrite(fleet, child, NEW)
+  while (!(await findRegionsWith(fleet, NEW)).includes(STANDBY)) {
+    equal(child.exitCode, null, `the rotation has ended before its write in ${STANDBY}`)
+    await setTimeout(HSM_MS / 10)
+  }
   child.kill('SIGKILL')
   equal((await ended).exitCode, null)
   deepEqual(await findRegionsWith(fleet, NEW), REGIONS.slice(0, 2))
@@ -221,15 +228,16 @@ async function killRotation(fleet: RunningFleet): Promise<string> {
   return NEW
 }
 
-/** Returns once the standby's HSMs have the password, well before a login can have verified it. */
-async function awaitStandbyWrite(
-  fleet: RunningFleet,
-  child: Started['child'],
-  password: string,
-): Promise<void> {
-  while (!(await findRegionsWith(fleet, password)).includes(STANDBY)) {
-    equal(child.exitCode, null, `the rotation has ended before its write in ${STANDBY}`)
-    await setTimeout(HSM_MS / 10)
+/** Calls `listener` at the nth change of a password that any HSM gets, before that HSM answers. */
+function beforeAnswerToChange(nth: number, listener: () => void): void {
+  const { trigger } = ConnectionFaults.prototype
+  let changes = 0
+  ConnectionFaults.prototype.trigger = function (operation, user) {
+    if (operation === 'change' && ++changes === nth) {
+      ConnectionFaults.prototype.trigger = trigger
+      listener()
+    }
+    return trigger.call(this, operation, user)
   }
 }
 
