@@ -15,7 +15,13 @@ import { bakeTimeOf, namesOf, requirePausable, stagesOf } from './plan/stages.js
 import { procedureFor } from './procedures.js'
 import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
 import { startApplications, stopApplications } from './steps/applications.js'
-import { bake, logInAgain, noteFailure, silentRegions, workingRegions } from './steps/contact.js'
+import {
+  bake,
+  noteFailure,
+  requireStillWorking,
+  silentRegions,
+  workingRegions,
+} from './steps/contact.js'
 import type { GivenPasswords, RegionGoal } from './steps/decide.js'
 import { requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
@@ -177,14 +183,6 @@ async function prepareLaterStage(stage: Stage): Promise<void> {
   }
   // The admin's login may have waited a long time for a signature, so check the leases again.
   await leases.confirm(namesOf(stage.regions))
-}
-
-/**
- * Logs in once more in the Regions of earlier stages. Their HSMs may have stopped answering since,
- * or an application that was slow to restart may have locked the user with the old password.
- */
-async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
-  await waitForAll(goals.map((goal) => logInAgain(run, goal)))
 }
 
 /**

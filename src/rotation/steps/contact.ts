@@ -41,6 +41,14 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
 }
 
 /**
+ * Logs in once more in Regions whose applications are running. Their HSMs may have stopped answering
+ * since, or an application that was slow to restart may have locked the user with the old password.
+ */
+export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
+  await waitForAll(goals.map((goal) => logInAgain(run, goal)))
+}
+
+/**
  * Waits for `bake-time` while applications run, and then logs in once more. No check can log in
  * while this run has the leases, so the run itself looks every minute for a locked user, in the
  * Regions of this stage and of the earlier ones.
@@ -60,7 +68,7 @@ export function bake(stage: Stage, limitMs: number): Promise<void> {
     const what = 'the bake time to end'
     await waitFor(family, { what, limitMs, pollMs: BAKE_LOGIN_EVERY_MS, isOver: watch })
     await leases.confirm(namesOf(goals))
-    await waitForAll(goals.map((goal) => logInAgain(stage, goal)))
+    await requireStillWorking(stage, goals)
   })
 }
 
