@@ -6,11 +6,10 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import { type Started, startProgram } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { readSecret } from '../helpers/read-secret.js'
-import { type RunningFleet, simulate } from '../helpers/simulator.js'
+import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 
 const HSM_MS = 100
 const AWS_MS = 50
@@ -123,8 +122,10 @@ async function benchSignal(calmMs: number): Promise<void> {
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
   let signaledAt = 0
-  // The first two changes are those of the source's HSMs.
-  beforeAnswerToChange(3, () => {
+  let changes = 0
+  using _listening = onHsmRequest((operation) => {
+    // The first two changes are those of the source's HSMs.
+    if (operation !== 'change' || ++changes !== 3) return
     signaledAt = Date.now()
     child.kill('SIGTERM')
   })
@@ -226,19 +227,6 @@ async function killRotation(fleet: RunningFleet): Promise<string> {
   deepEqual(await findRegionsWith(fleet, NEW), REGIONS.slice(0, 2))
   await fleet.fault('die-after', '--off')
   return NEW
-}
-
-/** Calls `listener` at the nth change of a password that any HSM gets, before that HSM answers. */
-function beforeAnswerToChange(nth: number, listener: () => void): void {
-  const { trigger } = ConnectionFaults.prototype
-  let changes = 0
-  ConnectionFaults.prototype.trigger = function (operation, user) {
-    if (operation === 'change' && ++changes === nth) {
-      ConnectionFaults.prototype.trigger = trigger
-      listener()
-    }
-    return trigger.call(this, operation, user)
-  }
 }
 
 /** Throws unless every HSM and the secret in these Regions have the password. */

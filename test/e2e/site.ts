@@ -1,11 +1,9 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { jest } from '@jest/globals'
 import { generateX25519Identity } from 'age-encryption'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
-import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import {
   type Ended,
   type ProgramOptions,
@@ -13,7 +11,7 @@ import {
   startLockstep,
 } from '../helpers/lockstep.js'
 import { readSecret } from '../helpers/read-secret.js'
-import { type RunningFleet, simulate } from '../helpers/simulator.js'
+import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 
 /** Nothing else looks like any eight characters of these passwords, and each needs escaping somewhere. */
 export const PASSWORDS = {
@@ -36,6 +34,7 @@ export class Site implements AsyncDisposable {
   /** The program's working, home and temporary folder is inside the simulator's. */
   readonly folder: string
   readonly #runs: Started[] = []
+  #listening: Disposable | undefined
 
   private constructor(readonly fleet: RunningFleet) {
     this.folder = join(fleet.dir, 'host')
@@ -89,17 +88,10 @@ export class Site implements AsyncDisposable {
     return this.start(line, { env }).ended
   }
 
-  /** Calls `listener` whenever an HSM has a request, before it carries that out or answers. */
+  /** Calls `listener` at each request to an HSM, as `onHsmRequest` does, in place of an earlier one. */
   onRequest(listener: (operation: Operation) => void): void {
-    const { trigger } = ConnectionFaults.prototype
-    jest.spyOn(ConnectionFaults.prototype, 'trigger').mockImplementation(function (
-      this: ConnectionFaults,
-      operation,
-      user,
-    ) {
-      listener(operation)
-      return trigger.call(this, operation, user)
-    })
+    this.#listening?.[Symbol.dispose]()
+    this.#listening = onHsmRequest(listener)
   }
 
   /** Calls `listener` once, while lockstep waits for the answer to the source's password change. */
@@ -146,7 +138,7 @@ export class Site implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    jest.restoreAllMocks()
+    this.#listening?.[Symbol.dispose]()
     for (const { child } of this.#runs) child.kill('SIGKILL')
     await this.fleet.stop()
   }

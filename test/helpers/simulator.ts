@@ -11,7 +11,9 @@ import {
 import type { FaultReport } from '../../src/simulator/faults/catalog.js'
 import { parseUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
+import type { Operation } from '../../src/simulator/hsm/protocol.js'
 import { type Ready, runSimulator } from '../../src/simulator/run-simulator.js'
+import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import type { FleetState, PasswordCheck } from '../../src/simulator/server/control-server.js'
 import { projectPath } from './project.js'
 
@@ -70,5 +72,22 @@ export function accessTo({ ready, env }: RunningFleet, region: string) {
     region,
     endpoint: ready.endpoint,
     credentials: { accessKeyId: env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'simulated' },
+  }
+}
+
+/**
+ * Calls `listener` whenever an HSM in this process has a request, before it carries that out or
+ * answers. Dispose of the result to stop.
+ */
+export function onHsmRequest(listener: (operation: Operation) => void): Disposable {
+  const { trigger } = ConnectionFaults.prototype
+  ConnectionFaults.prototype.trigger = function (operation, user) {
+    listener(operation)
+    return trigger.call(this, operation, user)
+  }
+  return {
+    [Symbol.dispose]() {
+      ConnectionFaults.prototype.trigger = trigger
+    },
   }
 }

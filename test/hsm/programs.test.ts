@@ -8,9 +8,9 @@ import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { Transcript } from '../../src/hsm/transcript.js'
-import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import { errorOf } from '../helpers/errors.js'
 import { startProgram } from '../helpers/lockstep.js'
+import { onHsmRequest } from '../helpers/simulator.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import {
   A,
@@ -321,10 +321,8 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
     stdin,
     env: { TMPDIR: sim.dir },
   })
-  // An HSM looks for a fault before it carries out a request.
-  jest.spyOn(ConnectionFaults.prototype, 'trigger').mockImplementation((operation) => {
+  using _listening = onHsmRequest((operation) => {
     if (operation === 'change') child.kill('SIGKILL')
-    return undefined
   })
   const lastWords = readFile(`${path}.pipe`, 'utf8')
   expect(await ended).toMatchObject({ exitCode: null, stderr: '' })
