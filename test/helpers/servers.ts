@@ -1,5 +1,5 @@
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
+import { createServer } from 'node:net'
+import { claimBlock } from '../../src/simulator/server/address-block.js'
 import { startProgram } from './lockstep.js'
 
 /** Another project's server, which `await using` ends. */
@@ -30,11 +30,21 @@ export function startServer(
   })
 }
 
-/** Returns a port that is free now, for a server that can't choose its own. */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
+/** A loopback address on which no other test listens, until it's disposed of. */
+export interface OwnAddress extends AsyncDisposable {
+  readonly host: string
+}
+
+/**
+ * Claims an address for servers that can't choose a free port, so that they can be given fixed ones.
+ * Finding a free port for them would be a race: the system may hand it out again before they listen.
+ */
+export async function claimAddress(): Promise<OwnAddress> {
+  const block = await claimBlock('servers', 0, createServer)
+  return {
+    host: block.host,
+    async [Symbol.asyncDispose]() {
+      await block.release()
+    },
+  }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect } from '@jest/globals'
 import { PASSWORDS } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
-import { freePort, startServer } from '../helpers/servers.js'
+import { claimAddress, startServer } from '../helpers/servers.js'
 import { blockOf } from './page.js'
 import { OLD_PIN, REGIONS, type Region, Scene } from './scene.js'
 
@@ -30,8 +30,10 @@ testWith(
   "the recipe for Vault keeps the entry's other keys, and prints no token",
   async () => {
     await using scene = await Scene.open(blockOf('Vault', 'yaml'))
-    await using us = await startVault(scene)
-    await using eu = await startVault(scene)
+    await using address = await claimAddress()
+    // Each Vault takes the next port too.
+    await using us = await startVault(scene, `${address.host}:2240`)
+    await using eu = await startVault(scene, `${address.host}:2250`)
     const vaults = { 'us-east-1': us, 'eu-west-1': eu }
     const addresses = REGIONS.map((region) => `*${region}*) VAULT_ADDR=${vaults[region].url} ;;`)
     await scene.addProgram('vault', `case $VAULT_ADDR in ${addresses.join(' ')} esac; real "$@"`)
@@ -46,8 +48,7 @@ testWith(
 )
 
 /** Starts a dev server with the application's entry, and a role that the simulator's STS vouches for. */
-async function startVault({ site }: Scene) {
-  const address = `127.0.0.1:${await freePort()}`
+async function startVault({ site }: Scene, address: string) {
   const url = `http://${address}`
   const flags = ['-dev', '-dev-no-store-token', `-dev-root-token-id=${ROOT_TOKEN}`]
   const server = await startServer(

@@ -6,7 +6,7 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort, type RunningServer, startServer } from '../helpers/servers.js'
+import { claimAddress, startServer } from '../helpers/servers.js'
 
 /** The token of the user `lockstep`, who may do only what a role allows. */
 export const USER_TOKEN = 'TEST-lockstep'
@@ -15,19 +15,22 @@ const ADMIN_TOKEN = 'TEST-admin'
 /** A kube-apiserver with its etcd. No controller or kubelet runs. */
 export class KubeApi {
   url = ''
-  readonly #servers: RunningServer[] = []
+  /** The address and the servers on it, in the order in which they were started. */
+  readonly #resources: AsyncDisposable[] = []
 
   /** Starts both servers, with their files in a folder. */
   async start(folder: string): Promise<void> {
-    const [etcd, peer, port] = [await freePort(), await freePort(), await freePort()]
-    const etcdUrl = `http://127.0.0.1:${etcd}`
+    const address = await claimAddress()
+    this.#resources.push(address)
+    const { host } = address
+    const etcdUrl = `http://${host}:2231`
     const etcdArgs = [
       `--data-dir=${join(folder, 'etcd')}`,
       `--listen-client-urls=${etcdUrl}`,
       `--advertise-client-urls=${etcdUrl}`,
-      `--listen-peer-urls=http://127.0.0.1:${peer}`,
+      `--listen-peer-urls=http://${host}:2232`,
     ]
-    this.#servers.push(await startServer('etcd', etcdArgs, /ready to serve client requests/))
+    this.#resources.push(await startServer('etcd', etcdArgs, /ready to serve client requests/))
 
     const [key, tokens] = [join(folder, 'accounts.key'), join(folder, 'tokens.csv')]
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -36,10 +39,10 @@ export class KubeApi {
     const args = [
       `--etcd-servers=${etcdUrl}`,
       `--cert-dir=${folder}`,
-      '--bind-address=127.0.0.1',
-      '--advertise-address=127.0.0.1',
+      `--bind-address=${host}`,
+      `--advertise-address=${host}`,
       '--endpoint-reconciler-type=none',
-      `--secure-port=${port}`,
+      '--secure-port=2233',
       `--token-auth-file=${tokens}`,
       '--authorization-mode=RBAC',
       '--disable-admission-plugins=ServiceAccount',
@@ -47,14 +50,14 @@ export class KubeApi {
       `--service-account-key-file=${key}`,
       `--service-account-signing-key-file=${key}`,
     ]
-    this.#servers.push(await startServer('kube-apiserver', args, /Serving securely/))
-    this.url = `https://127.0.0.1:${port}`
+    this.#resources.push(await startServer('kube-apiserver', args, /Serving securely/))
+    this.url = `https://${host}:2233`
     // It prints nothing once it's ready, so it has to be asked.
     while ((await this.open('GET', '/readyz')).resume().statusCode !== 200) await sleep(100)
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#servers.map((server) => server[Symbol.asyncDispose]()))
+    for (const resource of this.#resources.toReversed()) await resource[Symbol.asyncDispose]()
   }
 
   /** Sends a request as the admin, and returns the answer's JSON, or null if there is no such object. */
