@@ -1,6 +1,13 @@
 import type { MetadataBearer } from '@smithy/types'
-import { CommandLine, type ErrorCode, type Hint, LockstepError } from '../common/errors.js'
-import { formatDuration, shellWord, truncate } from '../common/text.js'
+import {
+  CommandLine,
+  type ErrorCode,
+  type Hint,
+  LockstepError,
+  Message,
+  Quotation,
+} from '../common/errors.js'
+import { formatDuration, shellWord } from '../common/text.js'
 import type { AwsScope, Identity } from './aws.js'
 import { ProxyError } from './proxy.js'
 
@@ -26,12 +33,9 @@ const OUT_OF_DATE = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)/
 /** Error names that would add nothing to a message, so `messageOf` leaves them out. */
 const PLAIN_NAMES = ['Error', 'TimeoutError', 'CredentialsProviderError', 'TokenProviderError']
 
-/** Long enough for an access denial, which names the responsible policy last, after two ARNs. */
-const MAX_MESSAGE_LENGTH = 600
-
 /**
  * Converts an error that the SDK threw after its retries into a `LockstepError` with one of the
- * `AWS_` codes. The message's second line has AWS's own words, and the `cause` is the SDK's error.
+ * `AWS_` codes. The message's second line quotes AWS's own words, and the `cause` is the SDK's error.
  * A `LockstepError` is returned unchanged.
  * @param action the call that failed, such as `GetSecretValue of NAME`
  */
@@ -41,7 +45,12 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
   const { region } = scope
 
   function failure(errorCode: ErrorCode, headline: string, ...hints: Hint[]): LockstepError {
-    return new LockstepError(errorCode, `${headline}\n${messageOf(error)}`, hints, error)
+    return new LockstepError(
+      errorCode,
+      new Message(headline, new Quotation(messageOf(error))),
+      hints,
+      error,
+    )
   }
 
   if (DENIED.test(name)) {
@@ -89,9 +98,9 @@ export function messageOf(error: unknown): string {
   }
   const line = String(message || code)
     .replace(/Deserialization error: .*/s, '')
-    .replace(/\s+/g, ' ')
+    .replace(/[\r\n\t]+ */g, ' ')
     .trim()
-  return truncate(PLAIN_NAMES.includes(name) ? line : `${name}: ${line}`, MAX_MESSAGE_LENGTH)
+  return PLAIN_NAMES.includes(name) ? line : `${name}: ${line}`
 }
 
 /** Returns the hints for credentials that are missing or rejected. */

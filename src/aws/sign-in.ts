@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import pLimit from 'p-limit'
-import { CommandLine, hasCode, LockstepError } from '../common/errors.js'
+import { CommandLine, hasCode, LockstepError, Message, Quotation } from '../common/errors.js'
 import type { Operator } from '../common/operator.js'
 import { nearest } from '../common/text.js'
 import type { AwsScope } from './aws.js'
@@ -154,5 +154,9 @@ function signInError(error: unknown, scope: AwsScope): LockstepError {
   // If `credential_process` fails, the SDK's error quotes the command and its output, which may
   // contain keys. So that text is replaced, and the SDK's error isn't kept as the `cause`.
   const words = messageOf(error).replace(/Command failed: .*/, 'Its credential_process failed.')
-  return new LockstepError('AWS_SIGN_IN_FAILED', `${headline}\n${words}`, signInHints(scope))
+  return new LockstepError(
+    'AWS_SIGN_IN_FAILED',
+    new Message(headline, new Quotation(words)),
+    signInHints(scope),
+  )
 }

@@ -313,8 +313,8 @@ function summarizeRegion(
   }
 }
 
-function uncheckedFamily(family: string, { code, message, hints }: LockstepError): FamilyCheck {
-  const finding: Finding = { code, severity: 'unknown', region: null, message, next: hints }
+function uncheckedFamily(family: string, { code, text, hints }: LockstepError): FamilyCheck {
+  const finding: Finding = { code, severity: 'unknown', region: null, message: text, next: hints }
   return {
     family,
     state: 'unknown',

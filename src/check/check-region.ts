@@ -1,10 +1,11 @@
 import { describeSingleHsm } from '../clusters/active.js'
 import type { Cluster } from '../clusters/cluster.js'
-import { type Hint, LockstepError } from '../common/errors.js'
+import { type Hint, LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
+import { foreignText } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -91,11 +92,11 @@ function unreachableRegionHints(
 }
 
 function reportUnfinished({ name, findings, commandLine }: RegionHealth, isStopped: boolean): void {
-  const detail = isStopped ? '\nIts applications may be stopped, or have an old password.' : ''
+  const detail = isStopped && 'Its applications may be stopped, or have an old password.'
   findings.add(
     'error',
     'UNFINISHED_CHANGE',
-    `a password change is unfinished in ${name}${detail}`,
+    new Message(`a password change is unfinished in ${name}`, detail),
     ['To see how far it got, and how to continue:', commandLine('status')],
   )
 }
@@ -113,14 +114,15 @@ function mayLogIn(
       findings.add(
         'note',
         'IN_USE',
-        `another run is changing ${name}, or was interrupted (${lease.holder})`,
+        `another run is changing ${name}, or was interrupted (${foreignText(lease.holder)})`,
       )
     // If a change has stopped the applications, it has probably replaced their password on the
     // HSMs, so a login with that password would fail.
     return !state.document.changing?.stopped
   }
   const otherRun = describeOtherRun(state, now)
-  if (otherRun) findings.add('unknown', 'IN_USE', `no login was tried in ${name}\n${otherRun}`)
+  if (otherRun)
+    findings.add('unknown', 'IN_USE', new Message(`no login was tried in ${name}`, otherRun))
   return otherRun === null
 }
 
@@ -192,7 +194,7 @@ function safeGivenPasswords(
     findings.add(
       'unknown',
       'NOT_CHECKED',
-      `--current-password wasn't tried in ${name}\n${reason}`,
+      new Message(`--current-password wasn't tried in ${name}`, reason),
       hints,
     )
     return false
@@ -240,7 +242,7 @@ function emptyHealth(
 function describeOtherRun({ document }: StoredState, now: number): string | null {
   const lease = unlessExpired(document.lease, now)
   if (lease)
-    return `Another run (${lease.holder}) may be changing the password until ${formatMinute(lease.until)}.`
+    return `Another run (${foreignText(lease.holder)}) may be changing the password until ${formatMinute(lease.until)}.`
   const inFlight = document.changing && unlessExpired(document.inFlight, now)
   return (
     inFlight &&

@@ -1,4 +1,4 @@
-import { type ErrorCode, type Hint, LockstepError, orError } from '../common/errors.js'
+import { type ErrorCode, type Hint, LockstepError, Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
 /**
@@ -32,7 +32,7 @@ export interface Finding {
   /** Null if the finding concerns the whole family. */
   readonly region: RegionName | null
   /** `message` and `next` have the form of an error's message and hints. */
-  readonly message: string
+  readonly message: Message
   readonly next: readonly Hint[]
 }
 
@@ -64,20 +64,15 @@ export class Findings {
   add(
     severity: Finding['severity'],
     code: Finding['code'],
-    message: string,
+    message: string | Message,
     next: readonly Hint[] = [],
   ): void {
-    this.all.push({ code, severity, region: this.region, message, next })
+    this.all.push({ code, severity, region: this.region, message: Message.from(message), next })
   }
 
   /** Adds an error as a finding. By default, its code decides the severity. */
-  addError({ code, message, hints }: LockstepError, severity?: Finding['severity']): void {
-    this.add(
-      severity ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown'),
-      code,
-      message,
-      hints,
-    )
+  addError({ code, text, hints }: LockstepError, severity?: Finding['severity']): void {
+    this.add(severity ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown'), code, text, hints)
   }
 
   /** Runs `work`. If that throws a `LockstepError`, adds it as a finding and returns null. */

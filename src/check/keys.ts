@@ -1,7 +1,8 @@
 import { formatCluster } from '../clusters/cluster.js'
-import { CommandLine, type Hint } from '../common/errors.js'
+import { CommandLine, type Hint, Message } from '../common/errors.js'
 import { userName } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
+import { foreignText } from '../common/printable.js'
 import { counted, shellWord, shortenList } from '../common/text.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
 import type { KeyListing, RegionHealth } from './region-health.js'
@@ -26,7 +27,10 @@ export function checkKeys(health: RegionHealth, all: readonly KeyListing[]): voi
       findings.add(
         'error',
         'KEYS_MISSING',
-        `${user} lacks ${counted(missing.length, 'key')} on ${formatCluster(cluster)}\nOn ${formatCluster(there.cluster)}, it sees ${formatKeys(missing)}.`,
+        new Message(
+          `${user} lacks ${counted(missing.length, 'key')} on ${formatCluster(cluster)}`,
+          `On ${formatCluster(there.cluster)}, it sees ${formatKeys(missing)}.`,
+        ),
         replicationHints(health, missing, there, here),
       )
     }
@@ -106,6 +110,6 @@ function replicationHints(
 
 function formatKeys(keys: readonly TokenKey[]): string {
   return shortenList(
-    keys.map(({ label, reference }) => (label ? JSON.stringify(label) : reference)),
+    keys.map(({ label, reference }) => (label ? `"${foreignText(label)}"` : reference)),
   )
 }

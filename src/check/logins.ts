@@ -1,7 +1,7 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
 import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
-import { type Hint, hasCode, LockstepError, orError } from '../common/errors.js'
+import { type Hint, hasCode, LockstepError, Message, orError } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
@@ -283,10 +283,13 @@ function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,
   { works, refused }: LoginResult,
-): string | null {
+): string | Message | null {
   if (works) return null
   const ids = refused.length > 0 ? refused.map(({ id }) => id) : [cluster.clusterId]
   const refusal = `${shortenList(ids)} (${cluster.region}) refused the password of ${formatUser(user)}`
   if (refused.length > 0) return refusal
-  return `${refusal}\nThat was an earlier login. Failed logins lock a user, so lockstep tries again only if you add --retry.`
+  return new Message(
+    refusal,
+    `That was an earlier login. Failed logins lock a user, so lockstep tries again only if you add --retry.`,
+  )
 }

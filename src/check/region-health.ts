@@ -1,5 +1,5 @@
 import type { Cluster } from '../clusters/cluster.js'
-import type { CommandLine } from '../common/errors.js'
+import type { CommandLine, Message } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
@@ -71,7 +71,7 @@ export interface GivenPasswordResult {
   readonly right: readonly UserListing[]
   readonly wrong: readonly UserListing[]
   /** The message for the finding, or null if all targets accepted the password. */
-  readonly fault: string | null
+  readonly fault: string | Message | null
 }
 
 /** The keys that a user, such as `CU:app_crypto`, sees on one cluster. */

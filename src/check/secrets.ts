@@ -1,5 +1,6 @@
 import type { AwsScope } from '../aws/aws.js'
 import { AwsSecret, type SecretDescription } from '../aws/secret.js'
+import { Message } from '../common/errors.js'
 import { type PasswordSource, parseSecretSource } from '../family/password-source.js'
 import { adminSourcesIn } from '../family/settings.js'
 import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
@@ -53,7 +54,10 @@ function checkLatestPassword(health: RegionHealth, regions: readonly Region[]): 
     findings.add(
       'error',
       'SECRET_CHANGED',
-      `the applications' secret in ${name} has a password that lockstep didn't set\nAnother tool, such as CloudFormation, may have overwritten the secret.`,
+      new Message(
+        `the applications' secret in ${name} has a password that lockstep didn't set`,
+        `Another tool, such as CloudFormation, may have overwritten the secret.`,
+      ),
       byHand
         ? choiceOfPasswordHints(family, byHand.user, history, health.skip)
         : ["To put lockstep's password into the secret:", health.commandLine('repair')],

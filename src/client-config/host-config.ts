@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type output, toDotPath } from 'zod/v4/core'
 import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { readText } from '../common/files.js'
 import { parseJson } from '../common/json.js'
 import type { UtilityName } from '../common/utility.js'
@@ -110,7 +110,7 @@ function parseContent(path: string, text: string): ClientConfig {
       : `${toDotPath(issue.path)}: ${issue.message}`
   throw new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
-    `${path} isn't a valid client config\n${reason}`,
+    new Message(`${path} isn't a valid client config`, reason),
     ['Correct the file, or use a different one.'],
   )
 }

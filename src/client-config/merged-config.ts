@@ -107,7 +107,7 @@ export async function generateConfig(
  * @param utilityPath the family's `utility-path` setting
  */
 export function usageHints(
-  { config, servers }: GeneratedConfig,
+  { config, servers }: Omit<GeneratedConfig, 'warnings'>,
   path: string,
   utilityPath?: string,
 ): Hint[] {

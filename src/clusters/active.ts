@@ -1,4 +1,4 @@
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import type { Skip } from '../common/skip.js'
 import { activeHsms, type Cluster, formatCluster, type Hsm } from './cluster.js'
 
@@ -39,7 +39,10 @@ export function inactiveError({ region }: Cluster, { hsmId, state }: Hsm): Locks
  * by default. Returns null otherwise.
  * Source: AWS CloudHSM User Guide, `troubleshoot-key-availability-check`.
  */
-export function describeSingleHsm(cluster: Cluster): string | null {
+export function describeSingleHsm(cluster: Cluster): Message | null {
   if (activeHsms(cluster).length !== 1) return null
-  return `${formatCluster(cluster)} has only one HSM\nBy default, applications can log in to such a cluster, but can't use its keys. Add a second HSM, or set disable_key_availability_check in the applications' client config.`
+  return new Message(
+    `${formatCluster(cluster)} has only one HSM`,
+    `By default, applications can log in to such a cluster, but can't use its keys. Add a second HSM, or set disable_key_availability_check in the applications' client config.`,
+  )
 }

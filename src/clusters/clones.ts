@@ -1,4 +1,4 @@
-import { CommandLine, LockstepError } from '../common/errors.js'
+import { CommandLine, LockstepError, Message } from '../common/errors.js'
 import { type Cluster, formatCluster } from './cluster.js'
 
 /** This many digits of a fingerprint are enough to compare it by eye. */
@@ -15,7 +15,10 @@ export function requireClones(clusters: readonly Cluster[]): void {
     if (difference === null) continue
     throw new LockstepError(
       'NOT_A_CLONE',
-      `${formatCluster(first)} and ${formatCluster(second)} aren't clones\nThey have ${difference}.`,
+      new Message(
+        `${formatCluster(first)} and ${formatCluster(second)} aren't clones`,
+        `They have ${difference}.`,
+      ),
       ['To see which clusters are clones:', new CommandLine('lockstep clusters list')],
     )
   }

@@ -1,7 +1,7 @@
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { mayBeDisabled } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS, defaultScope, regionsInPartition } from '../aws/regions.js'
-import { CommandLine, hasCode, LockstepError, orError } from '../common/errors.js'
+import { CommandLine, hasCode, LockstepError, type Message, orError } from '../common/errors.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { nearest, shortenList } from '../common/text.js'
@@ -169,11 +169,17 @@ export function requireCluster(
 }
 
 /** Returns one message for each cause, since one policy or route often affects many Regions. */
-export function formatFailures(failures: readonly RegionFailure[]): string[] {
-  const causes = groupBy(failures, ({ region, error }) => error.message.replaceAll(region, ''))
+export function formatFailures(failures: readonly RegionFailure[]): Message[] {
+  const causes = groupBy(failures, ({ region, error }) => {
+    // AWS's words for one cause differ only in the Region that they name.
+    const words = (error.cause as Error | undefined)?.message?.replaceAll(region, '')
+    return `${error.code} ${words ?? error.message}`
+  })
   return [...causes.values()].map(([{ error }, ...others]) => {
-    if (others.length === 0) return error.message
-    return `${error.message}\nThe same happened in ${shortenList(others.map(({ region }) => region))}.`
+    if (others.length === 0) return error.text
+    return error.text.withDetails(
+      `The same happened in ${shortenList(others.map(({ region }) => region))}.`,
+    )
   })
 }
 

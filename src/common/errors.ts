@@ -1,3 +1,7 @@
+import { printable } from './printable.js'
+import { maskPasswords } from './redactor.js'
+import { truncate } from './text.js'
+
 /** The program's exit codes. */
 export const EXIT = {
   done: 0,
@@ -57,7 +61,7 @@ export class CommandLine {
    * empty or false ones are left out.
    */
   constructor(...words: readonly (string | false | undefined)[]) {
-    this.#text = words.filter(Boolean).join(' ')
+    this.#text = printable(words.filter(Boolean).join(' '))
   }
 
   toString(): string {
@@ -78,28 +82,114 @@ export function distinctHints(errors: readonly { readonly hints: readonly Hint[]
   return [...new Map(hints.map((hint) => [String(hint), hint])).values()]
 }
 
+/** Long enough for AWS's denial of access, which names the responsible policy after two ARNs. */
+const MAX_QUOTATION_LENGTH = 600
+/** Longer than any of lockstep's own sentences. */
+const MAX_LINE_LENGTH = 1000
+
 /**
- * Every error that isn't a bug. Neither its message nor its hints may contain a password. The
- * message's first line is a fragment without a full stop; sentences may follow on further lines.
+ * A line that AWS, its utility or a command wrote. It's always shown after a bar, so that it can't
+ * pose as lockstep's advice.
+ */
+export class Quotation {
+  static readonly BAR = '  | '
+  readonly text: string
+
+  constructor(text: string) {
+    const masked = maskPasswords(text, 'others')
+    this.text = printable(truncate(masked.trimEnd(), MAX_QUOTATION_LENGTH))
+  }
+
+  toString(): string {
+    return Quotation.BAR + this.text
+  }
+}
+
+/** A line below the headline of a `Message`. */
+export type Detail = Hint | Quotation
+
+/**
+ * What an error, a finding or a warning says. Each line is an argument of its own: a line break
+ * within one is escaped, whoever wrote it, and passwords are masked.
+ */
+export class Message {
+  readonly headline: string
+  readonly details: readonly Detail[]
+
+  /** @param details the lines below the headline. Empty and false ones are left out. */
+  constructor(headline: string, ...details: readonly (Detail | false)[]) {
+    this.headline = safeLine(headline)
+    this.details = details.flatMap((detail) => (detail ? safeLine(detail) : []))
+  }
+
+  /** Returns a message unchanged, and makes a string the headline of one. */
+  static from(text: string | Message): Message {
+    return typeof text === 'string' ? new Message(text) : text
+  }
+
+  /** Reads what `toJSON` has written to a file. All its details become sentences. */
+  static fromJSON(stored: string): Message {
+    const [headline = '', ...details] = stored.split('\n')
+    return new Message(headline, ...details)
+  }
+
+  /** Returns a copy with these words before the headline. */
+  withPrefix(words: string): Message {
+    return new Message(words + this.headline, ...this.details)
+  }
+
+  /** Returns a copy with more lines at the end. */
+  withDetails(...details: readonly Detail[]): Message {
+    return new Message(this.headline, ...this.details, ...details)
+  }
+
+  toString(): string {
+    const details = this.details.map((line) => (line instanceof CommandLine ? `  ${line}` : line))
+    return [this.headline, ...details].join('\n')
+  }
+
+  toJSON(): string {
+    return this.toString()
+  }
+}
+
+/** Masks, shortens and escapes a sentence. A command stays whole, or it couldn't be pasted. */
+function safeLine<Line extends Detail>(line: Line): Line | string {
+  if (typeof line !== 'string') return line
+  return printable(truncate(maskPasswords(line, 'lockstep'), MAX_LINE_LENGTH))
+}
+
+/**
+ * Every error that isn't a bug. Its headline is a fragment without a full stop, and its details are
+ * sentences or quotations.
  */
 export class LockstepError extends Error {
   override readonly name: string = 'LockstepError'
+  /** The lines of `message`. Use them instead of that string, which is only for JSON. */
+  readonly text: Message
+  readonly hints: readonly Hint[]
 
-  /** @param hints what a person can do about it */
+  /**
+   * @param text a string if the headline is all there is to say
+   * @param hints what a person can do about it
+   */
   constructor(
     readonly code: ErrorCode,
-    message: string,
-    readonly hints: readonly Hint[] = [],
+    text: string | Message,
+    hints: readonly Hint[] = [],
     cause?: unknown,
   ) {
-    super(message, { cause })
+    const message = Message.from(text)
+    super(String(message), { cause })
+    this.text = message
+    this.hints = hints.map(safeLine)
   }
 
   /** Returns a copy of this error, of the same class, with more hints appended. */
   withHints(...hints: Hint[]): this {
-    const copy = new LockstepError(this.code, this.message, [], this.cause)
+    const copy = new LockstepError(this.code, this.text, [], this.cause)
     Object.setPrototypeOf(copy, Object.getPrototypeOf(this))
-    return Object.assign(copy, this, { hints: [...this.hints, ...hints] })
+    return Object.assign(copy, this, { hints: [...this.hints, ...hints.map(safeLine)] })
   }
 
   toJSON(): Pick<LockstepError, 'code' | 'message' | 'hints'> {

@@ -1,4 +1,4 @@
-import type { CommandLine, ErrorCode, Hint } from './errors.js'
+import type { CommandLine, ErrorCode, Hint, Message } from './errors.js'
 import type { ClusterId, HsmId, RegionName } from './ids.js'
 import type { Secret } from './secret.js'
 
@@ -81,8 +81,8 @@ export interface UserOnHsms {
 }
 
 /**
- * An event that a run reports to its `Operator`. Events are plain JSON without passwords, and their
- * times are ISO 8601 in UTC.
+ * An event that a run reports to its `Operator`. Events can be written as JSON, have no
+ * passwords, and their times are ISO 8601 in UTC.
  */
 export type RunEvent =
   /** `stage` counts from 1, and `later` has the Regions of the stages after it. */
@@ -93,7 +93,7 @@ export type RunEvent =
       readonly later: readonly (readonly RegionName[])[]
     }
   /** The stage has failed with this error. The steps that follow bring the old password back. */
-  | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: string }
+  | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: Message }
   /** Not reported for a stage that fails, unless the stage was undone. */
   | { readonly type: 'stage-ended'; readonly undone: boolean }
   /** A step that fails has no `step-ended`. */
@@ -114,7 +114,7 @@ export type RunEvent =
   /** Signatures are needed. `message` says whose and for what, and `next` says what to do. */
   | {
       readonly type: 'signatures-needed'
-      readonly message: string
+      readonly message: Message
       readonly next: readonly Hint[]
     }
-  | { readonly type: 'warning'; readonly message: string }
+  | { readonly type: 'warning'; readonly message: string | Message }

@@ -1,5 +1,11 @@
-/** Control characters, invisible and bidirectional formatting characters, and lone surrogates. */
-const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/gu
+import { maskPasswords } from './redactor.js'
+import { truncate } from './text.js'
+
+/**
+ * Control characters, invisible and bidirectional formatting characters, lone surrogates, and
+ * characters that only look like a space, with which a text could indent itself.
+ */
+const UNPRINTABLE = /(?! )[\p{Cc}\p{Cf}\p{Z}\p{Co}\p{Cs}\u115f\u1160\u2800\u3164\uffa0]/gu
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
 /**
@@ -10,7 +16,17 @@ export function printable(text: string): string {
   return text.replace(UNPRINTABLE, (character) => SHORT[character] ?? escaped(character))
 }
 
-/** Works like `printable`, but keeps the line breaks. */
+/**
+ * Prepares free text that others wrote, such as a lease's holder or a secret's key, for use within
+ * a sentence or a table: one line of limited length, without passwords and without padding.
+ */
+export function foreignText(text: string, length = 200): string {
+  // Mask first, because a password that has been cut or escaped can't be found any more.
+  const masked = maskPasswords(text, 'others')
+  return printable(truncate(masked.replace(/ +/g, ' ').trim(), length))
+}
+
+/** Works like `printable`, but keeps the line breaks. It's for whole documents, not for screens. */
 export function printableLines(text: string): string {
   return text.split('\n').map(printable).join('\n')
 }

@@ -1,10 +1,56 @@
+import { cached } from './maps.js'
+
+/** The shortest password that an HSM accepts. */
+const SHORTEST = 7
+/** A longer secret is a document, such as a state. Its passwords are remembered one by one. */
+const LONGEST = 256
+
+/**
+ * Matches a password that could also be one of lockstep's own words or names, such as `password` or
+ * `eu-west-1`. Masking it in lockstep's sentences would show every reader what it is.
+ */
+const ORDINARY = /^[A-Z]?[a-z\d _./-]+$/
+
+/** Every password that this process has read or generated, in all its encodings. */
+const known = new Set<string>()
+/** The lengths of the `known` texts by their first characters, so that one pass finds them all. */
+const lengthsByStart = new Map<string, Set<number>>()
+
+/** Makes `maskPasswords` find this password from now on. Every `Secret` calls this. */
+export function rememberPassword(password: string): void {
+  if (password.length < SHORTEST || password.length > LONGEST || known.has(password)) return
+  for (const form of encodingsOf(password)) {
+    known.add(form)
+    cached(lengthsByStart, form.slice(0, SHORTEST), () => new Set<number>()).add(form.length)
+  }
+}
+
+/**
+ * Replaces every password that this process knows with `[secret]`.
+ * @param author who wrote the text. In lockstep's own sentences, `ORDINARY` passwords stay.
+ */
+export function maskPasswords(text: string, author: 'lockstep' | 'others'): string {
+  const found: Span[] = []
+  for (let from = 0; from + SHORTEST <= text.length; from += 1) {
+    for (const length of lengthsByStart.get(text.slice(from, from + SHORTEST)) ?? []) {
+      const piece = text.slice(from, from + length)
+      if (known.has(piece) && (author === 'others' || !ORDINARY.test(piece)))
+        found.push({ from, to: from + length })
+    }
+  }
+  return withSpansMasked(text, found)
+}
+
 /**
  * Any run of this many characters from a secret is redacted too, because a program may truncate its
  * echo of the secret, or wrap it across lines.
  */
 const PIECE = 8
 
-/** Removes passwords from another program's output before it's shown. */
+/**
+ * Removes passwords from the output of a program that lockstep has given them to. Unlike
+ * `maskPasswords`, it also finds their pieces.
+ */
 export class Redactor {
   readonly #pieces = new Set<string>()
 
@@ -22,21 +68,13 @@ export class Redactor {
   }
 
   redact(text: string): string {
-    const found: { from: number; to: number }[] = []
+    const found: Span[] = []
     for (const piece of this.#pieces) {
       for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
         found.push({ from: at, to: at + piece.length })
       }
     }
-    if (found.length === 0) return text
-    let result = ''
-    let end = 0
-    // Overlapping pieces become a single `[secret]`.
-    for (const { from, to } of found.sort((a, b) => a.from - b.from)) {
-      if (from >= end) result += `${text.slice(end, from)}[secret]`
-      end = Math.max(end, to)
-    }
-    return result + text.slice(end)
+    return withSpansMasked(text, found)
   }
 }
 
@@ -54,8 +92,31 @@ export function encodingsOf(password: string): string[] {
   })
   return [
     password,
-    JSON.stringify(password).slice(1, -1),
-    encodeURIComponent(password),
+    inJson(password),
+    // A secret's text is JSON, and the request that carries it is JSON again.
+    inJson(inJson(password)),
+    // The detour through bytes replaces a lone surrogate, at which the encoding would throw.
+    encodeURIComponent(Buffer.from(password).toString()),
     ...inBase64,
   ]
+}
+
+function inJson(text: string): string {
+  return JSON.stringify(text).slice(1, -1)
+}
+
+interface Span {
+  readonly from: number
+  readonly to: number
+}
+
+/** Replaces parts of a text with `[secret]`. Parts that overlap become a single one. */
+function withSpansMasked(text: string, spans: readonly Span[]): string {
+  let result = ''
+  let end = 0
+  for (const { from, to } of spans.toSorted((a, b) => a.from - b.from)) {
+    if (from >= end) result += `${text.slice(end, from)}[secret]`
+    end = Math.max(end, to)
+  }
+  return result + text.slice(end)
 }

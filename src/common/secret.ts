@@ -1,15 +1,18 @@
 import { inspect } from 'node:util'
+import { rememberPassword } from './redactor.js'
 
 const SHOWN = '[secret]'
 
 /**
  * A password that can't be printed by accident: text, JSON and `util.inspect` all show `[secret]`.
+ * From its creation on, it's also masked in every `Message`.
  */
 export class Secret {
   readonly #value: string
 
   constructor(value: string) {
     this.#value = value
+    rememberPassword(value)
   }
 
   /** Returns the plain text, which must never reach argv, the screen, a log or an error. */

@@ -22,7 +22,7 @@ import { formatUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
-import { counted, firstLine } from '../common/text.js'
+import { counted } from '../common/text.js'
 import { UTILITIES, type UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
@@ -59,7 +59,7 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   // Remove duplicates. Clusters share their certificate files and their admin's secret, and every
   // session reports a faulty file again.
   const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]
-  const alike = groupBy(all, ({ region, message }) => `${region} ${firstLine(message)}`)
+  const alike = groupBy(all, ({ region, message }) => `${region} ${message.headline}`)
   return {
     checks: [...alike.values()].map(([first]) => first),
     next: [
@@ -137,7 +137,7 @@ async function diagnoseClusters(
   const promptCheck = client.requirePasswordPrompt?.(reached.target, family.operator.signal)
   const fault = promptCheck && (await orError(promptCheck))
   return [
-    { ...installed, ...fault?.toJSON() },
+    fault ? failedCheck('utility', null, fault) : installed,
     ...checks,
     await runCheck('users', null, checkUsers(family, listings)),
   ]

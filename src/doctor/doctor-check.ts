@@ -1,4 +1,4 @@
-import { type ErrorCode, type Hint, LockstepError, orError } from '../common/errors.js'
+import { type ErrorCode, type Hint, LockstepError, Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
 /** The result of one of `doctor`'s checks. */
@@ -21,7 +21,7 @@ export interface DoctorCheck {
    * False if `doctor` had no way to check this. A null `code` then doesn't mean that all is well.
    */
   readonly checked: boolean
-  readonly message: string
+  readonly message: Message
   readonly hints: readonly Hint[]
 }
 
@@ -52,7 +52,7 @@ export async function runCheck(
     region,
     code: null,
     checked,
-    message: checked ? outcome : outcome.unchecked,
+    message: new Message(checked ? outcome : outcome.unchecked),
     hints: [],
   }
 }
@@ -61,8 +61,8 @@ export async function runCheck(
 export function failedCheck(
   topic: DoctorCheck['topic'],
   region: RegionName | null,
-  error: LockstepError,
+  { code, text, hints }: LockstepError,
 ): DoctorCheck {
-  const where = HOST_FAULTS.includes(error.code) ? null : region
-  return { topic, region: where, checked: true, ...error.toJSON() }
+  const where = HOST_FAULTS.includes(code) ? null : region
+  return { topic, region: where, checked: true, code, message: text, hints }
 }

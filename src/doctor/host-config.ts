@@ -51,7 +51,7 @@ async function checkCertificates(
   const fault = findCertificateFault(certificates, cluster, now)
   // An unreadable file may be fine, because the utility may run through a wrapper with sudo. If the
   // utility can't read the file either, the session's error will name it.
-  if (errnoOf(fault) === 'EACCES') return { unchecked: `this account ${fault?.message}` }
+  if (errnoOf(fault) === 'EACCES') return { unchecked: `this account ${fault?.text.headline}` }
   if (fault !== null) throw fault
   const { caFile } = certificates
   const expiry = readExpiry(caFile, cluster)

@@ -69,7 +69,7 @@ async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...C
   const errors = answers.filter((answer) => answer instanceof LockstepError)
   const [first, ...others] = withoutErrors(answers).flat()
   if (first === undefined) throw errors[0]
-  for (const { message } of errors) operator.report({ type: 'warning', message })
+  for (const { text } of errors) operator.report({ type: 'warning', message: text })
   return [first, ...others]
 }
 

@@ -123,7 +123,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
   for (const failure of formatFailures(discovery.failures)) {
     named.operator.report({
       type: 'warning',
-      message: `The search may have missed some clones: ${failure}`,
+      message: failure.withPrefix('The search may have missed some clones: '),
     })
   }
   const source = found[0] ?? requireOnlySource(discovery)

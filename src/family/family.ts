@@ -6,7 +6,7 @@ import { chooseUtility } from '../client-config/installation.js'
 import { type Cluster, formatCluster } from '../clusters/cluster.js'
 import { describeClusters } from '../clusters/describe.js'
 import { type Clock, systemClock } from '../common/clock.js'
-import { CommandLine, hasCode, LockstepError } from '../common/errors.js'
+import { CommandLine, hasCode, LockstepError, Message, Quotation } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
@@ -268,9 +268,14 @@ export class OpenFamily {
         output: 'stderr',
       })
       if (error === null) continue
-      // Bash's further lines quote the hook, which may contain a token.
-      const reason = firstLine(output.toString()) || error
-      throw new LockstepError('SETTINGS_INVALID', `Bash can't read the hook ${name}\n${reason}`)
+      // Bash's further lines quote the hook, and its first line may quote a word of it. Either may
+      // be a password that lockstep hasn't read yet.
+      const words = firstLine(output.toString()).replace(/`.{7,}/, '...')
+      const reason = words === '' ? error : new Quotation(words)
+      throw new LockstepError(
+        'SETTINGS_INVALID',
+        new Message(`Bash can't read the hook ${name}`, reason),
+      )
     }
   }
 

@@ -199,7 +199,7 @@ async function readPasswordFile(
   options: ReadOptions,
 ): Promise<string> {
   const text = await readText(path).catch((error: LockstepError) => {
-    throw unreadable(options, error.message)
+    throw unreadable(options, error.text.headline)
   })
   // The check fails for a pipe, which has no real path. That needs no warning.
   if (await isExposed(path).catch(() => false)) {

@@ -1,6 +1,6 @@
 // The rules for when `syncUser` and `user replicate` can copy a user. `users sync` and the advice
 // that suggests it share these rules.
-import { LockstepError, tryOrNull } from '../common/errors.js'
+import { LockstepError, Message, tryOrNull } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser } from '../common/hsm-user.js'
 import type { UtilityName } from '../common/utility.js'
 import { capabilitiesOf } from './capabilities.js'
@@ -68,7 +68,7 @@ function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
     : `Its ID is ${findUser(users, row)?.userId} there, and ${row.userId} at the source.`
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
-    `syncUser can't copy ${formatUser(row)} to ${formatTarget(target)}\n${reason}`,
+    new Message(`syncUser can't copy ${formatUser(row)} to ${formatTarget(target)}`, reason),
     [
       'Name other HSMs with --to. Or list the user in lockstep.yaml and rotate it, which works by name.',
     ],

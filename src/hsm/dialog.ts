@@ -1,8 +1,8 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
 import pLimit from 'p-limit'
 import { PORTS } from '../client-config/installation.js'
+import { Quotation } from '../common/errors.js'
 import { Secret } from '../common/secret.js'
-import { truncate } from '../common/text.js'
 import { announceWait, isBusyResult, retryWhileBusy } from './busy.js'
 import {
   type ClientOptions,
@@ -67,7 +67,6 @@ export type WaitingFor = (output: string) => readonly Target[]
  * ends the wait, even for a login or a write. A third of the timeout applies if that is shorter.
  */
 export const SILENT_AFTER_MS = 10_000
-const MAX_DETAIL = 2_000
 const QUIT_MS = 5_000
 /**
  * The pause between a password prompt and typing the password. A program may print the prompt first
@@ -229,9 +228,11 @@ export class Dialog<Name extends string> {
     const needsOutput =
       kind === 'not-understood' || (kind === 'disconnected' && this.driver.hasEnded)
     const printed = needsOutput ? this.driver.lastLines() : []
-    const lines = [detail, ...printed, ...(this.options.logLines?.() ?? [])]
-    const shown = this.driver.redact(lines.join('\n'))
-    return new HsmFailure(kind, truncate(shown, MAX_DETAIL), locationAmong(suspects))
+    const logged = (this.options.logLines?.() ?? []).map(
+      (line) => new Quotation(this.driver.redact(line)),
+    )
+    const details = [this.driver.redact(detail), ...printed, ...logged]
+    return new HsmFailure(kind, details, locationAmong(suspects))
   }
 
   /** Returns an `unreachable` failure if an HSM of these targets doesn't accept connections. */
@@ -322,7 +323,7 @@ export class Dialog<Name extends string> {
   }
 
   #interrupted(): HsmFailure {
-    return new HsmFailure('interrupted', '', locationAmong(this.#targets))
+    return new HsmFailure('interrupted', [], locationAmong(this.#targets))
   }
 
   #interrupt(failure: HsmFailure): void {

@@ -3,7 +3,7 @@
 import type { ZodType } from 'zod'
 import type { Installation } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
-import { type ErrorCode, LockstepError } from '../common/errors.js'
+import { type Detail, type ErrorCode, LockstepError, Message } from '../common/errors.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
@@ -332,17 +332,17 @@ export class HsmFailure extends LockstepError {
   override readonly name = 'HsmFailure'
 
   /**
-   * @param detail what was seen, without passwords. It follows the message's first line.
+   * @param details what was seen
    * @param where the cluster, and only those HSMs that are known to be at fault, which may be none
    */
   constructor(
     readonly kind: HsmFailureKind,
-    readonly detail: string,
+    details: readonly Detail[],
     readonly where: HsmLocation,
     hints = HINTS[kind] ?? [],
   ) {
     const [code, words] = FAILURES[kind]
-    super(code, `${words} ${formatLocation(where)}\n${detail}`.trimEnd(), hints)
+    super(code, new Message(`${words} ${formatLocation(where)}`, ...details), hints)
   }
 }
 

@@ -65,7 +65,7 @@ export async function findUnreachable(
   const cluster = listed.find(({ clusterId }) => clusterId === first.clusterId)
   return new HsmFailure(
     'unreachable',
-    own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`).join('\n'),
+    own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`),
     locationOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
     [
       hasRoute
@@ -106,7 +106,7 @@ export function explainFailedStart(
     const cluster = options.listed().find((listed) => listed.clusterId === clusterId)
     const fault = findCertificateFault(entry, cluster, Date.now())
     if (fault === null) continue
-    return new LockstepError(fault.code, `${fault.message}\n${error.detail}`, [
+    return new LockstepError(fault.code, fault.text.withDetails(...error.text.details), [
       ...fault.hints,
       ...error.hints,
     ])
@@ -133,7 +133,7 @@ function requireOwnAddresses(target: RoutedTarget, { utility, listed }: ClientOp
     if (other === undefined) continue
     throw new HsmFailure(
       'shared-address',
-      `${formatCluster(other)} also has an HSM at ${address}.`,
+      [`${formatCluster(other)} also has an HSM at ${address}.`],
       locationOf(target),
       [
         'Replace one of the two HSMs, so that it gets another address.',

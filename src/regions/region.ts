@@ -1,5 +1,5 @@
 import type { Cluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError, orError, withoutErrors } from '../common/errors.js'
+import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -79,7 +79,7 @@ export function damageError(
 
   return new LockstepError(
     'STATE_UNUSABLE',
-    `the ${family.stateName} in ${region} is damaged\n${damage}`,
+    new Message(`the ${family.stateName} in ${region} is damaged`, damage),
     [
       "To rebuild it from the other Regions' states:",
       family.repairCommand(Skip.NOTHING, '--take-over'),

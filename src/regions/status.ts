@@ -1,8 +1,9 @@
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
-import { type ErrorCode, type Hint, LockstepError } from '../common/errors.js'
+import { type Hint, LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import { foreignText } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
@@ -99,7 +100,7 @@ export interface RegionStatus {
    */
   readonly stopped: boolean
   /** The code of the error that paused the change in this Region, if any. */
-  readonly pausedBy: ErrorCode | null
+  readonly pausedBy: string | null
   /** The lease, which is a run's lock on the Region. Null if there is none, or it has expired. */
   readonly inUse: { readonly holder: string; readonly until: string } | null
   readonly clusters: readonly ClusterStatus[]
@@ -171,7 +172,13 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
     regions,
     history: history.decisions.map(({ at, kind, generation, by, reason = null }) => {
       const adoptedAt = generationById(history, generation)?.createdAt ?? null
-      return { at: at === BEFORE_ALL ? adoptedAt : at, kind, generation, by, reason }
+      return {
+        at: at === BEFORE_ALL ? adoptedAt : at,
+        kind,
+        generation,
+        by: foreignText(by),
+        reason: reason && foreignText(reason),
+      }
     }),
     next: nextSteps({ family, allRegions, skip }, needOf(state, regions, wanted?.id, skip)),
   }
@@ -222,14 +229,15 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
   const { settings, clock } = family
   const { document } = region.state
   if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
+  const lease = unlessExpired(document.lease, clock.now())
   return {
     region: region.name,
     state: regionState(settings, region, history),
     error: null,
     serves: describeServed(settings, region, history),
     stopped: document.changing?.stopped ?? false,
-    pausedBy: document.changing?.error ?? null,
-    inUse: unlessExpired(document.lease, clock.now()),
+    pausedBy: document.changing?.error ? foreignText(document.changing.error) : null,
+    inUse: lease && { holder: foreignText(lease.holder), until: lease.until },
     clusters: settings.members.flatMap((member) => {
       const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []

@@ -17,6 +17,7 @@ import {
   parseSettings,
   readSettingsFile,
   SETTINGS_FILE,
+  SettingsMistake,
 } from '../family/yaml/settings-file.js'
 
 /** What `init` has written. */
@@ -154,8 +155,8 @@ function requireUsable(text: string, path: string, { name, users }: NewFamily): 
     if (users.length > 0) file.family(name)
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
-    const mistake = error.message.replace(/^.*?, line \d+: /, '')
-    throw new LockstepError(error.code, `can't add ${name} to ${path}: ${mistake}`, [
+    const mistake = error instanceof SettingsMistake ? error.mistake : error.text
+    throw new LockstepError(error.code, mistake.withPrefix(`can't add ${name} to ${path}: `), [
       'Choose another --user or --cluster, or add the family by hand.',
     ])
   }

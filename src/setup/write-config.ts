@@ -12,7 +12,7 @@ import { chooseUtility, type Installation } from '../client-config/installation.
 import { type GeneratedConfig, generateConfig } from '../client-config/merged-config.js'
 import { describeSingleHsm } from '../clusters/active.js'
 import { formatCluster } from '../clusters/cluster.js'
-import { CommandLine, throwIfInterrupted } from '../common/errors.js'
+import { CommandLine, type Message, throwIfInterrupted } from '../common/errors.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../common/files.js'
 import { Skip } from '../common/skip.js'
 import { shellWord } from '../common/text.js'
@@ -36,7 +36,8 @@ export interface ConfigRequest {
 }
 
 /** The merged client config, and what happened to the `out` file. */
-export interface ConfigResult extends GeneratedConfig {
+export interface ConfigResult extends Omit<GeneratedConfig, 'warnings'> {
+  readonly warnings: readonly (string | Message)[]
   /**
    * The path of the client config that supplied the certificates. Null if AWS's defaults were used.
    */
@@ -86,7 +87,7 @@ async function generate(
   from: OpenFamily | NamedClusters,
   { base: basePath, utility: flag, skip = Skip.NOTHING }: ConfigRequest,
   existing: HostConfig | null,
-): Promise<GeneratedConfig & Pick<ConfigResult, 'base'>> {
+): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {
   const named = basePath ? parseHostConfig(basePath, await readText(basePath)) : existing
   const { clusters, cold, omitted, listed } = await chooseClusters(from, skip)
 

@@ -53,7 +53,7 @@ export class FileKey {
       if (!(result instanceof LockstepError)) return result
       const isMistyped = this.person !== undefined && result.code === 'PASSWORD_UNUSABLE'
       if (!isMistyped || tries === TRIES_AT_A_PROMPT) throw result
-      this.person.report({ type: 'warning', message: `${result.message}. Try again.` })
+      this.person.report({ type: 'warning', message: `${result.text.headline}. Try again.` })
     }
   }
 

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit'
 import type { Clock } from '../common/clock.js'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { StateBackend, Version } from './backend.js'
 import { copyState, emptyState, formatState, parseState, type RegionState } from './document.js'
@@ -51,7 +51,10 @@ export class StoredState {
     return this.#write(change, ({ text }) => {
       const state = parseState(text, this.clock.now())
       if (typeof state !== 'string') return state
-      throw new LockstepError('STATE_UNUSABLE', `the state in ${this.region} is damaged\n${state}`)
+      throw new LockstepError(
+        'STATE_UNUSABLE',
+        new Message(`the state in ${this.region} is damaged`, state),
+      )
     })
   }
 

@@ -2,7 +2,14 @@ import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { stripVTControlCharacters } from 'node:util'
 import { isoTime } from '../common/clock.js'
-import { EXIT, LockstepError, orError, tryOrNull, withoutErrors } from '../common/errors.js'
+import {
+  EXIT,
+  LockstepError,
+  Message,
+  orError,
+  tryOrNull,
+  withoutErrors,
+} from '../common/errors.js'
 import { readText } from '../common/files.js'
 import { parseJson } from '../common/json.js'
 import { cached } from '../common/maps.js'
@@ -104,7 +111,9 @@ export abstract class DrillCommand extends ChangeCommand {
       // These events would add nothing: the start of the next step shows that a step has ended, and
       // the login behind each `verified` has an event of its own.
       if (event.type === 'step-ended' || event.type === 'verified') return
-      const line = progress.logLine(event, true) ?? ('message' in event ? event.message : null)
+      const line =
+        progress.logLine(event, true) ??
+        ('message' in event ? String(Message.from(event.message)) : null)
       if (line !== null) this.recordStep(family, line.replace(/^- /, ''))
     })
   }

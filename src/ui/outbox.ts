@@ -18,7 +18,7 @@ export class Outbox {
   ) {
     operator.on('event', (event) => {
       if (event.type !== 'signatures-needed') return
-      const lines = [event.message, ...renderHints(event.next)]
+      const lines = [String(event.message), ...renderHints(event.next)]
       this.send({ outcome: event.type, code: null, lines }, event.family)
     })
   }

@@ -40,7 +40,7 @@ export async function openLogFile(path: string, operator: Operator): Promise<Log
         if (!hasFailed) writeFileSync(fd, text)
       } catch (error) {
         hasFailed = true
-        operator.report({ type: 'warning', message: fileError(error, 'write', path).message })
+        operator.report({ type: 'warning', message: fileError(error, 'write', path).text })
       }
     },
     close: () => closeSync(fd),

@@ -1,6 +1,7 @@
+import type { Message } from '../common/errors.js'
 import type { RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
 import { printable } from '../common/printable.js'
-import { firstLine, formatDuration, formatList } from '../common/text.js'
+import { formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
 import { marks } from './style.js'
 
@@ -234,8 +235,8 @@ function titlesOf(stages: readonly (readonly string[])[], first = 1): string[] {
   )
 }
 
-function describeUndo(reason: string): string {
-  return printable(`Undoing this stage: ${firstLine(reason)}`)
+function describeUndo(reason: Message): string {
+  return printable(`Undoing this stage: ${reason.headline}`)
 }
 
 function describeWait(what: string, until: number): string {

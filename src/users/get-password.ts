@@ -1,6 +1,6 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
-import { LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, Message, Quotation, throwIfInterrupted } from '../common/errors.js'
 import { resolvePath, writeFileAtomically } from '../common/files.js'
 import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -9,7 +9,7 @@ import { plainText } from '../common/printable.js'
 import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
-import { formatList, linesOf, shortenList, truncate } from '../common/text.js'
+import { formatList, linesOf, shortenList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { requireAdmins } from '../regions/logins/admin-state.js'
@@ -23,7 +23,6 @@ const READ_LAG_MS = 5000
 
 /** How much of a failed command's stderr is quoted in the error message. */
 const SHOWN_LINES = 20
-const SHOWN_COLUMNS = 500
 
 /**
  * Which password to get. The default is the one that applications in the source's Region were last
@@ -118,19 +117,19 @@ export async function deliverPassword(
   const variables = { LOCKSTEP_USERNAME: user.name, CLOUDHSM_PIN: undefined }
   const { error, output } = await runShell(to.value, { input, variables, signal, output: 'stderr' })
   if (error === null) return
-  const lines = [`the command of --to ${error}`, ...quoteErrorOutput(output, password)]
-  throw new LockstepError('HOOK_FAILED', lines.join('\n'))
+  const message = new Message(`the command of --to ${error}`, ...quoteErrorOutput(output, password))
+  throw new LockstepError('HOOK_FAILED', message)
 }
 
 /**
  * Returns the last lines of a command's error output, with the password redacted. Encoded forms are
  * redacted too, because kubectl, for example, would show the password in base64.
  */
-function quoteErrorOutput(output: Buffer, password: Secret): string[] {
+function quoteErrorOutput(output: Buffer, password: Secret): Quotation[] {
   const redactor = new Redactor()
   for (const form of encodingsOf(password.reveal())) redactor.add(form)
   const lines = linesOf(redactor.redact(plainText(output.toString())))
-  return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, SHOWN_COLUMNS)}`)
+  return lines.slice(-SHOWN_LINES).map((line) => new Quotation(line))
 }
 
 /**

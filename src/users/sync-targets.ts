@@ -3,7 +3,7 @@
 import { LOCATIONS } from '../client-config/installation.js'
 import { requireActive } from '../clusters/active.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.js'
-import { CommandLine, type Hint, LockstepError } from '../common/errors.js'
+import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { looksLikeLocation } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
@@ -66,10 +66,14 @@ function findServer({ utility, host, targets, commandLine }: OpenClones, serverI
     reason = `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
   else if (host.servers.length > 0)
     reason = `The server IDs of ${host.path} go from 0 to ${host.servers.length - 1}.`
-  throw new LockstepError('USAGE', `can't tell which HSM is server ${serverId}\n${reason}`, [
-    `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
-    commandLine('config generate', '--out merged.cfg'),
-  ])
+  throw new LockstepError(
+    'USAGE',
+    new Message(`can't tell which HSM is server ${serverId}`, reason),
+    [
+      `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
+      commandLine('config generate', '--out merged.cfg'),
+    ],
+  )
 }
 
 /**

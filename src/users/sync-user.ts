@@ -4,7 +4,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
 import { serverIdOf } from '../client-config/host-config.js'
-import { type Hint, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import {
+  type Hint,
+  LockstepError,
+  Message,
+  orError,
+  Quotation,
+  throwIfInterrupted,
+} from '../common/errors.js'
 import {
   formatUser,
   type HsmUser,
@@ -263,19 +270,19 @@ async function replicate(
     })
     const failure = `${formatLocation(where)} didn't confirm ${formatUser(user)}`
     if (answer.kind === 'refused' && answer.reason === 'user-logged-in') {
-      throw new LockstepError('USER_LOGGED_IN', `${failure}\n${answer.text}`, [
+      throw new LockstepError('USER_LOGGED_IN', new Message(failure, new Quotation(answer.text)), [
         'Stop the applications that are logged in as this user.',
       ])
     }
     if (answer.kind !== 'done') {
-      throw new LockstepError('WRITE_FAILED', `${failure}\n${answer.text}`, [
+      throw new LockstepError('WRITE_FAILED', new Message(failure, new Quotation(answer.text)), [
         'To go on without it, name the other places with --to.',
       ])
     }
     if (lacksUser(await session.listUsers(target), user)) {
       throw new LockstepError(
         'WRITE_FAILED',
-        `${failure}\nThe utility reported success, but doesn't list the user.`,
+        new Message(failure, `The utility reported success, but doesn't list the user.`),
       )
     }
     sent[target.id] = 'confirmed'

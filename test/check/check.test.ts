@@ -327,7 +327,7 @@ describe('readiness', () => {
       clusters: [{ ...SOURCE, unlisted: true }, STANDBY],
       settings: { searchRegions: [EU] },
     })
-    expect((await check(world)).findings).toContainEqual(
+    expect(JSON.parse(JSON.stringify((await check(world)).findings))).toContainEqual(
       expect.objectContaining({ severity: 'note', message: expect.stringContaining(A) }),
     )
   })

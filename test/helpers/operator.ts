@@ -18,7 +18,7 @@ export class RecordingOperator implements Operator {
   }
 
   get warnings(): string[] {
-    return this.events.flatMap((event) => (event.type === 'warning' ? [event.message] : []))
+    return this.events.flatMap((event) => (event.type === 'warning' ? [String(event.message)] : []))
   }
 
   /** Acts as the first Ctrl-C. */

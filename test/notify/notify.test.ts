@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
 import { type Clock, systemClock } from '../../src/common/clock.js'
-import { CommandLine } from '../../src/common/errors.js'
+import { CommandLine, Message } from '../../src/common/errors.js'
 import { openFamily } from '../../src/family/family.js'
 import type { FamilySettings } from '../../src/family/settings.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
@@ -133,7 +133,12 @@ test('only the family whose approvers must sign is notified of that', async () =
   for (const name of ['payments', 'billing'])
     outbox.addFamily(openFamily({ ...settings, name }, operator), [])
   const next = [new CommandLine('lockstep approve requests')]
-  operator.emit('event', { family: 'billing', type: 'signatures-needed', message: 'Sign.', next })
+  operator.emit('event', {
+    family: 'billing',
+    type: 'signatures-needed',
+    message: new Message('Sign.'),
+    next,
+  })
   await outbox.flush()
   expect(posted).toMatchObject([
     { family: 'billing', outcome: 'signatures-needed', text: expect.stringContaining('approve') },

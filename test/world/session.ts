@@ -260,7 +260,7 @@ export class MemorySession implements UtilitySession {
     const missing = listed.filter((id) => !reached.some(({ hsmId }) => hsmId === id))
     if (missing.length > 0) {
       const where = { ...locationOf(target), hsmIds: missing }
-      throw new HsmFailure('unreachable', `can't reach ${missing[0]} (${target.region})`, where)
+      throw new HsmFailure('unreachable', [`can't reach ${missing[0]} (${target.region})`], where)
     }
     if (reached.length > listed.length + target.ignored.length)
       throw failure('hsms-changed', target)
@@ -361,5 +361,5 @@ function noted(call: Call, answer: CommandResult): CommandResult {
 }
 
 function failure(kind: HsmFailureKind, target: Target): HsmFailure {
-  return new HsmFailure(kind, `the session with ${target.id} broke: ${kind}`, locationOf(target))
+  return new HsmFailure(kind, [`the session with ${target.id} broke: ${kind}`], locationOf(target))
 }

@@ -1,7 +1,9 @@
 // Finds the mistakes in lockstep.yaml that the schema can't: keys that contradict each other, and
 // secrets, folders or HSM users that are used for two purposes.
+
 import { accountOf, parseArn } from '../../aws/arn.js'
 import type { Identity } from '../../aws/aws.js'
+import { Message } from '../../common/errors.js'
 import { sameName } from '../../common/hsm-user.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { parseSecretSource } from '../password-source.js'
@@ -11,7 +13,7 @@ import type { FamilyEntry } from './schema.js'
 /** A key whose value is well-formed, but doesn't fit the other settings. */
 interface Conflict {
   readonly key: keyof FamilyEntry
-  readonly message: string
+  readonly message: string | Message
 }
 
 /**
@@ -100,8 +102,10 @@ function findHookMistake({ hooks }: FamilySettings): Conflict | null {
   if (hooks['before-change'] === undefined || hooks['after-change']?.trim()) return null
   return {
     key: 'before-change',
-    message:
-      'before-change needs after-change\nWithout it, a rotation would stop the applications in every Region, and start none again. To stop and start them by hand, remove before-change, and rotate with --pause-before.',
+    message: new Message(
+      'before-change needs after-change',
+      'Without it, a rotation would stop the applications in every Region, and start none again. To stop and start them by hand, remove before-change, and rotate with --pause-before.',
+    ),
   }
 }
 
@@ -141,10 +145,10 @@ function findCollision(family: FamilySettings, all: readonly FamilySettings[]): 
 
 function describeCollision(own: Use, use: Use, other: FamilySettings | null): Conflict {
   const otherKey = other ? `${use.key} of family ${other.name}` : use.key
-  const rule = own.group && own.key === use.key ? `\n${SHARING_RULE}` : ''
+  const rule = own.group && own.key === use.key ? SHARING_RULE : ''
   return {
     key: own.key,
-    message: `${own.key} and ${otherKey} can't share ${own.resource}${rule}`,
+    message: new Message(`${own.key} and ${otherKey} can't share ${own.resource}`, rule),
   }
 }
 

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import * as z from 'zod'
-import { CommandLine, LockstepError, tryOrNull } from '../../common/errors.js'
+import { CommandLine, LockstepError, Message, tryOrNull } from '../../common/errors.js'
 import { othersMay, readText } from '../../common/files.js'
 import { nearest, shortenList } from '../../common/text.js'
 import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from '../password-source.js'
@@ -52,12 +52,12 @@ const outlineSchema = fileSchema.extend({
 export async function readSettingsFile(path?: string): Promise<SettingsFile> {
   const named = namedFile(path)
   const file = named || SETTINGS_FILE
-  const text = await readText(file).catch(({ message, cause }: LockstepError) => {
+  const text = await readText(file).catch((error: LockstepError) => {
     const hints = [
       'Name your settings with --file, or create them:',
       new CommandLine('lockstep init NAME --user USER'),
     ]
-    throw new LockstepError('SETTINGS_INVALID', message, hints, cause)
+    throw new LockstepError('SETTINGS_INVALID', error.text, hints, error.cause)
   })
   if (!named) await requireTrusted(file)
   return parseSettings(text, file)
@@ -183,6 +183,17 @@ function knownKeysAt(path: KeyPath): string[] {
   return Object.keys(path.length === 2 ? familySchema.shape : clusterSchema.shape)
 }
 
+/** An error at a line of lockstep.yaml. `mistake` is its message without the file and the line. */
+export class SettingsMistake extends LockstepError {
+  constructor(
+    place: string,
+    readonly mistake: Message,
+    hint: string,
+  ) {
+    super('SETTINGS_INVALID', mistake.withPrefix(`${place}: `), [hint])
+  }
+}
+
 /** A parsed YAML file that can report a mistake with its line number. */
 class YamlFile {
   readonly value: unknown
@@ -229,7 +240,7 @@ class YamlFile {
    */
   mistakeAt(
     keys: KeyPath,
-    message: string,
+    message: string | Message,
     hint = `The keys are described in ${REFERENCE}`,
   ): LockstepError {
     if (keys.length === 0) return this.#mistake(0, message, hint)
@@ -246,10 +257,8 @@ class YamlFile {
     return isNode(node) ? node.range?.[0] : undefined
   }
 
-  #mistake(offset: number, message: string, hint: string): LockstepError {
+  #mistake(offset: number, message: string | Message, hint: string): LockstepError {
     const { line } = this.#lines.linePos(offset)
-    return new LockstepError('SETTINGS_INVALID', `${this.path}, line ${line || 1}: ${message}`, [
-      hint,
-    ])
+    return new SettingsMistake(`${this.path}, line ${line || 1}`, Message.from(message), hint)
   }
 }

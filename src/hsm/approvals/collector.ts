@@ -1,6 +1,12 @@
 import { access, constants, mkdir, unlink } from 'node:fs/promises'
 import { type Clock, isoTime } from '../../common/clock.js'
-import { CommandLine, LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
+import {
+  CommandLine,
+  LockstepError,
+  Message,
+  orError,
+  throwIfInterrupted,
+} from '../../common/errors.js'
 import { fileError, writeFileAtomically } from '../../common/files.js'
 import { cached } from '../../common/maps.js'
 import type { Operator } from '../../common/operator.js'
@@ -81,7 +87,7 @@ export class SignatureCollector {
     const over = new AbortController()
     const signal = AbortSignal.any([over.signal, operator.signal])
     const signed = new Map<string, Buffer[]>()
-    const failures: string[] = []
+    const failures: Message[] = []
     const maxFailures = required.signers.length - required.count
 
     this.#notifyPeople(required, request)
@@ -94,7 +100,7 @@ export class SignatureCollector {
       operator.report({ type: 'wait-ended', what })
       if (signal.aborted) return
       if (answer instanceof LockstepError) {
-        failures.push(`${signer.name} can't sign: ${answer.message}`)
+        failures.push(answer.text.withPrefix(`${signer.name} can't sign: `))
       } else {
         signed.set(signer.name, answer)
       }
@@ -104,8 +110,11 @@ export class SignatureCollector {
     await Promise.all([timeout, ...answers]).finally(() => over.abort())
 
     throwIfInterrupted(operator.signal)
-    if (failures.length > maxFailures)
-      throw new LockstepError('APPROVAL_NEEDED', failures.join('\n'))
+    const [first, ...others] = failures
+    if (first && failures.length > maxFailures) {
+      const lines = others.flatMap(({ headline, details }) => [headline, ...details])
+      throw new LockstepError('APPROVAL_NEEDED', first.withDetails(...lines))
+    }
     for (const message of failures) operator.report({ type: 'warning', message })
     return signed.size === required.count ? signed : null
   }
@@ -115,7 +124,10 @@ export class SignatureCollector {
     if (people.length === 0) return
     this.operator.report({
       type: 'signatures-needed',
-      message: `${formatSigners(required)} must sign ${codeOf(request)} by ${formatMinute(request.expiresAt)}\n${request.purpose}`,
+      message: new Message(
+        `${formatSigners(required)} must sign ${codeOf(request)} by ${formatMinute(request.expiresAt)}`,
+        request.purpose,
+      ),
       next: people.map(
         ({ name, value }) =>
           new CommandLine(`lockstep approve ${shellWord(value)} --as ${name} --key ${name}.key`),

@@ -1,4 +1,4 @@
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, Message, Quotation } from '../../common/errors.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../../common/hsm-user.js'
 import { cached } from '../../common/maps.js'
 import type { Secret } from '../../common/secret.js'
@@ -232,7 +232,10 @@ class ApprovingSession implements HsmSession {
       if (answer.kind === 'done') return { token, names: [...signed.keys()], purpose }
       throw new LockstepError(
         'APPROVAL_NEEDED',
-        `${formatTarget(target)} didn't accept the signatures\n${answer.text}`,
+        new Message(
+          `${formatTarget(target)} didn't accept the signatures`,
+          new Quotation(answer.text),
+        ),
       )
     }
     throw notSigned(required)

@@ -73,7 +73,7 @@ export async function requireEveryHsmAnswers(dialog: CliDialog, target: Target):
   const answer = await runOn(dialog, target, QUORUMS)
   if (isSuccess(answer)) return answer.data
   const message = `"${QUORUMS}" failed: ${failureText(answer)}`
-  if (isBusy(message)) throw dialog.failure('busy', message, [target])
+  if (isBusy(failureText(answer))) throw dialog.failure('busy', message, [target])
   throw await dialog.explainFailure('disconnected', message, [target])
 }
 
@@ -91,9 +91,9 @@ export async function queryData(
   const answer = await runOn(dialog, target, command)
   if (isSuccess(answer)) return answer.data
   const message = `"${command}" failed: ${failureText(answer)}`
-  if (isBusy(message)) throw dialog.failure('busy', message, [target])
+  if (isBusy(failureText(answer))) throw dialog.failure('busy', message, [target])
   if (LOST.test(failureText(answer)))
-    throw await dialog.explainFailure('disconnected', failureText(answer), [target])
+    throw await dialog.explainFailure('disconnected', message, [target])
   await requireEveryHsmAnswers(dialog, target)
   if (orElse !== undefined) return orElse
   throw dialog.failure('not-understood', message, [target])

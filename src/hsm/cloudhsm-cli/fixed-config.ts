@@ -1,6 +1,6 @@
 import type { HostConfig } from '../../client-config/host-config.js'
 import { formatCluster, hasAddress } from '../../clusters/cluster.js'
-import { CommandLine, LockstepError } from '../../common/errors.js'
+import { CommandLine, LockstepError, Message } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import type { Target } from '../target.js'
 
@@ -19,7 +19,10 @@ export function requireFixedConfig(
     if (difference === null) continue
     throw new LockstepError(
       'CLIENT_CONFIG_UNUSABLE',
-      `the host's client config doesn't match ${formatCluster(target)}\nCloudHSM CLI rejected or ignored --config, so it only reads ${path}. ${difference}`,
+      new Message(
+        `the host's client config doesn't match ${formatCluster(target)}`,
+        `CloudHSM CLI rejected or ignored --config, so it only reads ${path}. ${difference}`,
+      ),
       [
         'If the updated file lists several clusters, your other scripts that run CloudHSM CLI must pass --cluster-id. To update the file:',
         new CommandLine(`lockstep config generate --utility cloudhsm-cli --out ${shellWord(path)}`),

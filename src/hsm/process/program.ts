@@ -1,7 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { LOCATIONS, programPath } from '../../client-config/installation.js'
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, Message } from '../../common/errors.js'
 import { fileError } from '../../common/files.js'
 import type { ClientOptions } from '../hsm-client.js'
 import type { Transcript } from '../transcript.js'
@@ -28,7 +28,7 @@ export async function findProgram({
   const path = resolve(programPath(utility, utilityPath))
   await access(path, constants.X_OK).catch((error) => {
     const { program, programVariable } = LOCATIONS[utility]
-    throw new LockstepError('UTILITY_FAILED', fileError(error, 'run', path).message, [
+    throw new LockstepError('UTILITY_FAILED', fileError(error, 'run', path).text, [
       `Install ${basename(program)} from AWS's package.`,
       `If it's elsewhere, set utility-path in lockstep.yaml, or ${programVariable}.`,
     ])
@@ -61,8 +61,12 @@ export function notStartedError<Name extends string>(
   let ending = `ended with exit code ${driver.exitCode}`
   if (!driver.hasEnded)
     ending = driver.isAsking ? 'stopped to ask for input' : "didn't answer in time"
-  const lines = [`${basename(path)} didn't start`, `${path} ${ending}.`, ...driver.lastLines()]
-  return new LockstepError('UTILITY_FAILED', lines.join('\n'), [
+  const message = new Message(
+    `${basename(path)} didn't start`,
+    `${path} ${ending}.`,
+    ...driver.lastLines(),
+  )
+  return new LockstepError('UTILITY_FAILED', message, [
     "Check that AWS's package for this system and processor is installed.",
     'If you use a wrapper script, it must not ask for input. It gets only a few environment variables, such as PATH and HOME.',
   ])

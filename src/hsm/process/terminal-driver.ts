@@ -1,5 +1,5 @@
+import { Quotation } from '../../common/errors.js'
 import { Redactor } from '../../common/redactor.js'
-import { truncate } from '../../common/text.js'
 import { requireOneLine } from '../typable.js'
 import { type Input, Output, type OutputSyntax, type Reply } from './output.js'
 import type { Terminal } from './terminal.js'
@@ -27,7 +27,6 @@ interface Limits {
 }
 
 const SHOWN_LINES = 8
-const SHOWN_COLUMNS = 200
 /** How often `expect` checks its time limits. */
 const TICK_MS = 250
 /**
@@ -104,12 +103,12 @@ export class TerminalDriver<Name extends string> {
     return `${this.#earlier}${this.lastOutput()}`.trim()
   }
 
-  /** Returns the last lines of `history`, indented as a quotation for an error message. */
-  lastLines(): string[] {
+  /** Returns the last lines of `history`, to quote in an error. */
+  lastLines(): Quotation[] {
     const lines = this.history()
       .split('\n')
       .filter((line) => line.trim() !== '')
-    return lines.slice(-SHOWN_LINES).map((line) => `  | ${truncate(line, SHOWN_COLUMNS)}`)
+    return lines.slice(-SHOWN_LINES).map((line) => new Quotation(line))
   }
 
   /** Removes from `text` every password that was typed in this session. */

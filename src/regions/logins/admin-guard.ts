@@ -1,5 +1,5 @@
 import { formatCluster } from '../../clusters/cluster.js'
-import { type Hint, LockstepError, orError } from '../../common/errors.js'
+import { type Hint, LockstepError, type Message, orError } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { type Operator, rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
@@ -164,7 +164,7 @@ export async function sendAdminLogins(
   if (refusing) {
     family?.adminPasswords.refusedOn(cluster.clusterId).push(login)
     if (!isTyped) await recordAdminRefusal(family, cluster, true)
-    throw adminRefusedError(loginScope, cluster, isTyped, refusedError(refusing, login).message)
+    throw adminRefusedError(loginScope, cluster, isTyped, refusedError(refusing, login).text)
   }
   if (targets.length === cluster.targets.length) await recordAdminRefusal(family, cluster, false)
 }
@@ -202,7 +202,7 @@ export function adminRefusedError(
   { family, operator }: LoginScope,
   cluster: AdminLoginCluster,
   isTyped: boolean,
-  message = describeAdminRefusal(cluster),
+  message: string | Message = describeAdminRefusal(cluster),
 ): LockstepError {
   const warning =
     "The admin's password is wrong, or is a different one there. About five failed logins lock the admin."

@@ -1,6 +1,6 @@
 // `admin-state` is the separate state in which `rotate admin` keeps the two admins' passwords.
 // Other commands read it to find out how to log in as an admin.
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, Message } from '../../common/errors.js'
 import { canonicalUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
@@ -32,7 +32,10 @@ export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
   if (admins) return admins
   throw new LockstepError(
     'SETTINGS_INVALID',
-    `${settings.name} has no second-admin and admin-state\nTwo admins change each other's passwords, which lockstep keeps in a state of their own.`,
+    new Message(
+      `${settings.name} has no second-admin and admin-state`,
+      `Two admins change each other's passwords, which lockstep keeps in a state of their own.`,
+    ),
     [
       `In lockstep.yaml, add "second-admin: admin2" and "admin-state: ${settings.state.kind}:hsm-admin/${settings.name}/state".`,
     ],

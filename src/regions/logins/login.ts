@@ -1,6 +1,6 @@
 // The building blocks of `LoginGuard` and `AdminGuard`: sending a login, and recording a refusal.
 import { formatCluster } from '../../clusters/cluster.js'
-import { LockstepError, throwIfInterrupted } from '../../common/errors.js'
+import { LockstepError, Message, Quotation, throwIfInterrupted } from '../../common/errors.js'
 import { formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
@@ -48,7 +48,10 @@ export async function logIn(
     // `failed` means that every HSM answers, but the login ended before the password was checked.
     throw new LockstepError(
       answer.kind === 'failed' ? 'UTILITY_FAILED' : 'HSM_UNREACHABLE',
-      `${formatLocation(where)} neither accepted nor refused a login\n${answer.text}`,
+      new Message(
+        `${formatLocation(where)} neither accepted nor refused a login`,
+        new Quotation(answer.text),
+      ),
     )
   }
   const isAccepted = answer.kind === 'done'

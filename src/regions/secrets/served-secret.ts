@@ -1,10 +1,12 @@
 // The secrets from which a Region's applications get their passwords. A Region *serves* the
 // passwords in these secrets, and lockstep *publishes* a new password by writing it to them.
+
 import { randomUUID } from 'node:crypto'
 import { AwsSecret, type SecretDescription, type SecretVersion } from '../../aws/secret.js'
-import { hasCode, LockstepError, waitForAll } from '../../common/errors.js'
+import { hasCode, LockstepError, Message, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
+import { foreignText } from '../../common/printable.js'
 import { formatList, shortenList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type FamilySettings, secretIn } from '../../family/settings.js'
@@ -117,7 +119,7 @@ export class ServedSecret {
   async put(login: Login): Promise<readonly string[]> {
     const { text, leftovers } = this.#update(login)
     await this.secret.put({ id: randomUUID(), text })
-    return leftovers
+    return leftovers.map((key) => foreignText(key))
   }
 
   /**
@@ -147,11 +149,14 @@ export class ServedSecret {
    */
   requireNoLeftovers(): void {
     if (this.login === null || this.format !== APPLICATION_FORMAT) return
-    const keys = this.#update(this.login).leftovers.map((key) => `"${key}"`)
+    const keys = this.#update(this.login).leftovers.map((key) => `"${foreignText(key)}"`)
     if (keys.length === 0) return
     throw new LockstepError(
       'SECRET_UNUSABLE',
-      `${this.secret.label} would keep the old password in ${shortenList(keys)}\nlockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
+      new Message(
+        `${this.secret.label} would keep the old password in ${shortenList(keys)}`,
+        `lockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
+      ),
       ['Remove the password there, or make it a value of its own.', OTHER_FORM_HINT],
     )
   }
@@ -183,7 +188,10 @@ export class ServedSecret {
     const toPromote = primaryRegion ? [secret.scope.region] : sharing
     throw new LockstepError(
       'SECRET_UNUSABLE',
-      `${secret.label} ${fact}\nRegions change their passwords one after the other, so each needs a secret of its own.`,
+      new Message(
+        `${secret.label} ${fact}`,
+        `Regions change their passwords one after the other, so each needs a secret of its own.`,
+      ),
       [
         'To make a replica independent, which keeps its ARN and its value:',
         ...toPromote.map((region) => secret.commandLine('stop-replication-to-replica', { region })),

@@ -1,3 +1,4 @@
+import { Message } from '../../common/errors.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { requireAdmins } from '../../regions/logins/admin-state.js'
@@ -31,7 +32,10 @@ export async function rotateAdmins(
     const command = family.commandLine('password get', '--admin', '--to', 'file:admin-password')
     family.operator.report({
       type: 'warning',
-      message: `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin. To get the new one:\n  ${command}`,
+      message: new Message(
+        `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin. To get the new one:`,
+        command,
+      ),
     })
   }
   return result

@@ -1,6 +1,6 @@
 // The rules for which passwords a command sets. They do no I/O, so the plan and `decide` share
 // them. "Served" passwords are those that a Region's applications get: see `servedLogins`.
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, Message } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { formatList } from '../../common/text.js'
@@ -140,7 +140,10 @@ export function requireNotSetByHand(
     if (login === undefined) continue
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
-      `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set\nIt's in the applications' secret. If it was changed after a leak, a ${request.action} would bring the leaked password back.`,
+      new Message(
+        `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
+        `It's in the applications' secret. If it was changed after a leak, a ${request.action} would bring the leaked password back.`,
+      ),
       choiceOfPasswordHints(family, login.user, history, request.skip),
     )
   }
@@ -225,7 +228,10 @@ export function requireNoSplit(
   ]
   throw new LockstepError(
     'UNFINISHED_CHANGE',
-    `a failback would leave ${names} on another password than the rest\n${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
+    new Message(
+      `a failback would leave ${names} on another password than the rest`,
+      `${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
+    ),
     [
       ...(canRollBack ? rollback : []),
       `At a time when the applications in ${names} may stop, finish the change everywhere:`,

@@ -2,6 +2,7 @@ import { accountOf } from '../../aws/arn.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { formatUser } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
+import { foreignText } from '../../common/printable.js'
 import { formatDuration, formatList, shortenList } from '../../common/text.js'
 import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
@@ -54,7 +55,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     pauseBefore: request.pauseBefore ?? null,
     restart: request.restart ?? false,
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
-    takesOver: [...new Set(holders)],
+    takesOver: [...new Set(holders)].map((holder) => foreignText(holder)),
     obstacle,
   }
 }

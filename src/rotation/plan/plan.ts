@@ -15,6 +15,7 @@ import {
 import type { RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import { generatePassword, type Login } from '../../common/password.js'
+import { foreignText } from '../../common/printable.js'
 import type { Skip } from '../../common/skip.js'
 import { formatList, formatMinute } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
@@ -304,10 +305,14 @@ function planFailover(
 function requireIdle({ family, request, rules }: PlanInput, { state }: Region): void {
   const lease = unlessExpired(state.document.lease, family.clock.now())
   if (lease && !request.asksPerson && request.action !== 'failover') {
-    throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, [
-      `Wait until that run has ended. If it was killed, it blocks others until ${formatMinute(lease.until)}.`,
-      ...rerunHints(family.operator, 'To take over from it now', '--take-over'),
-    ])
+    throw new LockstepError(
+      'IN_USE',
+      `${family.settings.name} is in use by ${foreignText(lease.holder)}`,
+      [
+        `Wait until that run has ended. If it was killed, it blocks others until ${formatMinute(lease.until)}.`,
+        ...rerunHints(family.operator, 'To take over from it now', '--take-over'),
+      ],
+    )
   }
   // Without this check, retrying a failed `rotate start` would generate yet another password.
   if (isUnfinished(state.document) && request.action === 'rotate' && !rules.finishesByRepeating) {

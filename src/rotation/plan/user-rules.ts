@@ -1,4 +1,4 @@
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError, Message } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { asksForPassphrase } from '../../family/settings.js'
 import { requireListed } from '../../hsm/listed-users.js'
@@ -85,7 +85,10 @@ function requireOneServedUser({ family, request }: Draft, regions: readonly Regi
   if (first === undefined || other === undefined) return
   throw new LockstepError(
     'UNFINISHED_CHANGE',
-    `the Regions' applications have different users\n${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
+    new Message(
+      `the Regions' applications have different users`,
+      `${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
+    ),
     ['First give all Regions the same user:', family.repairCommand(request.skip)],
   )
 }

@@ -31,7 +31,7 @@ export async function stopApplications(
     // a failover from starting applications that are stopped already.
     const isNeedless = request.action === 'failover' && wasStopped(goal)
     if (!isNeedless || error.code !== 'HOOK_FAILED') throw error
-    const message = `${error.message}. The applications there were stopped already, so the failover goes on.`
+    const message = `${error.text.headline}. The applications there were stopped already, so the failover goes on.`
     family.operator.report({ type: 'warning', message })
   }
   return toStop.length > 0

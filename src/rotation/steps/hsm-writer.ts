@@ -1,5 +1,5 @@
 import { hsmIdsOf } from '../../clusters/cluster.js'
-import { hasCode, LockstepError, waitForAll } from '../../common/errors.js'
+import { hasCode, LockstepError, Message, Quotation, waitForAll } from '../../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { HsmId, RegionName } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
@@ -415,13 +415,13 @@ function writeError(
   if (isRefusedAsLoggedIn(failure)) {
     return new LockstepError(
       'USER_LOGGED_IN',
-      `${user} is logged in on ${where}\n${failure.text}`,
+      new Message(`${user} is logged in on ${where}`, new Quotation(failure.text)),
       [logoutHint(settings, login)],
     )
   }
   return new LockstepError(
     'WRITE_FAILED',
-    `${where} didn't confirm the change of ${user}\n${failure.text}`,
+    new Message(`${where} didn't confirm the change of ${user}`, new Quotation(failure.text)),
   )
 }
 

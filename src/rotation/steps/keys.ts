@@ -2,9 +2,10 @@
 // checks find that out.
 
 import { formatCluster } from '../../clusters/cluster.js'
-import { CommandLine, LockstepError, waitForAll } from '../../common/errors.js'
+import { CommandLine, LockstepError, Message, waitForAll } from '../../common/errors.js'
 import { formatUser, sameName, sameUser } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
+import { foreignText } from '../../common/printable.js'
 import { counted, shellWord, shortenList } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import { noKeysError } from '../../regions/logins/login.js'
@@ -66,7 +67,9 @@ async function compareKeys(
     const missing = needed.filter(({ reference }) => !references.has(reference))
     if (missing.length === 0) continue
 
-    const labels = shortenList(missing.map(({ label, reference }) => label || reference))
+    const labels = shortenList(
+      missing.map(({ label, reference }) => foreignText(label || reference)),
+    )
     const commands = missing.map(
       ({ reference }) =>
         new CommandLine(
@@ -75,7 +78,10 @@ async function compareKeys(
     )
     throw new LockstepError(
       'KEYS_MISSING',
-      `${formatUser(next.user)} lacks ${counted(missing.length, 'key')} on ${formatCluster(cluster)}\nApplications still use ${formatUser(served.user)}, which sees: ${labels}.`,
+      new Message(
+        `${formatUser(next.user)} lacks ${counted(missing.length, 'key')} on ${formatCluster(cluster)}`,
+        `Applications still use ${formatUser(served.user)}, which sees: ${labels}.`,
+      ),
       ['Share each key, logged in as its owner:', ...commands.slice(0, SHOWN_COMMANDS)],
     )
   }

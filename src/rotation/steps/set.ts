@@ -1,6 +1,5 @@
 import { requireDistinctAddresses } from '../../clusters/cluster.js'
 import { LockstepError, orError, waitForAll } from '../../common/errors.js'
-import { firstLine } from '../../common/text.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import {
   type ActiveClusterWithState,
@@ -32,7 +31,7 @@ export function setPasswords(
     const isUnanswered = leases.expectsLateWrite || hasLostConnection(failure)
     if (!isUnanswered || !isUrgent) throw failure
 
-    const message = `${firstLine(failure.message)}. lockstep connects again, and tries once more.`
+    const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
     family.operator.report({ type: 'warning', message })
     await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })

@@ -26,7 +26,7 @@ import { awaitLateWrites } from './waits.js'
  */
 export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> {
   const { goals, errors } = await prepareUndo(stage)
-  const { code, message } = failure
+  const { code, text: message } = failure
   if (goals.length > 0) stage.family.operator.report({ type: 'undo-started', code, message })
   for (const goal of goals) {
     const error = await orError(undo(stage, goal))
@@ -34,9 +34,12 @@ export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise
   }
   const takeover = errors.find((error) => error.code === 'IN_USE')
   if (takeover) throw takeover
-  const further = errors.find((error) => error.message !== message)
+  const further = errors.find((error) => error.message !== failure.message)
   if (further) {
-    const both = `${message}\nWhen lockstep tried to undo the stage, there was another error: ${further.message}`
+    const both = message.withDetails(
+      `When lockstep tried to undo the stage, there was another error: ${further.text.headline}`,
+      ...further.text.details,
+    )
     throw new LockstepError(code, both, distinctHints([failure, further]))
   }
   if (errors.length > 0 || goals.length < stage.goals.length) throw failure

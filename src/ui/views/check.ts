@@ -2,7 +2,7 @@
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import type { Finding, Readiness } from '../../check/findings.js'
 import { groupBy } from '../../common/maps.js'
-import { firstLine, formatDay, formatList, formatMinute } from '../../common/text.js'
+import { formatDay, formatList, formatMinute } from '../../common/text.js'
 import { renderHints } from '../errors.js'
 import { marks, paint, type Tone, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
@@ -98,14 +98,14 @@ export function groupFindings(
 ): (Finding & Record<'headlines' | 'details', string[]>)[] {
   const split = findings.map((finding) => ({
     ...finding,
-    details: finding.message.split('\n').slice(1),
+    details: finding.message.details.map(String),
   }))
   const groups = groupBy(split, ({ severity, code, details, next }) =>
     JSON.stringify([severity, code, details, next]),
   )
   return [...groups.values()].map((alike) => ({
     ...alike[0],
-    headlines: [...new Set(alike.map(({ message }) => firstLine(message)))],
+    headlines: [...new Set(alike.map(({ message }) => message.headline))],
   }))
 }
 
@@ -158,7 +158,7 @@ export function workingRegions({
 
 /** Returns the first line of the worst finding, or an empty string if the family is ready. */
 export function reasonOf({ state, findings }: FamilyCheck): string {
-  return state === 'ready' ? '' : firstLine(findings[0]?.message ?? '')
+  return state === 'ready' ? '' : (findings[0]?.message.headline ?? '')
 }
 
 /** Sorts the ready families first, and those that aren't ready last. */

@@ -35,7 +35,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis): string {
 function renderCheck({ topic, code, checked, message, hints }: DoctorCheck): string[] {
   const { ok, failed, unknown } = marks()
   const mark = code === null ? ok : failed
-  const [headline, ...details] = message.split('\n')
+  const { headline, details } = message
   const advice = renderHints(hints.filter((hint) => !createsSecret(hint)))
   return [
     `  ${checked ? mark : unknown} ${topic.padEnd('certificate'.length)}  ${headline}`,

@@ -1,4 +1,5 @@
 // The HTML page for auditors that `dr failover` and `dr failback` write to `--out`.
+import { Message } from '../../common/errors.js'
 import { formatJson } from '../../common/printable.js'
 import {
   firstLine,
@@ -133,7 +134,7 @@ function remarkOn({ outcome, error, families, steps }: RunRecord): string {
   if (causes.length === 0 && regions.length > 0 && regions.every(({ hsms }) => hsms === 0))
     return 'only cold Regions were left'
   return shortenList(
-    causes.map(({ message }) => firstLine(message)),
+    causes.map(({ message }) => Message.fromJSON(String(message)).headline),
     '; ',
     2,
   )
@@ -219,7 +220,14 @@ function familyResult({ family, outcome, error, regions, findings }: FamilyRecor
     error !== null && markup`<p>${firstLine(error.message)} (${error.code})</p>`,
     regionTable('Region', regions),
     // An auditor has no use for the commands that fix a finding.
-    findings.length > 0 && findingList(findings.map((finding) => ({ ...finding, next: [] }))),
+    findings.length > 0 &&
+      findingList(
+        findings.map((finding) => ({
+          ...finding,
+          message: Message.fromJSON(String(finding.message)),
+          next: [],
+        })),
+      ),
   ]
 }
 

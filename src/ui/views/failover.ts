@@ -1,6 +1,6 @@
 // The final screens of `dr failover` and `dr failback`.
 import { CommandLine, type Hint } from '../../common/errors.js'
-import { firstLine, formatList } from '../../common/text.js'
+import { formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
 import type { Failover, RemainingRegion } from '../../dr/failover.js'
 import { renderError, renderHints } from '../errors.js'
@@ -100,10 +100,8 @@ export function renderFailbacks(failbacks: readonly Failback[]): string {
     if (outcome === 'done')
       return `${ok} The failback of ${family} is complete: you can use ${working}`
     const { findings, error } = failback
-    const problem = error ?? findings.find(({ severity }) => severity !== 'note')
-    const reason = firstLine(
-      problem?.message ?? "a Region or an HSM was skipped, or wasn't checked",
-    )
+    const problem = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
+    const reason = problem?.headline ?? "a Region or an HSM was skipped, or wasn't checked"
     const lacking = new Set(
       findings.flatMap(({ code, region }) => (code === 'KEYS_MISSING' && region) || []),
     )

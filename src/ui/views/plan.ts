@@ -2,7 +2,6 @@
 import { summarizeUsers } from '../../common/hsm-user.js'
 import {
   counted,
-  firstLine,
   formatDuration,
   formatList,
   formatMinute,
@@ -128,7 +127,7 @@ function isDowntimeUnknown({ action, password, restart }: PlanSummary): boolean 
 }
 
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
-  if (obstacle !== null) return [[paint('failed', region), firstLine(obstacle.message)]]
+  if (obstacle !== null) return [[paint('failed', region), obstacle.text.headline]]
   // A failover skips the lost Regions and those that already work, which needs no remark.
   if (state === 'skipped' && plan.action === 'failover') return []
   if (state === 'skipped')
