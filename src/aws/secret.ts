@@ -28,6 +28,9 @@ export interface SecretVersion {
   readonly text: Secret
 }
 
+/** The command that creates a missing secret. `doctor` collects these at the end of its screen. */
+export class CreateSecret extends CommandLine {}
+
 /** One secret of Secrets Manager in one Region. The methods throw `LockstepError`. */
 export class AwsSecret {
   constructor(
@@ -140,11 +143,13 @@ export class AwsSecret {
     command: string,
     { region = this.scope.region as string, value = '' } = {},
   ): CommandLine {
-    const nameFlag = command === 'create-secret' ? '--name' : '--secret-id'
+    const creates = command === 'create-secret'
+    const nameFlag = creates ? '--name' : '--secret-id'
     const words = ['aws', 'secretsmanager', command, '--region', region, nameFlag, this.name]
     if (this.scope.profile) words.push('--profile', this.scope.profile)
     if (value) words.push('--secret-string', value)
-    return new CommandLine(...words.map(shellWord))
+    const quoted = words.map(shellWord)
+    return creates ? new CreateSecret(...quoted) : new CommandLine(...quoted)
   }
 
   /**

@@ -3,8 +3,8 @@ import { LockstepError } from '../common/errors.js'
 import { approveRequests } from '../hsm/approvals/approve.js'
 import type { SigningRequest } from '../hsm/approvals/folder.js'
 import { BaseCommand } from '../ui/base-command.js'
+import { marked } from '../ui/lines.js'
 import { hasTerminal } from '../ui/prompts.js'
-import { marks } from '../ui/style.js'
 import { renderRequest } from '../ui/views/request.js'
 
 export default class Approve extends BaseCommand {
@@ -27,11 +27,11 @@ export default class Approve extends BaseCommand {
     const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
     const written = await approveRequests(args.folder, approver, this.operator)
     if (written.length === 0) this.cancel()
-    for (const path of written) this.log(`${marks().ok} Wrote ${path}`)
+    for (const path of written) this.print(marked('ok', `Wrote ${path}`))
   }
 
   #confirm(request: SigningRequest): Promise<boolean> {
-    this.operator.note(renderRequest(request))
+    this.operator.note(...renderRequest(request))
     return this.operator.askYesNo('Sign it?')
   }
 }

@@ -19,7 +19,7 @@ export default class Doctor extends BaseCommand {
       args.family !== undefined || hasSettingsFile(flags.file)
         ? await diagnoseFamily(await this.openFamily(args.family))
         : await diagnoseHost(this.aws, this.operator)
-    this.log(renderDiagnosis(diagnosis))
+    this.print(...renderDiagnosis(diagnosis))
     if (diagnosis.checks.some(({ code }) => code !== null)) process.exitCode = EXIT.doneWithIssues
     return diagnosis
   }

@@ -46,7 +46,7 @@ export default class Init extends BaseCommand {
       },
       { name: args.name, users: flags.user ?? [], file: flags.file },
     )
-    this.log(renderAddedFamily(added))
+    this.print(...renderAddedFamily(added))
     return { ...added, clusters: added.clusters.map(formatCluster) }
   }
 }

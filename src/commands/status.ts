@@ -3,6 +3,7 @@ import { readStatusReport, type StatusReport } from '../regions/status-report.js
 import { BaseCommand } from '../ui/base-command.js'
 import { exitCodeOf, renderError } from '../ui/errors.js'
 import { familiesArg, fileFlag, formatFlag, outFlag, skipFlag, verboseFlag } from '../ui/flags.js'
+import { paragraphs } from '../ui/lines.js'
 import { renderStatus } from '../ui/views/status.js'
 import { renderStatusPage } from '../ui/views/status-page.js'
 
@@ -29,10 +30,10 @@ export default class ShowStatus extends BaseCommand {
     const report = await readStatusReport(await this.openFamilies(args.family))
     const { families, errors } = report
     await this.writeReport(report, {
-      table: () => families.map((status) => renderStatus(status, flags)).join('\n\n'),
+      table: () => paragraphs(families.map((status) => renderStatus(status, flags))),
       html: () => renderStatusPage(report),
     })
-    this.operator.note(...errors.map(renderError))
+    this.operator.note(...errors.flatMap((error) => renderError(error)))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged
     if (errors.length > 0) process.exitCode = exitCodeOf(errors[0])

@@ -108,6 +108,11 @@ export class Quotation {
 /** A line below the headline of a `Message`. */
 export type Detail = Hint | Quotation
 
+/** Returns a detail as one line of plain text, in which a command is indented. */
+export function formatDetail(line: Detail): string {
+  return line instanceof CommandLine ? `  ${line}` : printable(String(line))
+}
+
 /**
  * What an error, a finding or a warning says. Each line is an argument of its own: a line break
  * within one is escaped, whoever wrote it, and passwords are masked.
@@ -144,8 +149,7 @@ export class Message {
   }
 
   toString(): string {
-    const details = this.details.map((line) => (line instanceof CommandLine ? `  ${line}` : line))
-    return [this.headline, ...details].join('\n')
+    return [this.headline, ...this.details].map(formatDetail).join('\n')
   }
 
   toJSON(): string {

@@ -9,7 +9,7 @@ import { readSource } from '../family/password-source.js'
 import type { Receiver } from '../family/settings.js'
 
 /** What a receiver gets as JSON. */
-export interface Message {
+export interface Notification {
   /** The whole message as readable text. The key is `text` because Slack displays that key. */
   readonly text: string
   readonly family: string
@@ -23,14 +23,17 @@ export interface Message {
   readonly at: string
 }
 
-interface Delivery {
+/** One notification on its way to one receiver. */
+export interface Delivery {
   readonly family: OpenFamily
   readonly receiver: Receiver
   /**
    * The Region and AWS identity for the SNS topic, or for the secret that has the webhook's URL.
    */
   readonly scope: AwsScope
-  readonly message: Message
+  /** The first line of the message's text. */
+  readonly subject: string
+  readonly message: Notification
   readonly signal: AbortSignal
 }
 
@@ -45,9 +48,16 @@ export function deliver(delivery: Delivery): Promise<string | null> {
   return { sns: publish, webhook: post, command: pipe }[delivery.receiver.kind](delivery)
 }
 
-async function publish({ family, receiver, scope, message, signal }: Delivery): Promise<null> {
+async function publish({
+  family,
+  receiver,
+  scope,
+  subject,
+  message,
+  signal,
+}: Delivery): Promise<null> {
   const { PublishCommand } = await import('@aws-sdk/client-sns')
-  const { text, outcome } = message
+  const { outcome } = message
   let arn = receiver.value
   if (parseArn(arn) === null) {
     const caller = parseArn(await family.aws.callerArn(scope))
@@ -55,7 +65,7 @@ async function publish({ family, receiver, scope, message, signal }: Delivery): 
   }
   const command = new PublishCommand({
     TopicArn: arn,
-    Subject: firstLine(text).slice(0, MAX_SUBJECT_LENGTH),
+    Subject: subject.slice(0, MAX_SUBJECT_LENGTH),
     // MessageStructure isn't used, because AWS doesn't say what a subscription's filter would see.
     Message: JSON.stringify(message, null, 2),
     MessageAttributes: { outcome: { DataType: 'String', StringValue: outcome } },

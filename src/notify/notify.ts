@@ -1,18 +1,16 @@
-import { stripVTControlCharacters } from 'node:util'
 import { parseArn } from '../aws/arn.js'
 import { ProxyError } from '../aws/proxy.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError } from '../common/errors.js'
+import { type Detail, formatDetail, LockstepError, Message } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { printableLines } from '../common/printable.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Receiver } from '../family/settings.js'
-import { deliver, type Message } from './deliver.js'
+import { type Delivery, deliver, type Notification } from './deliver.js'
 
 /** What a command wants to tell the receivers. It must never contain a password. */
-export interface Notice extends Pick<Message, 'outcome' | 'code'> {
+export interface Notice extends Pick<Notification, 'outcome' | 'code'> {
   /** The lines that follow the headline. */
-  readonly lines: readonly string[]
+  readonly lines: readonly Detail[]
 }
 
 const ANSWER_WITHIN_S = 10
@@ -32,19 +30,21 @@ export async function notify(
   // `isSimulated` can only fail if the endpoint looks like the simulator's, so assume that it is.
   const simulated = await family.aws.isSimulated(members[0]).catch(() => true)
   const subject = `${simulated ? 'SIMULATOR ' : ''}lockstep ${command} ${name}: ${outcome}`
-  const text = printableLines(stripVTControlCharacters([subject, ...lines].join('\n')))
+  const text = [subject, ...lines].map(formatDetail).join('\n')
   const at = isoTime(family.clock.now())
   const message = { text, family: name, command, outcome, code, simulated, at }
 
   await Promise.all(
     receivers.map(async (receiver, index) => {
-      let failure: string | null = 'its Region is left out'
+      let failure: string | Message | null = 'its Region is left out'
       for (const region of regionsOf(family, receiver, excluded)) {
-        failure = await tryToDeliver(family, receiver, region, message)
+        failure = await tryToDeliver({ family, receiver, subject, message }, region)
         if (failure === null) return
       }
       // Name the receiver by its number, because its URL or command may contain a credential.
-      const warning = `Receiver ${index + 1} of notify (${receiver.kind}) may have missed a message: ${failure}`
+      const warning = Message.from(failure).withPrefix(
+        `Receiver ${index + 1} of notify (${receiver.kind}) may have missed a message: `,
+      )
       family.operator.report({ type: 'warning', message: warning })
     }),
   )
@@ -69,22 +69,22 @@ function regionsOf(
 
 /** Delivers a message within the time limit. Returns null on success, or else why it failed. */
 async function tryToDeliver(
-  family: OpenFamily,
-  receiver: Receiver,
+  delivery: Omit<Delivery, 'scope' | 'signal'>,
   region: RegionName,
-  message: Message,
-): Promise<string | null> {
+): Promise<string | Message | null> {
+  const { family } = delivery
   const ended = new AbortController()
   const { signal } = ended
   try {
     return await Promise.race([
-      deliver({ family, receiver, scope: family.scopeOf(region), message, signal }),
+      deliver({ ...delivery, scope: family.scopeOf(region), signal }),
       family.clock
         .wait(ANSWER_WITHIN_S * 1000, signal)
         .then(() => `no answer within ${ANSWER_WITHIN_S} s`),
     ])
   } catch (error) {
-    if (error instanceof LockstepError || error instanceof ProxyError) return error.message
+    if (error instanceof LockstepError) return error.text
+    if (error instanceof ProxyError) return error.message
     // Return only the code or name, because Node's messages may quote the URL, which may be secret.
     const { code, name } = error as NodeJS.ErrnoException
     return code ?? name

@@ -14,6 +14,7 @@ import { describeSingleHsm } from '../clusters/active.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { CommandLine, type Message, throwIfInterrupted } from '../common/errors.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../common/files.js'
+import { printable } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
@@ -71,7 +72,7 @@ export async function writeConfig(
 
   const indent = /^[ \t]+(?=\S)/m.exec(oldText)?.[0] ?? 4
   const newText = `${JSON.stringify(generated.config.document, null, indent)}\n`
-  const diff = createPatch(out, oldText, newText, undefined, undefined, {
+  const diff = createPatch(printable(out), oldText, newText, undefined, undefined, {
     context: 3,
     headerOptions: FILE_HEADERS_ONLY,
   })

@@ -13,8 +13,8 @@ import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.
 import { readSettingsFile, type SettingsFile } from '../family/yaml/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
 import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
+import { drawLines, formatFor, type Line } from './lines.js'
 import { type LogFile, openLogFile, requireOutputPath } from './output-files.js'
-import { formatFor } from './style.js'
 import { TerminalOperator } from './terminal-operator.js'
 
 /** One Ctrl-C can arrive twice: from the terminal, and from a wrapper such as `timeout` or `npx`. */
@@ -159,11 +159,13 @@ export abstract class BaseCommand extends Command {
    * @returns null if the command has no such flag, and undefined if the line may contain a password
    */
   protected rerun(flag?: string): CommandLine | null | undefined {
-    const name = /^--(\S+)/.exec(flag ?? '')?.[1]
-    if (name !== undefined && !(name in this.ctor.flags)) return null
+    const added = flag?.split(' ') ?? []
+    const [name] = added
+    if (name !== undefined && !(name.slice('--'.length) in this.ctor.flags)) return null
     if (this.argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return undefined
-    const line = ['lockstep', this.commandName, ...this.argv.map(shellWord)].join(' ')
-    return new CommandLine(line, !`${line} `.includes(` ${flag} `) && flag)
+    const words = this.argv.map(shellWord)
+    const isThere = words.some((_, start) => added.every((word, at) => words[start + at] === word))
+    return new CommandLine('lockstep', this.commandName, ...words, !isThere && flag)
   }
 
   /**
@@ -176,15 +178,15 @@ export abstract class BaseCommand extends Command {
     if (this.operator.progress.hasBegun)
       this.operator.note(
         'Canceled before any password was set. To see the state of each Region:',
-        '  lockstep status',
+        new CommandLine('lockstep status'),
       )
     else this.operator.note('Canceled. Nothing has changed.')
     process.exitCode = EXIT.nothingChanged
   }
 
   /** Prints the result for people, unless stdout is for JSON. */
-  override log(text = ''): void {
-    if (!this.jsonEnabled()) this.operator.write(process.stdout, formatFor(process.stdout, text))
+  protected print(...lines: Line[]): void {
+    if (!this.jsonEnabled()) this.operator.write(process.stdout, formatFor(process.stdout, lines))
   }
 
   override logJson(document: object): void {
@@ -209,15 +211,15 @@ export abstract class BaseCommand extends Command {
    */
   protected async writeReport(
     json: object,
-    views: { table(): string } & Partial<Record<Format, () => string>>,
+    views: { table(): Line[] } & Partial<Record<Exclude<Format, 'table'>, () => string>>,
   ): Promise<void> {
     const { out } = this.#flags
     const format = this.format ?? (this.jsonEnabled() ? 'json' : 'table')
     const render = format === 'table' ? undefined : views[format]
-    if (format === 'table' || out !== undefined) this.log(views.table())
+    if (format === 'table' || out !== undefined) this.print(...views.table())
     if (format === 'json') await this.writeDocument(formatJson(json))
     else if (render) await this.writeDocument(render())
-    else if (out !== undefined) await this.writeDocument(formatFor({}, views.table()))
+    else if (out !== undefined) await this.writeDocument(`${drawLines(views.table()).join('\n')}\n`)
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -228,7 +230,7 @@ export abstract class BaseCommand extends Command {
     // `INTERRUPTED` is only thrown before any password has changed. After that, a signal pauses the
     // change, and the command returns a result.
     else if (hasCode(error, 'INTERRUPTED')) this.cancel()
-    else this.operator.note(renderError(reportOf(error)))
+    else this.operator.note(...renderError(error))
   }
 
   protected override async finally(): Promise<void> {
@@ -300,7 +302,7 @@ export abstract class BaseCommand extends Command {
     if (hasBegun)
       this.operator.note(
         'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
-        '  lockstep status',
+        new CommandLine('lockstep status'),
       )
     await this.operator.endProgress()
     process.exit()

@@ -113,8 +113,8 @@ export abstract class ChangeCommand extends BaseCommand {
     }
     this.exitWithWorst([result])
     this.operator.note('')
-    if (result.error !== null) this.operator.note(renderPausedChange(result, result.error), '')
-    this.log(renderChange(result, this.operator.verbose))
+    if (result.error !== null) this.operator.note(...renderPausedChange(result, result.error), '')
+    this.print(...renderChange(result, this.operator.verbose))
     if (families) this.suggestDelivery(families, result)
     this.outbox.send(noticeOf(result))
     return result
@@ -154,10 +154,10 @@ export abstract class ChangeCommand extends BaseCommand {
     const screen = renderPlan(plan, settings, flags.verbose)
     if (flags['dry-run']) {
       this.dryRunPlans.push(plan)
-      this.log(flags.all ? `${screen}\n` : screen)
+      this.print(...screen, ...(flags.all ? [''] : []))
       return false
     }
-    this.operator.note(screen, '')
+    this.operator.note(...screen, '')
     if (plan.obstacle !== null) return false
     if (!flags.all) this.operator.progress.setPlan(plan)
     return flags.yes || this.operator.askYesNo(questionOf(plan))
@@ -191,8 +191,10 @@ export abstract class ChangeCommand extends BaseCommand {
     ]
     if (changed[0] !== status.regions[0]?.region) flags.unshift(`--region ${changed[0]}`)
     const command = family.commandLine('password get', ...flags)
-    this.log(
-      `\nApplications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:\n  ${command}`,
+    this.print(
+      '',
+      `Applications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:`,
+      command,
     )
   }
 }

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { stripVTControlCharacters } from 'node:util'
 import { isoTime } from '../common/clock.js'
 import {
   EXIT,
@@ -20,6 +19,7 @@ import type { Families, FamilyOutcome } from '../family/families.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
 import { ChangeCommand, type ChangeFlags } from './change-command.js'
 import { renderError } from './errors.js'
+import { drawLines, type Line } from './lines.js'
 import { Progress } from './progress.js'
 import { extractRecordJson, PLAN_CONFIRMED, renderDrillPage } from './views/drill-page.js'
 import { headlineOf } from './views/plan.js'
@@ -37,7 +37,7 @@ interface DrillSteps<Result extends Recovery> {
     request: Omit<ChangeRequest, 'action' | 'skip'>,
   ): Promise<FamilyOutcome<Result>[]>
   /** Renders the final screen. Also called with a single result, for that family's notification. */
-  render(results: readonly Result[]): string
+  render(results: readonly Result[]): Line[]
 }
 
 /**
@@ -95,7 +95,7 @@ export abstract class DrillCommand extends ChangeCommand {
 
   /** Adds a timestamped line to the record's timeline. */
   protected recordStep(family: string | null, text: string): void {
-    this.#steps.push({ at: isoTime(Date.now()), family, text: stripVTControlCharacters(text) })
+    this.#steps.push({ at: isoTime(Date.now()), family, text: text })
   }
 
   /**
@@ -131,17 +131,20 @@ export abstract class DrillCommand extends ChangeCommand {
     const shown = results.filter(({ outcome }) => outcome !== 'declined')
     if (shown.length > 0) {
       this.operator.note('')
-      this.log(render(shown))
+      this.print(...render(shown))
     }
     for (const result of shown) {
       const { family, outcome, error } = result
       if (outcome !== 'declined')
-        this.outbox.send({ outcome, code: error?.code ?? null, lines: [render([result])] }, family)
+        this.outbox.send(
+          { outcome, code: error?.code ?? null, lines: drawLines(render([result])) },
+          family,
+        )
     }
     const recoveries = ends.map(({ family, result }): Recovery => {
       if (!(result instanceof LockstepError)) return result
       const prefix = ends.length > 1 ? `${family}: ` : ''
-      this.operator.note(renderError({ ...result.toJSON(), message: prefix + result.message }))
+      this.operator.note(...renderError(result, prefix))
       this.outbox.send(failureNotice(result), family)
       return { family, outcome: 'failed', error: result, regions: [], findings: [] }
     })
@@ -158,7 +161,7 @@ export abstract class DrillCommand extends ChangeCommand {
     if (error === undefined) return
     // The failover or failback has already run. Throwing would give the exit code for "nothing has
     // changed", so only print the error.
-    this.operator.note(renderError(error))
+    this.operator.note(...renderError(error))
     process.exitCode ||= EXIT.doneWithIssues
   }
 }

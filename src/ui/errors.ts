@@ -1,15 +1,16 @@
 // Turns errors into text and exit codes. It also rewords oclif's usage errors, because they quote
 // what was typed, which may be a misplaced password.
+
 import type { Command, Config } from '@oclif/core'
-import { CommandLine, EXIT, type Hint, hasCode, LockstepError } from '../common/errors.js'
-import { printable } from '../common/printable.js'
+import { CommandLine, EXIT, type Hint, hasCode, LockstepError, Message } from '../common/errors.js'
 import { formatList, nearest } from '../common/text.js'
+import { type Line, labeled } from './lines.js'
 import { paint } from './style.js'
 
 /** An error as `--json` prints it. */
 interface ErrorReport {
   readonly code: string
-  readonly message: string
+  readonly message: Message
   readonly hints: readonly Hint[]
 }
 
@@ -28,12 +29,13 @@ export function exitCodeOf(error: unknown): number {
  * shows only its name and stack frames, since its message may quote a password.
  */
 export function reportOf(error: unknown): ErrorReport {
-  if (error instanceof LockstepError) return error
+  if (error instanceof LockstepError)
+    return { code: error.code, message: error.text, hints: error.hints }
   const { name = 'error', message = '', stack = '' } = Object(error) as Partial<Error>
   const frames = stack.replace(message, '').match(/^ +at .*/gm) ?? []
   return {
     code: 'BUG',
-    message: [`unexpected ${name}`, ...frames].join('\n'),
+    message: new Message(`unexpected ${name}`, ...frames),
     hints: [
       'Please report this bug. To see whether anything has changed:',
       new CommandLine('lockstep status'),
@@ -41,18 +43,17 @@ export function reportOf(error: unknown): ErrorReport {
   }
 }
 
-/** Renders an error for people, with its code in the last line. */
-export function renderError({ code, message, hints }: ErrorReport): string {
+/**
+ * Renders an error for people, with its code in the last line.
+ * @param prefix words before the headline, such as the family's name
+ */
+export function renderError(error: unknown, prefix = ''): Line[] {
+  const { code, message, hints } = reportOf(error)
   return [
-    `${paint('failed', 'Error:')} ${message}`,
-    ...renderHints(hints),
+    ...labeled(paint('failed', 'Error:'), message.withPrefix(prefix)),
+    ...hints,
     paint('detail', `Code: ${code}`),
-  ].join('\n')
-}
-
-/** Returns a line for each hint. Commands are indented, which keeps them from being wrapped. */
-export function renderHints(hints: readonly Hint[]): string[] {
-  return hints.map((hint) => printable(hint instanceof CommandLine ? `  ${hint}` : hint))
+  ]
 }
 
 /**
@@ -66,16 +67,17 @@ export function usageError(error: Error, command: Command.Class): LockstepError 
     new CommandLine(`lockstep ${command.id.replace(':', ' ')} --help`),
   ]
   const message = describeMistake(error, command)
-  if (message.startsWith('missing'))
+  if (!(error instanceof LockstepError) && /^Missing|Missing required flag/.test(error.message))
     help.unshift('For example:', new CommandLine(String(command.examples[0])))
   return new LockstepError('USAGE', message, ownHints.length > 0 ? ownHints : help)
 }
 
-function describeMistake(error: Error, { flags = {}, args }: Command.Class): string {
+function describeMistake(error: Error, { flags = {}, args }: Command.Class): string | Message {
   const { message } = error
-  // oclif wraps the message that a flag's `parse` threw in its own text. Remove that text.
+  // If a flag's `parse` threw the error, oclif has put the flag's name before its `message`.
   if (error instanceof LockstepError) {
-    return message.replace(/^Parsing (\S+)\s+(.*)\nSee more help.*/s, '$1: $2')
+    const flag = /^Parsing (\S+)/.exec(message)?.[1]
+    return flag === undefined ? error.text : error.text.withPrefix(`${flag}: `)
   }
   if (message.startsWith('Unexpected argument')) return 'too many arguments'
   if (message.startsWith('Missing')) return `missing ${Object.keys(args).join(' ').toUpperCase()}`

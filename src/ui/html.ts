@@ -1,5 +1,5 @@
 // The building blocks of the HTML pages. `markup` escapes every value that goes into a page.
-import { CommandLine, type Hint } from '../common/errors.js'
+import { CommandLine, type Detail } from '../common/errors.js'
 import { printable } from '../common/printable.js'
 import { sha256 } from '../common/sha256.js'
 import { formatDay } from '../common/text.js'
@@ -107,12 +107,12 @@ export function table(head: readonly string[], rows: readonly (readonly Content[
   return markup`<table class="glance"><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>`
 }
 
-/** Renders hints: sentences as paragraphs, and commands as code blocks. */
-export function hintList(hints: readonly Hint[]): Content {
+/** Renders hints or details: sentences and quotations as paragraphs, and commands as code blocks. */
+export function hintList(hints: readonly Detail[]): Content {
   return hints.map((hint) =>
     hint instanceof CommandLine
       ? markup`<pre><code>${String(hint)}</code></pre>`
-      : markup`<p>${hint}</p>`,
+      : markup`<p>${String(hint)}</p>`,
   )
 }
 

@@ -5,7 +5,7 @@ import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
 import { EXIT, LockstepError } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
 import { exitCodeOf, renderError, reportOf, unknownCommand } from './errors.js'
-import { formatFor } from './style.js'
+import { formatFor } from './lines.js'
 
 /**
  * Runs the CLI and then exits the process. Without the explicit exit, a connection that never
@@ -39,7 +39,7 @@ export async function main(argv: string[]): Promise<never> {
 function reportError(error: unknown, argv: readonly string[]): void {
   process.exitCode = exitCodeOf(error)
   if (argv.includes('--json')) process.stdout.write(formatJson({ error: reportOf(error) }))
-  else process.stderr.write(formatFor(process.stderr, renderError(reportOf(error))))
+  else process.stderr.write(formatFor(process.stderr, renderError(error)))
 }
 
 function loadConfig(): Promise<Config> {

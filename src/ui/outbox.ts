@@ -1,7 +1,6 @@
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
 import { type Notice, notify } from '../notify/notify.js'
-import { renderHints } from './errors.js'
 import type { TerminalOperator } from './terminal-operator.js'
 
 /**
@@ -18,7 +17,7 @@ export class Outbox {
   ) {
     operator.on('event', (event) => {
       if (event.type !== 'signatures-needed') return
-      const lines = [String(event.message), ...renderHints(event.next)]
+      const lines = [event.message.headline, ...event.message.details, ...event.next]
       this.send({ outcome: event.type, code: null, lines }, event.family)
     })
   }

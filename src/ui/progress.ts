@@ -1,9 +1,9 @@
 import type { Message } from '../common/errors.js'
 import type { RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
-import { printable } from '../common/printable.js'
 import { formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
-import { marks } from './style.js'
+import { indented, type Line, marked } from './lines.js'
+import type { Tone } from './style.js'
 
 const TITLES: Record<Step, string> = {
   prepare: 'Try the passwords before any change',
@@ -21,6 +21,14 @@ const RESULTS = {
   accepted: 'the command failed, but the password already works',
   'logged-in': 'login succeeded',
   refused: 'login refused',
+}
+
+const TONES: Record<keyof typeof RESULTS, Tone> = {
+  write: 'unknown',
+  verified: 'ok',
+  accepted: 'ok',
+  'logged-in': 'ok',
+  refused: 'failed',
 }
 
 /** The most detail lines that the running task shows, so that the list fits on a screen. */
@@ -41,7 +49,7 @@ export class Progress {
   /** The titles of the stages that haven't started. */
   #upcoming: readonly string[] = []
   /** The stage that is running, with the lines of its steps so far. */
-  #stage: { title: string; hasOneRegion: boolean; lines: string[] } | null = null
+  #stage: { title: string; hasOneRegion: boolean; lines: Line[] } | null = null
   #step: Step | null = null
   /** The title of the step that is running, or has run last. */
   #title = ''
@@ -72,7 +80,7 @@ export class Progress {
    * Records an event. Call this before `logLine` for the same event.
    * @returns the lines to print permanently in a terminal, above the task list
    */
-  apply(event: RunEvent): string[] {
+  apply(event: RunEvent): Line[] {
     if ('hsmIds' in event && event.type !== 'logged-in')
       this.#latest.set(this.#subjectOf(event), event)
     switch (event.type) {
@@ -80,21 +88,21 @@ export class Progress {
         this.#startStage(event)
         break
       case 'undo-started':
-        this.#endStep(marks().failed)
-        this.#stage?.lines.push(`${marks().warning} ${describeUndo(event.message)}`)
+        this.#endStep('failed')
+        this.#stage?.lines.push(marked('warning', describeUndo(event.message)))
         break
       case 'stage-ended':
-        return this.#endStage(event.undone ? marks().warning : marks().ok)
+        return this.#endStage(event.undone ? 'warning' : 'ok')
       case 'step-started':
         return this.#startStep(event)
       case 'step-ended':
-        return this.#endStep(marks().ok)
+        return this.#endStep('ok')
       case 'write':
         this.hasBegun = true
         this.#commands.set(this.#subjectOf(event), event.command)
         break
       case 'published':
-        this.#published.push(printable(`${event.region} ${event.secret}: secret updated`))
+        this.#published.push(`${event.region} ${event.secret}: secret updated`)
         break
       case 'wait-started':
         this.#waits.set(event.what, Date.parse(event.until))
@@ -124,13 +132,13 @@ export class Progress {
     }
     if (!('hsmIds' in event)) return null
     if (event.type === 'logged-in')
-      return verbose ? printable(`- ${targetOf(event)}: logged in as ${event.user}`) : null
+      return verbose ? `- ${targetOf(event)}: logged in as ${event.user}` : null
     const isNews = this.#step !== null && event.type !== 'write'
     return isNews || verbose ? `- ${this.#describe(event)}` : null
   }
 
   /** Returns the title of what is running, and then its latest details. */
-  runningLines(): string[] {
+  runningLines(): Line[] {
     const waits = [...this.#waits].map(([what, until]) => describeWait(what, until))
     // The title of `publish` is left out, because not every family has a secret.
     const step = this.#step === null || this.#step === 'publish' ? [] : [this.#title]
@@ -147,11 +155,10 @@ export class Progress {
   /**
    * Ends the tracking, and returns the lines of any unfinished step and stage, marked as failed.
    */
-  stop(): string[] {
-    const { failed } = marks()
+  stop(): Line[] {
     this.#upcoming = []
     this.#waits.clear()
-    return [...this.#endStep(failed), ...this.#endStage(failed)]
+    return [...this.#endStep('failed'), ...this.#endStage('failed')]
   }
 
   #startStage({ stage, regions, later }: StageEvent): void {
@@ -160,16 +167,16 @@ export class Progress {
     this.#upcoming = upcoming
   }
 
-  #endStage(mark: string): string[] {
+  #endStage(tone: Tone): Line[] {
     if (this.#stage === null) return []
     const { title, lines } = this.#stage
     this.#stage = null
-    return [`${mark} ${title}`, ...lines.map((line) => `  ${line}`)]
+    return [marked(tone, title), ...indented(lines)]
   }
 
   #startStep({ step, region }: StepScope): string[] {
     // A failed step sends no `step-ended`, so a step that is still open here has failed.
-    this.#endStep(marks().failed)
+    this.#endStep('failed')
     this.hasBegun = true
     this.#step = step
     const isPlain = region === undefined || this.#stage?.hasOneRegion
@@ -181,7 +188,7 @@ export class Progress {
    * Ends the current step. Within a stage, the step's lines are kept until the stage ends. Outside
    * a stage, they're returned for printing.
    */
-  #endStep(mark: string): string[] {
+  #endStep(tone: Tone): Line[] {
     const step = this.#step
     const details = this.#details()
     this.#step = null
@@ -189,29 +196,26 @@ export class Progress {
     this.#commands.clear()
     this.#published = []
     if (step === null) return []
-    if (this.#stage === null)
-      return [`${mark} ${this.#title}`, ...details.map((line) => `  ${line}`)]
+    if (this.#stage === null) return [marked(tone, this.#title), ...indented(details)]
 
     // If `set` or `publish` succeeded, the lines for its HSMs or secrets make its title needless.
-    const isImplied = (step === 'set' || step === 'publish') && mark === marks().ok
-    this.#stage.lines.push(...details, ...(isImplied ? [] : [`${mark} ${this.#title}`]))
+    const isImplied = (step === 'set' || step === 'publish') && tone === 'ok'
+    this.#stage.lines.push(...details, ...(isImplied ? [] : [marked(tone, this.#title)]))
     return []
   }
 
-  #details(): string[] {
-    const { ok, failed, unknown } = marks()
-    const markOf = { write: unknown, verified: ok, accepted: ok, 'logged-in': ok, refused: failed }
+  #details(): Line[] {
     const targets = [...this.#latest.values()].map((event) => {
       const result = event.type === 'write' ? 'not confirmed' : RESULTS[event.type]
-      return `${markOf[event.type]} ${this.#describe(event, result)}`
+      return marked(TONES[event.type], this.#describe(event, result))
     })
-    return [...targets, ...this.#published.toSorted().map((secret) => `${ok} ${secret}`)]
+    return [...targets, ...this.#published.toSorted().map((secret) => marked('ok', secret))]
   }
 
   #describe(event: HsmEvent, result = RESULTS[event.type]): string {
     const subject = this.#subjectOf(event)
     const command = this.#commands.get(subject)
-    return printable(`${subject}: ${command === undefined ? result : `${command}, ${result}`}`)
+    return `${subject}: ${command === undefined ? result : `${command}, ${result}`}`
   }
 
   #subjectOf(event: UserOnHsms): string {
@@ -236,11 +240,11 @@ function titlesOf(stages: readonly (readonly string[])[], first = 1): string[] {
 }
 
 function describeUndo(reason: Message): string {
-  return printable(`Undoing this stage: ${reason.headline}`)
+  return `Undoing this stage: ${reason.headline}`
 }
 
 function describeWait(what: string, until: number): string {
-  return printable(`Waiting for ${what} (${formatDuration(until - Date.now())} left)`)
+  return `Waiting for ${what} (${formatDuration(until - Date.now())} left)`
 }
 
 function isHook(step: Step): boolean {

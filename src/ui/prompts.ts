@@ -1,10 +1,12 @@
 // Questions go to stderr, so that stdout stays free for the command's result.
+
 import { createInterface } from 'node:readline/promises'
 import { LockstepError, orError } from '../common/errors.js'
 import type { SecretQuestion } from '../common/operator.js'
 import { printable } from '../common/printable.js'
 import { Secret } from '../common/secret.js'
-import { canRedraw, formatFor } from './style.js'
+import { formatFor } from './lines.js'
+import { canRedraw } from './style.js'
 
 /** Tells whether lockstep can ask questions, which needs a terminal on both stdin and stderr. */
 export function hasTerminal(): boolean {
@@ -15,7 +17,8 @@ export function hasTerminal(): boolean {
  * Asks a yes-or-no question whose default is no.
  * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
  */
-export async function askYesNo(message: string, signal: AbortSignal): Promise<boolean> {
+export async function askYesNo(question: string, signal: AbortSignal): Promise<boolean> {
+  const message = printable(question)
   requireTerminal(message, 'To go on without the question, add --yes.')
   const { default: confirm } = await import('@inquirer/confirm')
   return ask(signal, async (context) => {
@@ -44,7 +47,7 @@ export async function askSecret(
     if (answer === '' && validate === undefined) continue
     const fault = await orError(Promise.resolve(new Secret(answer)).then(validate))
     if (fault instanceof LockstepError) {
-      process.stderr.write(formatFor(process.stderr, `Try again: ${fault.message}.`))
+      process.stderr.write(formatFor(process.stderr, [`Try again: ${fault.text.headline}.`]))
       continue
     }
     if (!twice || answer === (await askHidden('Type it again:', signal))) return new Secret(answer)

@@ -1,11 +1,7 @@
-// Colors, marks, escaping and line wrapping for terminal output.
-import { stripVTControlCharacters, styleText } from 'node:util'
-import stringWidth from 'fast-string-width'
-import { wrapAnsi } from 'fast-wrap-ansi'
-import { printable } from '../common/printable.js'
+// Colors and marks for terminal output, and what a terminal is able to show.
 
 /** The properties of stdout or stderr that formatting depends on. */
-interface Stream {
+export interface Stream {
   readonly isTTY?: boolean
   readonly columns?: number
 }
@@ -29,52 +25,53 @@ const STYLES = {
   detail: 'dim',
 } as const
 
+/** A piece of a line with one style, or with none. */
+interface Span {
+  readonly text: string
+  readonly style?: (typeof STYLES)[keyof typeof STYLES]
+}
+
 /**
- * Patterns for the output of `paint`: printable text between the ANSI codes that turn one of the
- * `STYLES` on and off.
+ * Text with colors. It has no escape codes until it's drawn, so no code within its text is ever
+ * taken for lockstep's own.
  */
-const COLORED = String.raw`\x1b\[3[1235]m\P{C}*\x1b\[39m`
-const BOLD_OR_DIM = String.raw`\x1b\[[12]m\P{C}*\x1b\[22m`
-const PAINTED = new RegExp(`(${COLORED}|${BOLD_OR_DIM})`, 'u')
+export class Styled {
+  constructor(readonly spans: readonly Span[]) {}
+
+  toString(): string {
+    return this.spans.map(({ text }) => text).join('')
+  }
+}
+
+/** A line or a part of one. To keep its colors, combine it with `joinText`, not in a template. */
+export type Text = string | Styled
 
 /** The narrowest width, in columns, into which text is wrapped. */
 export const MIN_WRAP_WIDTH = 24
 
-/**
- * Prepares text for a stream: escapes control characters, wraps long lines, removes colors if the
- * stream shows none, and adds a final newline.
- */
-export function formatFor(stream: Stream, text: string): string {
-  const lines = text.split('\n').map(escapeLine)
-  const wrapped = lines.map((line) => wrap(line, widthOf(stream))).join('\n')
-  return `${hasColor(stream) ? wrapped : stripVTControlCharacters(wrapped)}\n`
+/** Colors a text, on streams that show colors. */
+export function paint(style: keyof typeof STYLES, text: string): Styled {
+  return new Styled([{ text, style: STYLES[style] }])
 }
 
-/** Colors part of a line. `formatFor` removes the color again if the stream shows no colors. */
-export function paint(style: keyof typeof STYLES, text: string): string {
-  return isPainting() ? styleText(STYLES[style], printable(text), { validateStream: false }) : text
+/** Works like `Array.join`, but keeps the colors. */
+export function joinText(texts: readonly Text[], between = ' '): Styled {
+  return new Styled(texts.flatMap((text) => [{ text: between }, ...spansOf(text)]).slice(1))
+}
+
+/** Returns the pieces of a text. A string is one piece without a style. */
+export function spansOf(text: Text): readonly Span[] {
+  return typeof text === 'string' ? [{ text }] : text.spans
 }
 
 /** Returns the mark of each tone. If the locale isn't UTF-8, "ok" and "FAILED" replace ✔ and ✖. */
-export function marks(): Record<Tone, string> {
+export function marks(): Record<Tone, Styled> {
   return {
     ok: paint('ok', isUtf8() ? '✔' : 'ok'),
     failed: paint('failed', isUtf8() ? '✖' : 'FAILED'),
     warning: paint('warning', '!'),
     unknown: paint('unknown', '?'),
   }
-}
-
-/** Returns a verdict's text with its mark in front. */
-export function withMark({ tone, text }: Verdict): string {
-  return `${marks()[tone]} ${text}`
-}
-
-/** Escapes control characters, except the colors of `paint`. */
-export function escapeLine(line: string): string {
-  if (!isPainting()) return printable(line)
-  const parts = line.split(PAINTED)
-  return parts.map((part, index) => (index % 2 === 0 ? printable(part) : part)).join('')
 }
 
 /**
@@ -95,34 +92,13 @@ function isUtf8(): boolean {
   return /utf-?8/i.test(LC_ALL || LC_CTYPE || LANG || '')
 }
 
-function isPainting(): boolean {
-  return hasColor(process.stdout) || hasColor(process.stderr)
-}
-
 /**
  * Tells whether a stream gets colors, following no-color.org and force-color.org. Node's
  * `hasColors` can't be used, because only a terminal's stream has that method.
  */
-function hasColor(stream: Stream): boolean {
+export function hasColor(stream: Stream): boolean {
   const { NO_COLOR, FORCE_COLOR, TERM } = process.env
   if (NO_COLOR) return false
   if (FORCE_COLOR) return !['0', 'false'].includes(FORCE_COLOR)
   return stream.isTTY === true && TERM !== 'dumb'
-}
-
-/**
- * Wraps a line with a hanging indent: a sentence continues below its first word, and a table row
- * below its last column. An indented command isn't wrapped, so that it can be copied from the
- * terminal as one line.
- */
-function wrap(line: string, width: number): string {
-  if (stringWidth(line) <= width) return line
-  const [columns = ''] = /^.*\S {2,}/.exec(line) ?? []
-  if (columns === '' && /^ +[a-z/].*[^.:]$/.test(line)) return line
-  const [indentAndMark = ''] = /^ *(\S*[*✔✖!?]\S* )?/.exec(line) ?? []
-  const start =
-    columns !== '' && width - stringWidth(columns) >= MIN_WRAP_WIDTH ? columns : indentAndMark
-  const indent = ' '.repeat(stringWidth(start))
-  const rest = wrapAnsi(line.slice(start.length), width - indent.length)
-  return start + rest.replaceAll('\n', `\n${indent}`)
 }

@@ -1,7 +1,8 @@
-import stringWidth from 'fast-string-width'
-import { escapeLine, MIN_WRAP_WIDTH, paint, widthOf } from './style.js'
+import { columnsOf, Hanging, indented, type Line } from './lines.js'
+import { joinText, MIN_WRAP_WIDTH, paint, type Text, widthOf } from './style.js'
 
-type Row = readonly string[]
+/** The cells of a table's row. */
+export type Row = readonly Text[]
 
 const GAP = '  '
 
@@ -9,41 +10,53 @@ const GAP = '  '
  * Renders a table for stdout. Columns that don't fit the terminal move to a second, indented line,
  * so that IDs stay whole. The package cli-table3 isn't used, because it would cut or break the IDs.
  */
-export function renderTable(head: Row, rows: readonly Row[]): string {
-  const cells = align([head.map((title) => paint('heading', title)), ...rows])
-  const fitting = countFitting(cells[0] ?? [], widthOf(process.stdout))
-  return cells
-    .flatMap((row) => [row.slice(0, fitting), ['', ...row.slice(fitting)]])
-    .map((row) => row.join(GAP).trimEnd())
-    .filter((line) => line !== '')
-    .join('\n')
+export function renderTable(head: readonly string[], rows: readonly Row[]): Line[] {
+  const all = [head.map((title) => paint('heading', title)), ...rows]
+  const widths = widthsOf(all)
+  const fitting = countFitting(widths, widthOf(process.stdout))
+  return all.flatMap((row) => [
+    ...renderRow(row.slice(0, fitting), widths),
+    ...indented(renderRow(row.slice(fitting), widths.slice(fitting))),
+  ])
 }
 
-/** Returns indented lines whose columns are aligned. A row that is a string is only indented. */
-export function columns(rows: readonly (Row | string)[]): string[] {
-  const cells = align(rows.map((row) => (typeof row === 'string' ? [] : row)))
-  return rows.map((row, index) => {
-    return `  ${typeof row === 'string' ? row : cells[index]?.join(GAP)}`.trimEnd()
-  })
+/** Returns indented lines whose columns are aligned. A `Line` among the rows is only indented. */
+export function columns(rows: readonly (Row | Line)[]): Line[] {
+  const widths = widthsOf(rows.filter(isRow))
+  return indented(rows.flatMap((row) => (isRow(row) ? renderRow(row, widths) : [row])))
 }
 
-/** Escapes the cells, and pads each to its column's width. Color codes don't count as width. */
-function align(rows: readonly Row[]): Row[] {
-  const cells = rows.map((row) => row.map(escapeLine))
+function isRow(row: Row | Line): row is Row {
+  return Array.isArray(row)
+}
+
+function widthsOf(rows: readonly Row[]): number[] {
   const widths: number[] = []
-  for (const [column, cell] of cells.flatMap((row) => [...row.entries()])) {
-    widths[column] = Math.max(widths[column] ?? 0, stringWidth(cell))
+  for (const [column, cell] of rows.flatMap((row) => [...row.entries()])) {
+    widths[column] = Math.max(widths[column] ?? 0, columnsOf(cell))
   }
-  return cells.map((row) =>
-    row.map((cell, column) => cell + ' '.repeat((widths[column] ?? 0) - stringWidth(cell))),
-  )
+  return widths
 }
 
-/** Returns how many of a row's cells fit on the first line. */
-function countFitting(row: Row, width: number): number {
-  // The last column needs only `MIN_WRAP_WIDTH` characters, because `formatFor` wraps it later.
-  if (stringWidth(row.slice(0, -1).join(GAP) + GAP) + MIN_WRAP_WIDTH <= width) return row.length
-  let count = row.length
-  while (count > 1 && stringWidth(row.slice(0, count).join(GAP)) > width) count -= 1
+/** Returns a row's line, which wraps within its last filled cell. An empty row gets no line. */
+function renderRow(row: Row, widths: readonly number[]): Line[] {
+  const at = row.findLastIndex((cell) => columnsOf(cell) > 0)
+  const last = row[at]
+  if (last === undefined) return []
+  const padded = row
+    .slice(0, at)
+    .flatMap((cell, column) => [cell, ' '.repeat((widths[column] ?? 0) - columnsOf(cell)), GAP])
+  return [new Hanging(joinText(padded, ''), last)]
+}
+
+/** Returns how many columns fit on the first line. */
+function countFitting(widths: readonly number[], width: number): number {
+  function startOf(column: number): number {
+    return widths.slice(0, column).reduce((sum, one) => sum + one + GAP.length, 0)
+  }
+  // The last column needs only `MIN_WRAP_WIDTH` characters, because it can be wrapped.
+  if (startOf(widths.length - 1) + MIN_WRAP_WIDTH <= width) return widths.length
+  let count = widths.length
+  while (count > 1 && startOf(count) - GAP.length > width) count -= 1
   return count
 }

@@ -1,4 +1,5 @@
 import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
+import { drawLines } from './lines.js'
 import type { Progress } from './progress.js'
 
 /**
@@ -28,7 +29,8 @@ export function showTaskList(progress: Progress): () => Promise<void> {
     title: 'Working',
     async task(_, task) {
       function refresh(): void {
-        const [title = '', ...details] = progress.runningLines()
+        // The stream has no width here, because listr2 wraps the lines itself.
+        const [title = '', ...details] = drawLines(progress.runningLines(), { isTTY: true })
         task.title = title
         if (details.length > 0) task.output = details.join('\n')
       }

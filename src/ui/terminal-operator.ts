@@ -1,10 +1,11 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
+import { Message } from '../common/errors.js'
 import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
-import { renderHints } from './errors.js'
+import { formatFor, type Line, labeled } from './lines.js'
 import { Progress } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
-import { canRedraw, formatFor, widthOf } from './style.js'
+import { canRedraw, widthOf } from './style.js'
 
 /** How long the terminal may stay empty before `PLEASE_WAIT` appears. */
 const EMPTY_SCREEN_MS = 1500
@@ -54,11 +55,12 @@ export class TerminalOperator
     }, EMPTY_SCREEN_MS)
   }
 
-  report(event: RunEvent): void {
+  report(reported: RunEvent): void {
+    const event = withMessage(reported)
     this.emit('event', event)
     const lasting = this.progress.apply(event)
     const announcement = announcementOf(event)
-    if (announcement !== null) this.note(announcement)
+    if (announcement !== null) this.note(announcement.headline, ...announcement.details)
     else if (this.#isLive) this.note(...lasting)
     else {
       const line = this.progress.logLine(event, this.verbose)
@@ -77,12 +79,13 @@ export class TerminalOperator
       rerun: this.rerun,
       showHookOutput: this.showHookOutput,
       askSecret: (question, options) => this.askSecret(question, options),
-      report: (event) => {
+      report: (reported) => {
+        const event = withMessage(reported)
         this.emit('event', { family, ...event })
         progress.apply(event)
         this.progress.hasBegun ||= progress.hasBegun
-        const line = announcementOf(event) ?? progress.logLine(event, this.verbose)
-        if (line !== null) this.note(`${timestamp()} ${family}: ${line}`)
+        const text = announcementOf(event) ?? progress.logLine(event, this.verbose)
+        if (text !== null) this.note(...labeled(`${timestamp()} ${family}:`, Message.from(text)))
       },
     }
   }
@@ -102,8 +105,8 @@ export class TerminalOperator
   }
 
   /** Prints lines for people on stderr, and redraws the task list below them. */
-  note(...lines: string[]): void {
-    this.write(process.stderr, lines.map((line) => formatFor(process.stderr, line)).join(''))
+  note(...lines: Line[]): void {
+    this.write(process.stderr, formatFor(process.stderr, lines))
   }
 
   /** Queues text for a stream. The caller must have escaped the text. */
@@ -144,14 +147,19 @@ export class TerminalOperator
   }
 }
 
+/** Makes a warning's string a `Message`, so that no listener gets a password or a line break. */
+function withMessage(event: RunEvent): RunEvent {
+  return event.type === 'warning' ? { ...event, message: Message.from(event.message) } : event
+}
+
 /**
  * Returns the text of a warning or a request for signatures, which must stay on the screen. Returns
  * null for all other events.
  */
-function announcementOf(event: RunEvent): string | null {
-  if (event.type === 'warning') return `Warning: ${event.message}`
+function announcementOf(event: RunEvent): Message | null {
+  if (event.type === 'warning') return Message.from(event.message).withPrefix('Warning: ')
   if (event.type !== 'signatures-needed') return null
-  return [event.message, ...renderHints(event.next)].join('\n')
+  return event.message.withDetails(...event.next)
 }
 
 function timestamp(): string {

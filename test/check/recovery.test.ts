@@ -23,7 +23,7 @@ import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { testWith } from '../helpers/installed.js'
 import { lockstep, startProgram } from '../helpers/lockstep.js'
-import { expectScreen } from '../helpers/screens.js'
+import { expectScreen, textOf } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { skipping } from '../helpers/skip.js'
 import { HSM_WRITES } from '../world/calls.js'
@@ -354,7 +354,9 @@ test("a failover's screen warns of a cluster with one HSM, and of a copy that it
 test('without a secret, a failover says which Region still has the old password', async () => {
   const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
   await world.change('rotate', { pauseBefore: EU })
-  expect(renderFailovers([await loseSource(world)], NEXT)).toContain(`get payments --region ${EU}`)
+  expect(textOf(renderFailovers([await loseSource(world)], NEXT))).toContain(
+    `get payments --region ${EU}`,
+  )
 })
 
 test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
@@ -523,7 +525,7 @@ describe('dr failback', () => {
     for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
     const failback = await returnSource(world)
     const { check } = failback
-    expect(renderFailbacks([failback]).includes(`Don't move traffic to ${US}`)).toBe(
+    expect(textOf(renderFailbacks([failback])).includes(`Don't move traffic to ${US}`)).toBe(
       codes.length > 0,
     )
     expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([

@@ -6,7 +6,6 @@ import { parseClusterRef } from '../../src/clusters/cluster.js'
 import { describeClusters } from '../../src/clusters/describe.js'
 import { discoverClusters, searchProfiles } from '../../src/clusters/discover.js'
 import { chooseClusters, type NamedClusters } from '../../src/family/choose-clusters.js'
-import { formatFor } from '../../src/ui/style.js'
 import { renderClusters } from '../../src/ui/views/clusters.js'
 import { at, useAwsEnvironment } from '../aws/stand-ins.js'
 import { errorOf } from '../helpers/errors.js'
@@ -172,10 +171,7 @@ describe('a search', () => {
     const denies = { error: 'AccessDeniedException' }
     const odd = coldClone({ HsmType: 'hsm\n\u001b[2J', TagList: [{ Key: 'Name', Value: '$(id)' }] })
     serve('three-regions-mixed', { 'us-west-1': denies, 'us-west-2': denies, 'eu-north-1': odd })
-    expectScreen(
-      'clusters-list.txt',
-      formatFor({}, renderClusters(await searchProfiles(aws, {}), true)),
-    )
+    expectScreen('clusters-list.txt', renderClusters(await searchProfiles(aws, {}), true))
   })
 })
 

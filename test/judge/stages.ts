@@ -1,5 +1,6 @@
 import type { RunEvent } from '../../src/common/operator.js'
 import { LATE_COMMANDS } from '../../src/rotation/steps/waits.js'
+import { drawLines } from '../../src/ui/lines.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import { isAdmin, STATE } from '../world/layout.js'
@@ -116,7 +117,7 @@ export class Stages {
     if (down === undefined) return
     const [plan] = plans.slice(-1)
     const firstLines = plan
-      ? renderPlan(plan, this.world.settings).split('\n').slice(1, 3).join()
+      ? drawLines(renderPlan(plan, this.world.settings)).slice(1, 3).join()
       : ''
     const wasTold = command !== 'job' && firstLines.includes(region) && firstLines.includes(down)
     if (!wasTold) this.fail(9, `run ${process.pid} stops ${region} unasked, while ${down} is down`)

@@ -6,7 +6,7 @@ import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
 import { runChange } from '../../src/rotation/run-change.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen } from '../helpers/screens.js'
+import { expectScreen, textOf } from '../helpers/screens.js'
 import { A, ADMIN_SECRET, AP, B, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
@@ -118,7 +118,7 @@ describe('repair --restart', () => {
       ['before-change', 'after-change'].flatMap((hook) => ALL.map((region) => `${hook} ${region}`)),
     )
     expect(world.applications.running.get(EU)?.[0]?.password.equals(FIRST_PASSWORD)).toBe(true)
-    const screens = world.plans.map((plan) => renderPlan(plan, world.settings))
+    const screens = world.plans.map((plan) => textOf(renderPlan(plan, world.settings)))
     expectScreen('plan-restart.txt', screens.join())
   })
 

@@ -7,7 +7,7 @@ import type { ChangeRequest } from '../../src/rotation/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen } from '../helpers/screens.js'
+import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { TWO_REGIONS } from '../world/each-call.js'
 import { A, AP, EU, US, USER } from '../world/layout.js'
@@ -93,7 +93,10 @@ test('if a Region is stopped while another is skipped, the status names the fail
 test('a plan that stops a Region while another is skipped says so first, and no hint repeats that', async () => {
   const world = new World({ hooks: true })
   const { status } = await world.change('rotate', { skip: skipping(US), pauseBefore: AP })
-  expectScreen('plan-skip.txt', world.plans.map((plan) => renderPlan(plan, world.settings)).join())
+  expectScreen(
+    'plan-skip.txt',
+    world.plans.map((plan) => textOf(renderPlan(plan, world.settings))).join(),
+  )
   expect(commandsIn(status.next)[0]).toBe('lockstep rotate resume payments')
 })
 

@@ -15,7 +15,7 @@ import { useAwsEnvironment } from '../aws/stand-ins.js'
 import { coldClone, fixture, serve } from '../clusters/fixture-regions.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
-import { expectScreen } from '../helpers/screens.js'
+import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
@@ -45,7 +45,7 @@ describe('init', () => {
 
   test('a new file has the source, its clones and a state in a folder', async () => {
     const added = await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
-    expectScreen('init.txt', renderAddedFamily(added).replaceAll(file, 'lockstep.yaml'))
+    expectScreen('init.txt', textOf(renderAddedFamily(added)).replaceAll(file, 'lockstep.yaml'))
     expectScreen('init.yaml', await readFile(file, 'utf8'))
   })
 
@@ -130,7 +130,10 @@ describe('config generate', () => {
       skip: skipping('hsm-aaaaaaaaaa4', 'hsm-bbbbbbbbbb2'),
       check: true,
     })
-    expectScreen('config-check.txt', renderConfig(result, out).replaceAll(out, 'merged.cfg'))
+    expectScreen(
+      'config-check.txt',
+      textOf(renderConfig(result, out)).replaceAll(out, 'merged.cfg'),
+    )
     expect(await readFile(out, 'utf8')).toBe(text)
   })
 

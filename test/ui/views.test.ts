@@ -4,9 +4,10 @@ import { CommandLine, ERROR_CODES, LockstepError } from '../../src/common/errors
 import type { RunEvent } from '../../src/common/operator.js'
 import { readStatus, type Status } from '../../src/regions/status.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
-import { exitCodeOf, renderError, renderHints, reportOf } from '../../src/ui/errors.js'
+import { exitCodeOf, renderError } from '../../src/ui/errors.js'
+import { formatFor } from '../../src/ui/lines.js'
 import { Progress } from '../../src/ui/progress.js'
-import { canRedraw, formatFor, paint } from '../../src/ui/style.js'
+import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
 import { headlineOf, questionOf, renderPlan } from '../../src/ui/views/plan.js'
 import { renderPausedChange } from '../../src/ui/views/results.js'
@@ -14,7 +15,7 @@ import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
-import { expectScreen } from '../helpers/screens.js'
+import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { AP, B, EU } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
@@ -90,10 +91,7 @@ describe('screens', () => {
       (event) => 'command' in event && event.command.startsWith('sync'),
     )
     for (const event of world.events.slice(0, firstSync + 1)) progress.apply(event)
-    expectScreen(
-      'rotate-running.txt',
-      [...progress.runningLines(), ...progress.upcomingTitles()].join('\n'),
-    )
+    expectScreen('rotate-running.txt', [...progress.runningLines(), ...progress.upcomingTitles()])
   })
 
   test('a wait says for what it is, and counts down until it ends', () => {
@@ -114,21 +112,22 @@ describe('text', () => {
     const { status } = await new World().change('rotate')
     const reason = '\x1b[2J\n<script>\u202e'
     const forged = { ...status, history: status.history.map((each) => ({ ...each, reason })) }
-    expect(renderStatus(forged, { verbose: true })).toContain('\\x1b[2J\\n<script>\\u202e')
+    expect(textOf(renderStatus(forged, { verbose: true }))).toContain('\\x1b[2J\\n<script>\\u202e')
     expect(pageOf(forged)).not.toContain('<script')
   })
 
   test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {
+    const line = joinText([paint('ok', 'a'), '\x1b[32mb\x1b[39m'])
     process.env['FORCE_COLOR'] = '1'
-    expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('\x1b[32ma\x1b[39m\\x1b[2J\n')
+    expect(formatFor(TERMINAL, [line])).toBe('\x1b[32ma\x1b[39m \\x1b[32mb\\x1b[39m\n')
     process.env['NO_COLOR'] = '1'
-    expect(formatFor(TERMINAL, `${paint('ok', 'a')}\x1b[2J`)).toBe('a\\x1b[2J\n')
+    expect(formatFor(TERMINAL, [line])).toBe('a \\x1b[32mb\\x1b[39m\n')
   })
 
   test('a narrow terminal wraps sentences, but no command', () => {
     const command = new CommandLine('lockstep repair payments --skip eu-west-1')
-    const hints = renderHints(['lockstep can continue without that Region:', command])
-    expect(formatFor({ isTTY: true, columns: 30 }, hints.join('\n'))).toBe(
+    const hints = ['lockstep can continue without that Region:', command]
+    expect(formatFor({ isTTY: true, columns: 30 }, hints)).toBe(
       `lockstep can continue without\nthat Region:\n  ${command}\n`,
     )
   })
@@ -137,7 +136,7 @@ describe('text', () => {
     const narrow = { isTTY: true, columns: 30 } as typeof process.stdout
     using _stdout = jest.spyOn(process, 'stdout', 'get').mockReturnValue(narrow)
     const table = renderTable(['REGION', 'HSMS', 'CLUSTER'], [[EU, '2', 'cluster-bbbbbbbbbbb']])
-    expect(table).toBe('REGION     HSMS\n  CLUSTER\neu-west-1  2\n  cluster-bbbbbbbbbbb')
+    expect(textOf(table)).toBe('REGION     HSMS\n  CLUSTER\neu-west-1  2\n  cluster-bbbbbbbbbbb')
   })
 
   test.each([
@@ -163,8 +162,8 @@ describe('errors', () => {
   test('a bug exits with 1, and shows where it is but not its message', () => {
     const bug = new SyntaxError('"TEST-leak\n    at TEST-leak" is not valid JSON')
     expect(exitCodeOf(bug)).toBe(1)
-    expect(renderError(reportOf(bug))).toMatch(/SyntaxError\n +at .*views\.test/)
-    expect(renderError(reportOf(bug))).not.toContain('TEST-leak')
+    expect(textOf(renderError(bug))).toMatch(/SyntaxError\n +at .*views\.test/)
+    expect(textOf(renderError(bug))).not.toContain('TEST-leak')
   })
 
   test('docs/scripts.md has every error code with its meaning', () => {
@@ -181,15 +180,20 @@ function lastPlan(world: World): PlanSummary {
 
 /** Returns what the last run leaves on a terminal. */
 function screenOfRun(world: World, result: ChangeResult): string {
-  const pause = result.error ? [renderPausedChange(result, result.error), ''] : []
+  const pause = result.error ? [...renderPausedChange(result, result.error), ''] : []
   const progress = new Progress()
   progress.setPlan(lastPlan(world))
   const steps = world.events.flatMap((event) => progress.apply(event))
   const plan = renderPlan(lastPlan(world), world.settings)
-  return formatFor(
-    TERMINAL,
-    [plan, '', ...steps, ...progress.stop(), '', ...pause, renderStatus(result.status)].join('\n'),
-  )
+  return formatFor(TERMINAL, [
+    ...plan,
+    '',
+    ...steps,
+    ...progress.stop(),
+    '',
+    ...pause,
+    ...renderStatus(result.status),
+  ])
 }
 
 function pageOf(status: Status): string {

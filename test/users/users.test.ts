@@ -59,7 +59,11 @@ describe('users sync', () => {
     world.hsms.deleteUser(BATCH, EU)
     const result = await sync(world)
     expect(world.hsms.accept(BATCH, BY_HAND)).toBe(true)
-    expectScreen('users-sync.txt', `${renderSyncPlan(result.plan)}\n\n${renderSyncResult(result)}`)
+    expectScreen('users-sync.txt', [
+      ...renderSyncPlan(result.plan),
+      '',
+      ...renderSyncResult(result),
+    ])
   })
 
   test.each([

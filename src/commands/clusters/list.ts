@@ -24,7 +24,7 @@ export default class ClustersList extends BaseCommand {
       profiles: flags.profile,
       regions: flags.region,
     })
-    this.log(renderClusters(discovery, flags.verbose, await this.#knownClusters()))
+    this.print(...renderClusters(discovery, flags.verbose, await this.#knownClusters()))
     if (discovery.failures.length > 0) process.exitCode = EXIT.doneWithIssues
     return clustersJson(discovery)
   }

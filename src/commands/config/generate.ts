@@ -43,7 +43,7 @@ export default class ConfigGenerate extends ClustersCommand {
     const { config, servers, warnings, diff, changed, backup } = result
     const utilityPath = 'settings' in from ? from.settings.utilityPath : undefined
     if (flags.out === undefined) await this.writeDocument(formatJson(config.document))
-    else this.log(renderConfig(result, flags.out, utilityPath))
+    else this.print(...renderConfig(result, flags.out, utilityPath))
     // The warnings come last, because a long diff would push them off the screen.
     for (const message of warnings) this.operator.report({ type: 'warning', message })
     if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues

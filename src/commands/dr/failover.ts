@@ -4,7 +4,7 @@ import { failOver, type RemainingRegion } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record.js'
 import { DrillCommand } from '../../ui/drill-command.js'
 import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
-import { marks } from '../../ui/style.js'
+import { marked } from '../../ui/lines.js'
 import { renderFailovers, verdictOnRemaining } from '../../ui/views/failover.js'
 
 export default class FailOver extends DrillCommand {
@@ -42,7 +42,7 @@ export default class FailOver extends DrillCommand {
 
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
-      this.operator.note(`${marks()[tone]} ${all ? `${family}: ` : ''}${text}`)
+      this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
       this.recordStep(family, text)
     }
     return this.drill('failover', args.family, flags, {

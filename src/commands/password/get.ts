@@ -51,7 +51,7 @@ export default class GetPassword extends BaseCommand {
     const { region, generation } = login
     const user = formatUser(login.user)
     const to = flags.to.kind === 'file' ? flags.to.value : 'the command'
-    this.log(
+    this.print(
       `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${user} (${region}, ${generation}) to ${to}`,
     )
     return { family: family.settings.name, user, region, generation }

@@ -91,7 +91,7 @@ export default class Start extends ChangeCommand {
     const job = { ...request, reason: flags.reason }
     const result = await families.single((family, skip) => rotateIfDue(family, { ...job, skip }))
     if (!('reason' in result)) return this.finishChange(result, families)
-    this.log(renderIdle(result))
+    this.print(...renderIdle(result))
     this.outbox.send(noticeOf(result))
     this.exitWithWorst([result])
     return result
@@ -110,7 +110,7 @@ export default class Start extends ChangeCommand {
     })
     await this.operator.endProgress()
     if (this.operator.progress.hasBegun) this.operator.note('')
-    this.log(renderResults(families))
+    this.print(...renderResults(families))
     for (const result of families) if ('working' in result) this.suggestDelivery(chosen, result)
     this.exitWithWorst(families)
     return isDryRun ? { families, plans: this.dryRunPlans } : { families }

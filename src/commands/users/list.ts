@@ -30,7 +30,7 @@ export default class UsersList extends ClustersCommand {
     const report = await listUsers(
       await openClones(from, { skip: this.skip, transcript: this.transcript, otherFamilies }),
     )
-    this.log(renderUsers(report))
+    this.print(...renderUsers(report))
     if (report.errors.length > 0) process.exitCode = EXIT.doneWithIssues
     return report
   }

@@ -80,18 +80,18 @@ export default class UsersSync extends ClustersCommand {
       adminPasswords,
       confirm: async (plan) => {
         if (flags['dry-run']) return false
-        this.operator.note(renderSyncPlan(plan), '')
+        this.operator.note(...renderSyncPlan(plan), '')
         return flags.yes || this.operator.askYesNo('Copy the user?')
       },
     })
     if (flags['dry-run']) {
-      this.log(renderSyncPlan(result.plan))
+      this.print(...renderSyncPlan(result.plan))
       return { plan: result.plan }
     }
     if (result.outcome === 'declined') this.cancel()
-    else this.log(renderSyncResult(result))
+    else this.print(...renderSyncResult(result))
     if (result.error !== null) {
-      this.operator.note(renderError(result.error))
+      this.operator.note(...renderError(result.error))
       process.exitCode = EXIT.doneWithIssues
     }
     return result

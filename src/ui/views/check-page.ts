@@ -100,11 +100,10 @@ ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join
 /** Lists findings with what to do about them. */
 export function findingList(findings: readonly Finding[]): Content {
   if (findings.length === 0) return markup`<p>The check found nothing wrong.</p>`
-  const items = groupFindings(findings).map(({ severity, code, headlines, details, next }) => {
+  const items = groupFindings(findings).map(({ severity, code, headlines, message, next }) => {
     const paragraphs = [
       headlines.map((line) => markup`<p><b>${line}</b></p>`),
-      details.map((line) => markup`<p>${line}</p>`),
-      hintList(next),
+      hintList([...message.details, ...next]),
       markup`<p class="note">${code}</p>`,
     ]
     return markup`<li><div>${label(SEVERITIES[severity], severity)}</div>\n<div>${paragraphs}</div></li>\n`

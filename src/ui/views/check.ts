@@ -1,10 +1,11 @@
 // The screen of `check`, and the wording that its HTML page and the `dr` screens share with it.
+
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import type { Finding, Readiness } from '../../check/findings.js'
 import { groupBy } from '../../common/maps.js'
 import { formatDay, formatList, formatMinute } from '../../common/text.js'
-import { renderHints } from '../errors.js'
-import { marks, paint, type Tone, type Verdict } from '../style.js'
+import { indented, type Line, marked, paragraphs } from '../lines.js'
+import { paint, type Text, type Tone, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
 
 /** What `check` prints as JSON. `checkedAt` is UTC, ISO 8601. */
@@ -30,10 +31,10 @@ export const SEVERITIES: Record<Finding['severity'], Tone> = {
  * Renders a single family in detail, or several families as a table with a row for each. With
  * `verbose`, every family's details come before that table.
  */
-export function renderCheck({ checkedAt, families }: CheckReport, verbose = false): string {
+export function renderCheck({ checkedAt, families }: CheckReport, verbose = false): Line[] {
   const when = `(checked ${formatMinute(checkedAt)})`
   const details = families.map((family) => renderFamilyCheck(family, when, verbose))
-  if (families.length === 1) return details.join('')
+  if (families.length === 1) return details.flat()
 
   // The worst families come last, because the first rows of a long table scroll off the screen.
   const rows = worstLast(families).map((family) => [
@@ -44,21 +45,21 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
   ])
   const ready = families.filter(({ state }) => state === 'ready')
   const advice = verbose
-    ? ''
-    : '\nFor all findings and what to do, name one family, or add --verbose.'
-  return [
+    ? []
+    : ['For all findings and what to do, name one family, or add --verbose.']
+  return paragraphs([
     ...(verbose ? details : []),
     renderTable(['FAMILY', 'STATE', 'WORKS IN', 'WHY'], rows),
-    `${ready.length} of ${families.length} families ready ${when}${advice}`,
-  ].join('\n\n')
+    [`${ready.length} of ${families.length} families ready ${when}`, ...advice],
+  ])
 }
 
 /** Renders the verdict, the table of Regions and the findings of one family. */
-export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false): string {
+export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false): Line[] {
   const { state, regions, findings, password, notChecked } = check
-  const lines = [`${marks()[READINESS[state].tone]} ${headlineOf(check)} ${when}`.trimEnd()]
+  const lines = [marked(READINESS[state].tone, `${headlineOf(check)} ${when}`.trimEnd())]
   const working = workingRegions(check)
-  if (state !== 'ready' && working !== '') lines.push(`${marks().ok} Logins work in ${working}`)
+  if (state !== 'ready' && working !== '') lines.push(marked('ok', `Logins work in ${working}`))
 
   const rows = regions.map((region) => [
     region.region,
@@ -66,7 +67,7 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
     ...cellsOf(region),
   ])
   if (rows.length > 0)
-    lines.push(renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'LAST BACKUP'], rows))
+    lines.push(...renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'LAST BACKUP'], rows))
   if (password !== null) lines.push(`The password was stored on ${describePassword(password)}.`)
   if (notChecked.length > 0) lines.push(`Not checked: ${notChecked.join(', ')}`)
 
@@ -78,30 +79,21 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
   const others = findings.filter((finding) => ![...refusals, ...hidden].includes(finding))
   if (hidden.length > 0) lines.push('To also see the notes, add --verbose.')
   if (findings.length > 0) lines.push('', ...renderFindings([...others, ...refusals]))
-  return lines.join('\n')
+  return lines
 }
 
 /** Renders findings as lines. Details and advice that several findings share are printed once. */
-export function renderFindings(findings: readonly Finding[]): string[] {
-  return groupFindings(findings).flatMap(({ severity, headlines, details, next }) => [
-    ...headlines.map((headline) => `${marks()[SEVERITIES[severity]]} ${headline}`),
-    ...[...details, ...renderHints(next)].map((line) => `  ${line}`),
+export function renderFindings(findings: readonly Finding[]): Line[] {
+  return groupFindings(findings).flatMap(({ severity, headlines, message, next }) => [
+    ...headlines.map((headline) => marked(SEVERITIES[severity], headline)),
+    ...indented([...message.details, ...next]),
   ])
 }
 
-/**
- * Groups findings that differ only in their Region and their first line. In each group, `headlines`
- * has the first lines, and `details` has the rest of the message.
- */
-export function groupFindings(
-  findings: readonly Finding[],
-): (Finding & Record<'headlines' | 'details', string[]>)[] {
-  const split = findings.map((finding) => ({
-    ...finding,
-    details: finding.message.details.map(String),
-  }))
-  const groups = groupBy(split, ({ severity, code, details, next }) =>
-    JSON.stringify([severity, code, details, next]),
+/** Groups findings that differ only in their Region and their headline. */
+export function groupFindings(findings: readonly Finding[]): (Finding & { headlines: string[] })[] {
+  const groups = groupBy(findings, ({ severity, code, message, next }) =>
+    JSON.stringify([severity, code, message.details, next]),
   )
   return [...groups.values()].map((alike) => ({
     ...alike[0],
@@ -168,6 +160,6 @@ export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
   )
 }
 
-function painted({ tone, text }: Verdict): string {
+function painted({ tone, text }: Verdict): Text {
   return paint(tone, text)
 }

@@ -9,9 +9,9 @@ import { type Discovery, formatFailures } from '../../clusters/discover.js'
 import { CommandLine, distinctHints, type Hint } from '../../common/errors.js'
 import { counted, formatMinute, shortenList } from '../../common/text.js'
 import type { AddedFamily } from '../../setup/add-family.js'
-import { renderHints } from '../errors.js'
-import { marks, paint } from '../style.js'
-import { columns } from '../table.js'
+import { indented, type Line, labeled, marked } from '../lines.js'
+import { joinText, paint, type Text } from '../style.js'
+import { columns, type Row } from '../table.js'
 
 /**
  * Renders `clusters list`: each group of clones, then the clusters without clones, then warnings
@@ -22,16 +22,16 @@ export function renderClusters(
   discovery: Discovery,
   verbose: boolean,
   knownIds: readonly string[] = [],
-): string {
+): Line[] {
   const { groups, unseenOrigins, searched, failures } = discovery
   const limit = failures.length > 0 ? 'in the Regions that answered' : 'from here'
-  const lines: string[] = []
+  const lines: Line[] = []
   for (const { clusters, evidence } of groups.filter((group) => group.clusters.length > 1)) {
     lines.push(
       paint('heading', `${clusters.length} clones of each other`),
       ...clusterRows(clusters, verbose),
     )
-    if (verbose) lines.push(...evidence.map((fact) => `  Why: ${fact}`))
+    if (verbose) lines.push(...indented(evidence.map((fact) => `Why: ${fact}`)))
   }
   const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
   if (single.length > 0)
@@ -45,12 +45,14 @@ export function renderClusters(
   return [
     ...lines,
     '',
-    ...warnings.map((warning) => `${marks().warning} ${warning}`),
-    ...formatFailures(failures).map((failure) => `${paint('warning', 'Incomplete:')} ${failure}`),
-    ...renderHints(distinctHints(failures.map(({ error }) => error))),
+    ...warnings.map((warning) => marked('warning', warning)),
+    ...formatFailures(failures).flatMap((failure) =>
+      labeled(paint('warning', 'Incomplete:'), failure),
+    ),
+    ...distinctHints(failures.map(({ error }) => error)),
     `Searched ${shortenList(searched)}. Other accounts weren't searched.`,
-    ...renderHints(nextSteps(discovery, knownIds)),
-  ].join('\n')
+    ...nextSteps(discovery, knownIds),
+  ]
 }
 
 /** Returns the JSON of `clusters list`. It omits certificates, and groups have only cluster IDs. */
@@ -66,14 +68,14 @@ export function clustersJson(discovery: Discovery): object {
 }
 
 /** Renders the result of `init`: the file, the new family's clusters, and what to do next. */
-export function renderAddedFamily({ path, isNewFile, name, clusters, next }: AddedFamily): string {
+export function renderAddedFamily({ path, isNewFile, name, clusters, next }: AddedFamily): Line[] {
   return [
-    `${marks().ok} ${isNewFile ? 'Wrote' : 'Added a family to'} ${path}`,
+    marked('ok', `${isNewFile ? 'Wrote' : 'Added a family to'} ${path}`),
     paint('heading', `Family ${name}`),
     ...clusterRows(clusters, false),
     '',
-    ...renderHints(next),
-  ].join('\n')
+    ...next,
+  ]
 }
 
 /** Suggests `init` for the largest group of clones that isn't in lockstep.yaml yet. */
@@ -96,9 +98,9 @@ function nextSteps({ groups }: Discovery, knownIds: readonly string[]): Hint[] {
 }
 
 /** Returns one line for each cluster. `verbose` adds one for each HSM. */
-function clusterRows(clusters: readonly Cluster[], verbose: boolean): string[] {
+function clusterRows(clusters: readonly Cluster[], verbose: boolean): Line[] {
   return columns(
-    clusters.flatMap((cluster) => {
+    clusters.flatMap((cluster): (Row | Line)[] => {
       const { region, clusterId, hsms, hsmType } = cluster
       const row = [
         region,
@@ -112,7 +114,7 @@ function clusterRows(clusters: readonly Cluster[], verbose: boolean): string[] {
   )
 }
 
-function hsmRows({ hsms }: Cluster): string[] {
+function hsmRows({ hsms }: Cluster): Line[] {
   return columns(
     hsms.map(({ hsmId, eniIp, eniIpV6, availabilityZone, state }) => {
       return [hsmId, [eniIp, eniIpV6].join(' ').trim(), availabilityZone ?? '', state]
@@ -120,7 +122,7 @@ function hsmRows({ hsms }: Cluster): string[] {
   )
 }
 
-function remarksOn(cluster: Cluster, verbose: boolean): string {
+function remarksOn(cluster: Cluster, verbose: boolean): Text {
   const { state, hsms, hsmType, mode, profile, nameTag, leavingHsmIds } = cluster
   const inactive = hsms.length - activeHsms(cluster).length
   const otherType = hsms.find((hsm) => hsm.hsmType && hsm.hsmType !== hsmType)?.hsmType
@@ -134,7 +136,10 @@ function remarksOn(cluster: Cluster, verbose: boolean): string {
     verbose && mode,
     profile && `profile ${profile}`,
   ]
-  return remarks.filter(Boolean).join(', ')
+  return joinText(
+    remarks.flatMap((remark) => remark || []),
+    ', ',
+  )
 }
 
 /**

@@ -4,8 +4,7 @@ import { groupBy } from '../../common/maps.js'
 import { counted } from '../../common/text.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import type { ConfigResult } from '../../setup/write-config.js'
-import { renderHints } from '../errors.js'
-import { marks } from '../style.js'
+import { Hanging, type Line, marked } from '../lines.js'
 import { columns } from '../table.js'
 
 /**
@@ -13,23 +12,29 @@ import { columns } from '../table.js'
  * config, and how to use it.
  * @param utilityPath the family's `utility-path` setting
  */
-export function renderConfig(result: ConfigResult, out: string, utilityPath?: string): string {
+export function renderConfig(result: ConfigResult, out: string, utilityPath?: string): Line[] {
   const { config, servers, isNew, diff, changed } = result
   const hsms = counted(servers.length, 'HSM')
-  if (diff === '') return `${marks().ok} ${out} is up to date (${hsms})`
+  if (diff === '') return [marked('ok', `${out} is up to date (${hsms})`)]
 
-  const lines = isNew ? [] : [diff.replaceAll('\t', '  ')]
+  const lines = isNew ? [] : renderDiff(diff)
   const rows = columns(
     capabilitiesOf(config.utility).hasServerIds ? serverRows(result) : clusterRows(result),
   )
   if (changed) {
-    lines.push(`${marks().ok} ${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`, ...rows)
-    lines.push('', describeOrigin(result), ...renderHints(usageHints(result, out, utilityPath)))
+    lines.push(marked('ok', `${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`), ...rows)
+    lines.push('', describeOrigin(result), ...usageHints(result, out, utilityPath))
   } else {
-    lines.push(`${marks().failed} ${out} is ${isNew ? 'missing or empty' : 'out of date'}`)
+    lines.push(marked('failed', `${out} is ${isNew ? 'missing or empty' : 'out of date'}`))
     lines.push('Without --check, lockstep writes these HSMs:', ...rows)
   }
-  return lines.join('\n')
+  return lines
+}
+
+/** Returns the lines of a unified diff. One that wraps continues after the sign in its first column. */
+function renderDiff(diff: string): Line[] {
+  const rows = diff.replaceAll('\t', '  ').split('\n')
+  return rows.map((row) => new Hanging(row.slice(0, 1), row.slice(1)))
 }
 
 function describeOrigin({ backup, base }: ConfigResult): string {

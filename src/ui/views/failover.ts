@@ -1,10 +1,13 @@
 // The final screens of `dr failover` and `dr failback`.
+
 import { CommandLine, type Hint } from '../../common/errors.js'
+import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
 import type { Failover, RemainingRegion } from '../../dr/failover.js'
-import { renderError, renderHints } from '../errors.js'
-import { marks, paint, type Verdict, withMark } from '../style.js'
+import { renderError } from '../errors.js'
+import { type Line, marked, paragraphs, withMark } from '../lines.js'
+import { joinText, marks, paint, type Verdict } from '../style.js'
 import { renderFamilyCheck, renderFindings, workingRegions } from './check.js'
 import { renderChange, renderPausedChange } from './results.js'
 import { renderPause } from './status.js'
@@ -51,13 +54,13 @@ export function renderFailovers(
   failovers: readonly Failover[],
   { again, failback }: NextCommands,
   verbose = false,
-): string {
+): Line[] {
   const unfinished = failovers.filter(({ outcome }) => outcome !== 'done')
   // A cold Region starts from a backup, and lacks newer keys. So by default, suggest starting one
   // only if no remaining Region has HSMs.
   const starts = failovers
     .filter(({ regions }) => verbose || regions.every(({ hsms }) => hsms === 0))
-    .flatMap(({ regions }) => regions.map(({ start }) => renderHints(start)))
+    .flatMap(({ regions }) => regions.map(({ start }) => start))
   const hasCold = failovers.some(({ regions }) => regions.some(({ start }) => start.length > 0))
   // After an error, the operator must follow that error's hints. So drop the findings that repeat
   // the error, and the hints of the findings that the failover would have repaired.
@@ -82,7 +85,7 @@ export function renderFailovers(
     ...starts,
     renderFindings(findings),
     ...unfinished.map((failover) => renderTrouble(failover, failovers.length > 1)),
-    renderHints(next),
+    next,
     failovers.flatMap(renderVerdict),
   ])
 }
@@ -91,48 +94,46 @@ export function renderFailovers(
  * Renders the final screen of a failback. With several families, only those whose failback isn't
  * complete are shown in detail.
  */
-export function renderFailbacks(failbacks: readonly Failback[]): string {
-  const { ok, warning } = marks()
+export function renderFailbacks(failbacks: readonly Failback[]): Line[] {
   const shown = failbacks.filter(({ outcome }) => outcome !== 'done' || failbacks.length === 1)
   const verdicts = failbacks.map((failback) => {
     const { family, outcome } = failback
     const working = workingRegions(failback)
     if (outcome === 'done')
-      return `${ok} The failback of ${family} is complete: you can use ${working}`
+      return marked('ok', `The failback of ${family} is complete: you can use ${working}`)
     const { findings, error } = failback
     const problem = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
     const reason = problem?.headline ?? "a Region or an HSM was skipped, or wasn't checked"
     const lacking = new Set(
       findings.flatMap(({ code, region }) => (code === 'KEYS_MISSING' && region) || []),
     )
-    return [
-      `${warning} The failback of ${family} isn't complete: ${reason}. Deal with that, and fail back again.`,
+    const sentences = [
+      `The failback of ${family} isn't complete: ${reason}. Deal with that, and fail back again.`,
       working && `Logins work in ${working}.`,
       lacking.size > 0 &&
         `Don't move traffic to ${formatList([...lacking])} before the keys are there.`,
     ]
-      .filter(Boolean)
-      .join(' ')
+    return joinText([marks().warning, ...sentences.flatMap((sentence) => sentence || [])])
   })
   return joinParagraphs([...shown.map(renderFailback), verdicts])
 }
 
-function renderFailback({ change, check, error }: Failback): string[] {
-  if (change && error) return [renderPausedChange(change, error), '', renderChange(change)]
-  return [check ? renderFamilyCheck(check) : 'The repair is done, but the check was interrupted.']
+function renderFailback({ change, check, error }: Failback): Line[] {
+  if (change && error) return [...renderPausedChange(change, error), '', ...renderChange(change)]
+  return check ? renderFamilyCheck(check) : ['The repair is done, but the check was interrupted.']
 }
 
-function renderTrouble({ family, change, error, next }: Failover, isNamed: boolean): string[] {
+function renderTrouble({ family, change, error, next }: Failover, isNamed: boolean): Line[] {
   const renderStop = change === null ? renderError : renderPause
-  const lines = [...(error === null ? [] : [renderStop(error)]), ...renderHints(next)]
+  const lines = [...(error === null ? [] : renderStop(error)), ...next]
   return isNamed && lines.length > 0 ? [paint('heading', family), ...lines] : lines
 }
 
-function renderVerdict(failover: Failover): string[] {
+function renderVerdict(failover: Failover): Line[] {
   const { family, outcome, lost, regions } = failover
   const without = lost.length > 0 ? ` without ${formatList(lost)}` : ''
   if (outcome === 'done')
-    return [`${marks().ok} ${family} works${without}: you can use ${workingRegions(failover)}`]
+    return [marked('ok', `${family} works${without}: you can use ${workingRegions(failover)}`)]
   const verdicts = regions.map(verdictOnRemaining)
   return [`The failover of ${family} isn't complete:`, ...verdicts.map(withMark)]
 }
@@ -141,7 +142,8 @@ function renderVerdict(failover: Failover): string[] {
  * Joins paragraphs, and drops empty and repeated ones. Families that share a cluster produce the
  * same AWS commands to start it, and pasting those commands twice would add extra HSMs.
  */
-function joinParagraphs(paragraphs: readonly (readonly string[])[]): string {
-  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'))
-  return [...new Set(texts)].join('\n\n')
+function joinParagraphs(all: readonly (readonly Line[])[]): Line[] {
+  const filled = all.filter((lines) => lines.length > 0)
+  const alike = groupBy(filled, (lines) => JSON.stringify(lines))
+  return paragraphs([...alike.values()].map(([first]) => first))
 }

@@ -1,4 +1,5 @@
 // The plan that the operator sees before confirming a change, and that `--dry-run` prints.
+
 import { summarizeUsers } from '../../common/hsm-user.js'
 import {
   counted,
@@ -9,13 +10,14 @@ import {
 } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/change.js'
-import { paint } from '../style.js'
-import { columns } from '../table.js'
+import { indented, type Line } from '../lines.js'
+import { joinText, paint, type Text } from '../style.js'
+import { columns, type Row } from '../table.js'
 
 type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState'>
 
 /** Renders a plan on one screen. With `verbose`, it names every cluster and HSM. */
-export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): string {
+export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): Line[] {
   const rows = plan.stages.flatMap((stage, index) =>
     stage.flatMap((region) =>
       rowsOfRegion(index + 1, region, describeApplications(region, plan, settings), verbose),
@@ -28,6 +30,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
   const state = (plan.ofAdmins && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
+  const account = [...simulator, ...accounts]
   return [
     paint('heading', `${plan.family}: ${headlineOf(plan)}`),
     ...(plan.risk ? [describeRisk(plan.risk), ''] : []),
@@ -35,7 +38,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
     ...columns([
       ...plan.regions.flatMap((region) => remarksOn(region, plan)),
       ...facts,
-      ['Account', [...simulator, ...accounts].join(' ') || 'not known'],
+      ['Account', account.length > 0 ? joinText(account) : 'not known'],
       ['Stored in', `${state.kind}:${state.value}`],
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [
@@ -43,7 +46,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
         describeOtherRun(holder, plan, settings),
       ]),
     ]),
-  ].join('\n')
+  ]
 }
 
 /** Returns the question that follows a plan. */
@@ -81,8 +84,11 @@ function isIdleFailback({ isFailback, stages, obstacle }: PlanSummary): boolean 
   return isFailback && stages.length === 0 && obstacle === null
 }
 
-function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): string {
-  return `${paint('warning', 'Warning:')} ${formatList(down)} may be down, and this stops the applications in ${formatList(stops)}. For a while, you may have no Region that works.`
+function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {
+  return joinText([
+    paint('warning', 'Warning:'),
+    `${formatList(down)} may be down, and this stops the applications in ${formatList(stops)}. For a while, you may have no Region that works.`,
+  ])
 }
 
 function describeOtherRun(holder: string, plan: PlanSummary, { hooks }: Settings): string {
@@ -98,14 +104,14 @@ function rowsOfRegion(
   change: StageRegion,
   applications: string,
   verbose: boolean,
-): (string[] | string)[] {
+): (Row | Line)[] {
   const { region, clusters, commands } = change
   const hsms = clusters.length > 0 ? String(hsmsOf(change).length) : 'cold'
   const row = [String(stage), region, hsms, commands.join(', ') || '-', applications]
-  const details = clusters.map(
-    ({ clusterId, hsmIds }) => `       ${paint('detail', `${clusterId}: ${hsmIds.join(', ')}`)}`,
+  const details = clusters.map(({ clusterId, hsmIds }) =>
+    paint('detail', `${clusterId}: ${hsmIds.join(', ')}`),
   )
-  return verbose ? [row, ...details] : [row]
+  return verbose ? [row, ...indented(details, 'STAGE  '.length)] : [row]
 }
 
 function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }: Settings): string {
@@ -126,7 +132,7 @@ function isDowntimeUnknown({ action, password, restart }: PlanSummary): boolean 
   return action === 'repair' && password === 'current' && !restart
 }
 
-function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): string[][] {
+function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): Row[] {
   if (obstacle !== null) return [[paint('failed', region), obstacle.text.headline]]
   // A failover skips the lost Regions and those that already work, which needs no remark.
   if (state === 'skipped' && plan.action === 'failover') return []

@@ -1,7 +1,11 @@
-import { printable } from '../../common/printable.js'
+import { foreignText } from '../../common/printable.js'
 import { formatMinute } from '../../common/text.js'
 import { codeOf, type SigningRequest } from '../../hsm/approvals/folder.js'
-import { paint } from '../style.js'
+import type { Line } from '../lines.js'
+import { joinText, paint } from '../style.js'
+
+/** Anyone who can write the approver's folder can write a purpose, so it mustn't fill the screen. */
+const MAX_PURPOSE_LENGTH = 1000
 
 const EFFECTS = {
   quorum: 'Your signature allows any one change to users, such as a new admin.',
@@ -9,11 +13,18 @@ const EFFECTS = {
 }
 
 /** Renders what an approver must know before signing a request. */
-export function renderRequest(request: SigningRequest): string {
+export function renderRequest(request: SigningRequest): Line[] {
   return [
     '',
-    printable(request.purpose),
+    foreignText(request.purpose, MAX_PURPOSE_LENGTH),
     `The HSMs don't enforce that purpose. ${EFFECTS[request.kind]}`,
-    `Sign only if the operator has the code ${paint('heading', codeOf(request))}. It expires at ${formatMinute(request.expiresAt)}.`,
-  ].join('\n')
+    joinText(
+      [
+        'Sign only if the operator has the code ',
+        paint('heading', codeOf(request)),
+        `. It expires at ${formatMinute(request.expiresAt)}.`,
+      ],
+      '',
+    ),
+  ]
 }

@@ -1,29 +1,31 @@
 // How a change ended, worded for the final screen and for notifications.
-import { distinctHints, type LockstepError } from '../../common/errors.js'
-import { firstLine, formatList } from '../../common/text.js'
+
+import { distinctHints, type Hint, type LockstepError } from '../../common/errors.js'
+import { formatList } from '../../common/text.js'
 import type { Notice } from '../../notify/notify.js'
 import type { Status } from '../../regions/status.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import type { FamilyResult } from '../../rotation/rotate-all.js'
 import type { IdleResult } from '../../rotation/schedule.js'
-import { renderHints, reportOf } from '../errors.js'
-import { marks, paint, type Tone, type Verdict, withMark } from '../style.js'
+import { reportOf } from '../errors.js'
+import { type Line, marked, paragraphs, withMark } from '../lines.js'
+import { joinText, marks, paint, type Tone, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
 import { renderPause, renderStatus, verdictOn } from './status.js'
 
 /** Renders the end of a change: the status, and what to do about users that see no keys. */
-export function renderChange(result: ChangeResult, verbose = false): string {
+export function renderChange(result: ChangeResult, verbose = false): Line[] {
   const status = renderStatus(result.status, { verbose, verdict: verdictOnChange(result) })
-  return result.issues.length === 0 ? status : [status, '', ...hintsOnIssues(result)].join('\n')
+  return result.issues.length === 0 ? status : [...status, '', ...distinctHints(result.issues)]
 }
 
 /**
  * Renders the top of a paused change's screen: which Regions are stopped and which work, and then
  * why the change paused.
  */
-export function renderPausedChange(result: ChangeResult, error: LockstepError): string {
+export function renderPausedChange(result: ChangeResult, error: LockstepError): Line[] {
   const regions = describeRegions(result).map(withMark)
-  return [...regions, renderPause(error)].join('\n')
+  return [...regions, ...renderPause(error)]
 }
 
 function describeRegions({ working, stopped, undone, status, error }: ChangeResult): Verdict[] {
@@ -84,39 +86,38 @@ function verdictOnChange({ issues, status, error }: ChangeResult): Verdict {
   }
   return {
     tone: 'failed',
-    text: `The password of ${status.family} is set, but ${formatList(issues.map(({ message }) => message))}`,
+    text: `The password of ${status.family} is set, but ${formatList(issues.map(({ text }) => text.headline))}`,
   }
-}
-
-function hintsOnIssues({ issues }: ChangeResult): string[] {
-  return renderHints(distinctHints(issues))
 }
 
 /**
  * Renders why `rotate start --due` didn't rotate and, if it's blocked, what the operator can do.
  */
-export function renderIdle({ outcome, reason, status }: IdleResult): string {
-  if (outcome === 'not-due') return `${marks().ok} ${status.family} isn't due: ${reason}`
-  const headline = `${marks().warning} ${status.family} wasn't rotated, and needs your help: ${reason}`
-  return [headline, ...adviceOn(status)].join('\n')
+export function renderIdle({ outcome, reason, status }: IdleResult): Line[] {
+  if (outcome === 'not-due') return [marked('ok', `${status.family} isn't due: ${reason}`)]
+  const headline = marked(
+    'warning',
+    `${status.family} wasn't rotated, and needs your help: ${reason}`,
+  )
+  return [headline, ...adviceOn(status)]
 }
 
 /**
  * Renders the end of `rotate start --all`: details for each family that needs attention, and then a
  * table of all families.
  */
-export function renderResults(results: readonly FamilyResult[]): string {
-  const details: string[] = []
+export function renderResults(results: readonly FamilyResult[]): Line[] {
+  const details: Line[][] = []
   const rows = results.map((result) => {
     const { family, outcome } = result
     const notice = noticeOf(result)
     if (notice === null) return [family, ...describeIdle(result)]
-    const text = notice.lines.join('\n')
+    const [first = '', ...rest] = notice.lines
     const tone = outcome === 'done' ? 'ok' : 'warning'
-    if (tone !== 'ok') details.push(`${marks()[tone]} ${family}: ${text}`)
-    return [family, paint(tone, outcome), firstLine(result.error?.message ?? text)]
+    if (tone !== 'ok') details.push([joinText([marks()[tone], `${family}: ${first}`]), ...rest])
+    return [family, paint(tone, outcome), result.error?.text.headline ?? String(first)]
   })
-  return [...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)].join('\n\n')
+  return paragraphs([...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)])
 }
 
 /**
@@ -139,7 +140,7 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
       const { outcome, error, status } = result
       const why = error ? failureNotice(error).lines : []
       const regions = error ? describeRegions(result).map(({ text }) => text) : []
-      const advice = [...hintsOnIssues(result), ...renderHints(status.next)]
+      const advice = [...distinctHints(result.issues), ...status.next]
       const lines = [...regions, ...why, verdictOnChange(result).text, ...advice]
       return { outcome, code: (error ?? result.issues[0])?.code ?? null, lines }
     }
@@ -151,13 +152,13 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
 /** Builds the notification for an error that a run has thrown. */
 export function failureNotice(error: unknown): Notice {
   const { code, message, hints } = reportOf(error)
-  return { outcome: 'failed', code, lines: [message, ...renderHints(hints)] }
+  return { outcome: 'failed', code, lines: [message.headline, ...message.details, ...hints] }
 }
 
-function adviceOn({ regions, next }: Status): string[] {
+function adviceOn({ regions, next }: Status): readonly Hint[] {
   const stopped = formatList(regions.filter((one) => one.stopped).map(({ region }) => region))
   const warning = `Applications in ${stopped} may be down until the change is finished.`
-  return renderHints(stopped ? [warning, ...next] : next)
+  return stopped ? [warning, ...next] : next
 }
 
 function describeIdle(result: FamilyResult): string[] {

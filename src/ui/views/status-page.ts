@@ -50,8 +50,8 @@ export function renderStatusPage({ readAt, simulated, families, errors }: Status
   const names = families.map(({ family }) => family).join(', ')
   return renderReport({ kind: 'password report', names, at: readAt, simulated }, [
     errors.map(
-      ({ message }) =>
-        markup`<p>${label('failed', 'Left out:')} ${message.replaceAll('\n', ' ')}</p>`,
+      ({ text }) =>
+        markup`<p>${label('failed', 'Left out:')} ${[text.headline, ...text.details].join(' ')}</p>`,
     ),
     families.map((status) => familyArticle(status, readAt)),
     legend(TERMS),
@@ -77,7 +77,7 @@ function familyArticle(status: Status, readAt: string): Content {
   )
   return markup`<article><header>
 ${heading(tone, text)}
-<ul class="remarks">${remarksOn(status).map((remark) => markup`<li>${remark}</li>`)}</ul>
+<ul class="remarks">${remarksOn(status).map((remark) => markup`<li>${String(remark)}</li>`)}</ul>
 ${facts}</header>
 ${section(`${family}-clusters`, 'Which password each cluster accepted', clusters)}
 ${next.length > 0 && section(`${family}-next`, 'What to do next', hintList(next))}

@@ -1,8 +1,9 @@
 // A family's status as text, for `status` and the end of a change. The HTML page shares the
 // wording.
-import { distinctHints, type Hint, type LockstepError } from '../../common/errors.js'
+
+import { type Detail, distinctHints, type Hint, type LockstepError } from '../../common/errors.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
-import { printable } from '../../common/printable.js'
+import { groupBy } from '../../common/maps.js'
 import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
 import {
   type ClusterStatus,
@@ -12,9 +13,9 @@ import {
   type RegionStatus,
   type Status,
 } from '../../regions/status.js'
-import { renderHints } from '../errors.js'
-import { paint, type Tone, type Verdict, withMark } from '../style.js'
-import { columns, renderTable } from '../table.js'
+import { type Line, labeled, withMark } from '../lines.js'
+import { paint, type Tone, type Verdict } from '../style.js'
+import { columns, type Row, renderTable } from '../table.js'
 
 export const TONES: Record<RegionStatus['state'], Tone> = {
   current: 'ok',
@@ -39,22 +40,22 @@ const DECISIONS = {
 export function renderStatus(
   status: Status,
   { verbose = false, verdict = verdictOn(status) } = {},
-): string {
+): Line[] {
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
   const history = verbose ? status.history.map(describeDecision) : []
   const next = nextSteps(status)
   return [
     withMark(verdict),
-    renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
-    ...remarksOn(status).map(printable),
+    ...renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
+    ...remarksOn(status),
     ...(history.length > 0 ? ['', 'History:', ...columns(history)] : []),
-    ...(next.length > 0 ? ['', ...renderHints(next)] : []),
-  ].join('\n')
+    ...(next.length > 0 ? ['', ...next] : []),
+  ]
 }
 
 /** Renders why a change has paused. */
-export function renderPause({ message, hints }: LockstepError): string {
-  return [`${paint('warning', 'Paused:')} ${message}`, ...renderHints(hints)].join('\n')
+export function renderPause({ text, hints }: LockstepError): Line[] {
+  return [...labeled(paint('warning', 'Paused:'), text), ...hints]
 }
 
 /** Returns the headline of a status: the most serious problem, or else what was last verified. */
@@ -115,9 +116,12 @@ export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdic
  * Returns the sentences that accompany the table of clusters: errors, the password's dates, and
  * remarks on Regions.
  */
-export function remarksOn(status: Status): string[] {
+export function remarksOn(status: Status): Detail[] {
   const { wanted, dueAt, regions } = status
-  const remarks = [...new Set(regions.flatMap(({ error }) => error?.message.split('\n') ?? []))]
+  const lines = regions.flatMap(({ error }) =>
+    error ? [error.text.headline, ...error.text.details] : [],
+  )
+  const remarks = [...groupBy(lines, String).values()].map(([first]) => first)
   if (wanted === null) return remarks
   const due = dueAt === null ? '' : ` The next rotation is due on ${formatDay(dueAt)}.`
   remarks.push(`The ${nameOf(wanted, status)} was stored on ${formatDay(wanted.createdAt)}.${due}`)
@@ -139,7 +143,7 @@ export function describeDecision({ at, kind, by, reason }: DecisionStatus): stri
   return [at === null ? 'earlier' : formatMinute(at), DECISIONS[kind], by, reason ?? '']
 }
 
-function rowsOf({ region, state, clusters }: RegionStatus, status: Status): string[][] {
+function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {
   const start = [region, paint(TONES[state], state)]
   if (clusters.length === 0) return [[...start, '-', '-', '-']]
   return clusters.map((cluster) => {

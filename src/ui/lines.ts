@@ -1,0 +1,117 @@
+// A screen is an array of lines. Only `drawLines` turns them into characters, and it escapes every
+// line break and control character that it finds. So no text can begin a line, or color one.
+import { styleText } from 'node:util'
+import stringWidth from 'fast-string-width'
+import { wrapAnsi } from 'fast-wrap-ansi'
+import {
+  CommandLine,
+  type Detail,
+  formatDetail,
+  type Message,
+  Quotation,
+} from '../common/errors.js'
+import { printable } from '../common/printable.js'
+import {
+  hasColor,
+  joinText,
+  MIN_WRAP_WIDTH,
+  marks,
+  type Stream,
+  spansOf,
+  type Text,
+  type Tone,
+  type Verdict,
+  widthOf,
+} from './style.js'
+
+/** The widest lead that is an indent or a mark, rather than the columns of a row. */
+const MAX_INDENT = 8
+
+/**
+ * One line of a screen. A narrow terminal wraps it, unless it's a `CommandLine`, which must be
+ * copied in one piece.
+ */
+export type Line = Text | Detail | Hanging
+
+/** A line that begins with an indent, a mark or columns. If it wraps, it continues below `rest`. */
+export class Hanging {
+  constructor(
+    readonly lead: Text,
+    readonly rest: Line,
+  ) {}
+}
+
+/** Moves lines to the right. */
+export function indented(lines: readonly Line[], columns = 2): Line[] {
+  return lines.map((line) => new Hanging(' '.repeat(columns), line))
+}
+
+/** Returns a line that begins with the mark of a tone. */
+export function marked(tone: Tone, rest: Line): Line {
+  return new Hanging(joinText([marks()[tone], '']), rest)
+}
+
+/** Returns a verdict's text with its mark in front. */
+export function withMark({ tone, text }: Verdict): Line {
+  return marked(tone, text)
+}
+
+/**
+ * Returns the lines of a message, with a label such as "Error:" before its headline. A wrapped
+ * headline isn't indented, since what others wrote in it could then look like a command.
+ */
+export function labeled(label: Text, { headline, details }: Message): Line[] {
+  return [joinText([label, headline]), ...details]
+}
+
+/** Puts an empty line between paragraphs. */
+export function paragraphs(all: readonly (readonly Line[])[]): Line[] {
+  return all.flatMap((lines) => ['', ...lines]).slice(1)
+}
+
+/** Returns the text to write to a stream, in which each line ends with a newline. */
+export function formatFor(stream: Stream, lines: readonly Line[]): string {
+  return drawLines(lines, stream)
+    .map((row) => `${row}\n`)
+    .join('')
+}
+
+/** Escapes, colors and wraps lines. Without a stream, they get no colors and aren't wrapped. */
+export function drawLines(lines: readonly Line[], stream?: Stream): string[] {
+  const inColor = stream !== undefined && hasColor(stream)
+  return lines.flatMap((line) => drawLine(line, widthOf(stream ?? {}), inColor))
+}
+
+/** Returns how many columns a text takes on a screen. */
+export function columnsOf(text: Text): number {
+  return stringWidth(drawText(text, false))
+}
+
+function drawLine(line: Line, width: number, inColor: boolean): string[] {
+  if (line instanceof CommandLine) return [formatDetail(line)]
+  if (line instanceof Quotation)
+    return wrap(line.text, width - Quotation.BAR.length).map((row) => Quotation.BAR + row)
+  if (!(line instanceof Hanging)) return wrap(drawText(line, inColor), width)
+
+  const lead = drawText(line.lead, inColor)
+  const indent = ' '.repeat(columnsOf(line.lead))
+  const room = width - indent.length
+  // After wide columns, too little room is left to wrap the last one by itself.
+  if (room < MIN_WRAP_WIDTH && indent.length > MAX_INDENT) {
+    const rows = drawLine(line.rest, Number.POSITIVE_INFINITY, inColor)
+    return wrap(lead + rows.join(''), width)
+  }
+  return drawLine(line.rest, room, inColor).map((row, at) => (at === 0 ? lead : indent) + row)
+}
+
+function drawText(text: Text, inColor: boolean): string {
+  const pieces = spansOf(text).map(({ text, style }) => {
+    const escaped = printable(text)
+    return style && inColor ? styleText(style, escaped, { validateStream: false }) : escaped
+  })
+  return pieces.join('')
+}
+
+function wrap(text: string, width: number): string[] {
+  return stringWidth(text) <= width ? [text] : wrapAnsi(text, width).split('\n')
+}
