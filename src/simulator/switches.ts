@@ -13,25 +13,10 @@ const HSM_SWITCHES = {
   syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
   /** Whether overwriting a user resets its failed logins and unlocks it. */
   syncResetsFailures: z.boolean().default(false),
-  /**
-   * What `user replicate` does to a user that differs only in its password. `ignore` reports
-   * success.
-   */
-  userReplicateExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
   /** Whether a user's password can be set to the one that it has. */
   acceptsSamePassword: z.boolean().default(true),
   /** Whether a successful login resets failed logins. */
   loginResetsFailures: z.boolean().default(true),
-  /**
-   * The result of a CMU login without `-2fa` for a user with MFA. `count` makes it a failed login.
-   */
-  loginWithoutSecondFactor: z.enum(['refuse', 'count', 'accept']).default('refuse'),
-  /** Whether changing your own password needs approvals. */
-  quorumGatesOwnPassword: z.boolean().default(false),
-  /** Whether a quorum blocks `user replicate`, which accepts no approval. */
-  quorumGatesReplicate: z.boolean().default(true),
-  /** Whether a password change drops the MFA and quorum keys. */
-  changeDropsRegistrations: z.boolean().default(true),
   /** How long a quorum token is valid. */
   tokenSeconds: z.number().min(0).max(86_400).default(600),
   /**
@@ -68,17 +53,6 @@ const AWS_SWITCHES = {
    * AWS allow 60 to 180 s.
    */
   promotedListedMs: milliseconds.default(1000),
-  /** Whether a primary that was lost during a promotion lists that replica for good. */
-  promotedListedAfterOutage: z.boolean().default(true),
-  /** What `RemoveRegionsFromReplication` does with a Region that isn't listed. */
-  removeUnlistedRegion: z.enum(['refuse', 'ignore']).default('refuse'),
-  /** Whether removing a Region deletes a promoted copy that is still listed. */
-  removalDeletesPromoted: z.boolean().default(true),
-  /**
-   * How long a removed replica still exists. If you add its Region meanwhile, that turns `Failed`.
-   * AWS takes 40 to 90 s.
-   */
-  removalMs: milliseconds.default(1000),
   /**
    * How long it takes to create or delete an HSM, create a cluster, or copy a backup. AWS takes
    * over five minutes for an HSM.
@@ -86,12 +60,6 @@ const AWS_SWITCHES = {
   provisionMs: milliseconds.default(1000),
   /** The state of a cluster whose only HSMs are being created. */
   startingClusterState: z.enum(['ACTIVE', 'UPDATE_IN_PROGRESS']).default('ACTIVE'),
-  /** Whether `CreateHsm` works while the cluster is creating another HSM. */
-  createsHsmsAtOnce: z.boolean().default(false),
-  /** Whether `CreateHsm` uses a deleted backup. If not, it takes an older one, or refuses. */
-  restoresDeletedBackup: z.boolean().default(false),
-  /** How many HSMs an account can have in a Region before `CreateHsm` refuses. */
-  hsmQuota: z.int().min(0).default(6),
 }
 
 /** The switches that change both utilities. */
@@ -115,8 +83,6 @@ const CLI_SWITCHES = {
     .string()
     .regex(/^\d+\.\d+\.\d+$/, 'must be a version such as 5.17.1')
     .default('5.17.1'),
-  /** The exit code of a command that prints JSON. */
-  cliExitStatus: z.enum(['error-code', 'zero']).default('error-code'),
   /** Where password prompts go. The last two read from standard input. */
   cliPromptStream: z.enum(['terminal', 'stdout', 'stderr']).default('terminal'),
   /** Whether `--config` exists. */
@@ -155,8 +121,6 @@ const CLI_SWITCHES = {
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
   /** Whether `quorum token-sign list-quorum-values` fails if an HSM's connection was lost. */
   cliQuorumsNeedEveryHsm: z.boolean().default(true),
-  /** Whether commands that need no login still use `CLOUDHSM_PIN`. */
-  cliReadingLogsIn: z.boolean().default(true),
   /** The JSON key in the output of `quorum token-sign generate`. */
   cliTokenPath: z.enum(['filepath', 'path']).default('filepath'),
   /** Whether `quorum token-sign list` wraps its numbers in objects. */

@@ -23,7 +23,7 @@ export type StandIns = Awaited<ReturnType<typeof startStandIns>>
 
 /** Starts a simulator that ends with the test. Its variables replace the host's, so that no real key is used. */
 export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }: Options = {}) {
-  const behaviour = { promotedListedMs: 0, removalMs: 0, ...switches }
+  const behaviour = { promotedListedMs: 0, ...switches }
   const { sim, client, a, b } = await startFleet(utility, { behaviour })
   jest.replaceProperty(process, 'env', {
     ...sim.env,

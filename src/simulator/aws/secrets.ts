@@ -130,19 +130,18 @@ export class Secrets {
     }
   }
 
-  /** Assumed: the primary stops listing the Regions at once. Their secrets are deleted later. */
+  /**
+   * Deletes the replicas at once, where AWS takes 40 to 90 s. Assumed: that includes a promoted copy
+   * that is still listed, and a Region that isn't listed is refused.
+   */
   removeRegions(primary: Secret, regions: readonly string[]): void {
-    const { removeUnlistedRegion, removalDeletesPromoted, removalMs } = this.switches
     const unlisted = regions.find((region) => !primary.replicas.has(region))
-    if (unlisted !== undefined && removeUnlistedRegion === 'refuse')
+    if (unlisted !== undefined)
       throw invalidParameter(`The secret isn't replicated to ${unlisted}.`)
     for (const region of regions) {
       const copy = primary.replicas.get(region)?.secret
       primary.replicas.delete(region)
-      if (!copy) continue
-      this.#timeline.after(removalMs, [region], () => {
-        if (copy.primary === primary || removalDeletesPromoted) this.remove(copy)
-      })
+      if (copy) this.#timeline.after(0, [region], () => this.remove(copy))
     }
   }
 
@@ -154,8 +153,9 @@ export class Secrets {
     secret.primary = null
     const replica = primary.replicas.get(region)
     if (replica?.secret !== secret) return
-    const { promotedListedAfterOutage, promotedListedMs } = this.switches
-    if (promotedListedAfterOutage && this.#timeline.isAnyLost([primary.region])) return
+    // Assumed: a primary that is lost during the promotion lists the replica for good.
+    if (this.#timeline.isAnyLost([primary.region])) return
+    const { promotedListedMs } = this.switches
     this.#whileListed(primary, region, promotedListedMs, () => primary.replicas.delete(region))
   }
 

@@ -43,11 +43,10 @@ export class Program {
     return connection
   }
 
-  /** For a command that needs no login. */
+  /** For a command that needs no login. Assumed: it still uses `CLOUDHSM_PIN`. */
   async connectToRead(id: string | undefined): Promise<ClusterConnection> {
     const cluster = await this.connect(id)
-    if (this.logins.source && this.settings.cliReadingLogsIn)
-      await cluster.logIn(this.logins.source)
+    if (this.logins.source) await cluster.logIn(this.logins.source)
     return cluster
   }
 

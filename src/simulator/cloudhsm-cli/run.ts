@@ -111,7 +111,8 @@ async function runSingleCommand(
     return command.run(program, values).finally(() => program.close())
   })
   host.stdout.write(json)
-  return settings.cliExitStatus === 'zero' ? 0 : errorCode
+  // Assumed: the exit code is the answer's `error_code`.
+  return errorCode
 }
 
 /** @throws {CommandFailed} if only one of the two variables is set, or one is invalid */

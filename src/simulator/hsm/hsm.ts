@@ -43,7 +43,7 @@ class Conditions {
   enforcesMtls = false
   /** A migration is in progress, so users can't be changed. */
   limitedWrite = false
-  /** Overrides the switches `syncUserExisting` and `userReplicateExisting`. */
+  /** No copy overwrites a user, whatever `syncUserExisting` says. */
   refusesOverwrite = false
 }
 
@@ -165,11 +165,8 @@ export class Hsm {
     if (signature !== undefined) {
       return this.#verifyChallenge(session, user.mfaKey, signature) ? OK : this.failLogin(user)
     }
-    // Assumed: CloudHSM CLI's login without a signature doesn't count as a failed one.
-    if (session.sdk5) return refused(STATUS.mfaMissing)
-    if (this.rules.loginWithoutSecondFactor === 'count') return this.failLogin(user)
-    if (this.rules.loginWithoutSecondFactor === 'refuse') return refused(STATUS.loginFailure)
-    return OK
+    // Assumed: a login without a signature counts as a failed one in CMU, but not in CloudHSM CLI.
+    return session.sdk5 ? refused(STATUS.mfaMissing) : this.failLogin(user)
   }
 
   /** Counts a failed login. Assumed: a locked user's count stays at the limit. */

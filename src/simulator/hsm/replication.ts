@@ -39,16 +39,15 @@ function syncUser(hsm: Hsm, incoming: User): HsmReply {
 }
 
 /**
- * The destination's half of `user replicate`. An existing user gets the password only if its other
- * attributes match.
+ * The destination's half of `user replicate`. Assumed: an existing user gets the password, but only
+ * if its other attributes match.
  * @param locked whether the user is locked at the source
  */
 export function replicate(hsm: Hsm, session: Session, object: string, locked: boolean): HsmReply {
   return withUnmasked(hsm, session, object, (incoming) => {
-    const { rules } = hsm
-    const hasQuorum = requiredApprovals(hsm, SERVICE.userManagement) > 1
-    if (hasQuorum && rules.quorumGatesReplicate) return refused(STATUS.quorumRequired)
-    if (locked) hsm.setFailures(incoming, rules.lockoutLimit)
+    // Assumed: a quorum blocks the command, which accepts no approval.
+    if (requiredApprovals(hsm, SERVICE.userManagement) > 1) return refused(STATUS.quorumRequired)
+    if (locked) hsm.setFailures(incoming, hsm.rules.lockoutLimit)
     const existing = hsm.findByName(incoming.name)
     return existing ? replicateOnto(hsm, session, existing, incoming) : add(hsm, incoming)
   })
@@ -59,9 +58,8 @@ function replicateOnto(hsm: Hsm, session: Session, existing: User, incoming: Use
   const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
   if (attributes.some((key) => existing[key] !== incoming[key]))
     return refused(STATUS.attributesDiffer)
-  const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.userReplicateExisting
-  if (policy === 'ignore' || isSameHash(existing.password, incoming.password)) return OK
-  if (policy === 'refuse') return refused(STATUS.alreadyCreated)
+  if (isSameHash(existing.password, incoming.password)) return OK
+  if (hsm.conditions.refusesOverwrite) return refused(STATUS.alreadyCreated)
   const ownSessions = session.user === existing ? 1 : 0
   return overwrite(hsm, existing, incoming, hsm.sessionCount(existing) - ownSessions)
 }

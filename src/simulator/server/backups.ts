@@ -19,7 +19,7 @@ export class Backups {
   all: readonly Backup[]
   #made = 0
 
-  constructor(private readonly fleet: Fleet) {
+  constructor(fleet: Fleet) {
     this.all = fleet.clusters.flatMap((cluster) =>
       fleet.backups
         .filter(({ clusterId }) => clusterId === cluster.clusterId)
@@ -53,10 +53,8 @@ export class Backups {
   findToRestore(cluster: FleetCluster): Backup | undefined {
     const own = this.all.filter((backup) => backup.cluster === cluster && backup.copy === null)
     const source = this.all.filter(({ backupId }) => backupId === cluster.sourceBackupId)
-    const { restoresDeletedBackup } = this.fleet.switches
-    return (own.length > 0 ? own : source).findLast(
-      ({ state }) => state === 'READY' || restoresDeletedBackup,
-    )
+    // Assumed: a deleted backup isn't used.
+    return (own.length > 0 ? own : source).findLast(({ state }) => state === 'READY')
   }
 
   #add(fields: Omit<Backup, 'backupId' | 'sharedWith' | 'state'>): Backup {

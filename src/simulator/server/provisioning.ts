@@ -9,6 +9,9 @@ import type { Provisioning, Simulator } from './simulator.js'
 // Source: the CloudHSM v2 API, and AWS CloudHSM User Guide, "Cluster backups". The error texts are
 // our own.
 
+/** How many HSMs an account can have in a Region, by default. */
+const HSM_QUOTA = 6
+
 /** The calls of CloudHSM's API that change a running fleet. */
 export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
   CreateHsm: createHsm,
@@ -39,16 +42,15 @@ async function createHsm(simulator: Simulator, call: AwsCall): Promise<object> {
 }
 
 function checkCanAddHsm(simulator: Simulator, cluster: FleetCluster): void {
-  const { createsHsmsAtOnce, hsmQuota } = simulator.fleet.switches
   const state = simulator.clusterStates.get(cluster) ?? cluster.state
   if (state !== 'ACTIVE' && state !== 'DEGRADED')
     throw invalidRequest(`${cluster.clusterId} is in state ${state}`)
   const isCreating = simulator.serversOf(cluster).some((hsm) => hsm.state === 'CREATE_IN_PROGRESS')
-  if (isCreating && !createsHsmsAtOnce)
-    throw invalidRequest(`${cluster.clusterId} is already creating an HSM`)
+  // Assumed: a cluster creates one HSM at a time.
+  if (isCreating) throw invalidRequest(`${cluster.clusterId} is already creating an HSM`)
   const inRegion = ownedBy(cluster, simulator.clusters()).flatMap(({ hsms }) => hsms)
-  if (inRegion.length >= hsmQuota)
-    throw invalidRequest(`The limit of ${hsmQuota} HSMs in ${cluster.region} is reached`)
+  if (inRegion.length >= HSM_QUOTA)
+    throw invalidRequest(`The limit of ${HSM_QUOTA} HSMs in ${cluster.region} is reached`)
 }
 
 async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {

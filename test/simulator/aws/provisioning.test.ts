@@ -73,10 +73,9 @@ test('a cluster is active while its first HSM is created, and refuses a second o
 })
 
 test('each CreateHsm makes an HSM, up to the quota', async () => {
-  await using fleet = await open({ ...NEVER, createsHsmsAtOnce: true, hsmQuota: 2 })
-  await fleet.createHsm(EU, B)
-  await fleet.createHsm(EU, B)
-  await expect(fleet.createHsm(EU, B)).rejects.toThrow('limit of 2')
+  await using fleet = await open()
+  for (let made = 0; made < 6; made += 1) await fleet.createHsm(EU, B)
+  await expect(fleet.createHsm(EU, B)).rejects.toThrow('limit of 6')
 })
 
 test('CreateHsm needs a subnet in its zone, and a backup', async () => {

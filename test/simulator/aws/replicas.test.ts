@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import * as z from 'zod'
 import { Secrets } from '../../../src/simulator/aws/secrets.js'
-import { SWITCHES, type Switches } from '../../../src/simulator/switches.js'
+import { SWITCHES } from '../../../src/simulator/switches.js'
 
 const account = '111122223333'
 let now = 0
@@ -16,16 +16,13 @@ test('a promoted replica is listed for a while, and only the others follow the o
   expect(statusOf('eu')).toBe('unlisted')
 })
 
-test.each([
-  [{}, 'InSync'],
-  [{ promotedListedAfterOutage: false }, 'unlisted'],
-])('with %j, a replica that was promoted during an outage is then %s', (switches, result) => {
-  createReplicated(switches)
+test('a replica that was promoted during an outage stays listed', () => {
+  createReplicated()
   secrets.setLost('us', true)
   secrets.promote(secretIn('eu'))
   secrets.setLost('us', false)
   now += 1000
-  expect(statusOf('eu')).toBe(result)
+  expect(statusOf('eu')).toBe('InSync')
 })
 
 test('a replica in a lost Region catches up when that is back', () => {
@@ -46,30 +43,17 @@ test('a stale read returns the labels from before a change, for a while', () => 
   expect(read('us')).toBe('two')
 })
 
-test.each([
-  [{}, 'missing'],
-  [{ removalDeletesPromoted: false }, 'one'],
-])('with %j, removing a promoted copy that is still listed leaves it "%s"', (switches, result) => {
-  createReplicated(switches)
-  secrets.promote(secretIn('eu'))
-  secrets.removeRegions(secretIn('us'), ['eu'])
-  now += 1000
-  expect(read('eu')).toBe(result)
-})
-
-test('a removed replica is deleted later, and adding its Region meanwhile fails', () => {
+test('removing a Region deletes its copy, even a promoted one that is still listed', () => {
   createReplicated()
-  secrets.removeRegions(secretIn('us'), ['eu'])
+  secrets.promote(secretIn('eu'))
+  secrets.removeRegions(secretIn('us'), ['eu', 'ap'])
+  expect([read('eu'), read('ap')]).toEqual(['missing', 'missing'])
   expect(() => secrets.removeRegions(secretIn('us'), ['eu'])).toThrow("isn't replicated")
-  secrets.replicate(secretIn('us'), ['eu'])
-  expect(read('eu')).toBe('one')
-  now += 1000
-  expect([read('eu'), statusOf('eu')]).toEqual(['missing', 'Failed'])
 })
 
 /** Starts with a secret in the Region `us` whose version `one` is replicated to `eu` and `ap`. */
-function createReplicated(switches: Partial<Switches> = {}): void {
-  secrets = new Secrets(z.object(SWITCHES).parse(switches), () => now)
+function createReplicated(): void {
+  secrets = new Secrets(z.object(SWITCHES).parse({}), () => now)
   secrets.replicate(secrets.create({ account, region: 'us' }, 'app'), ['eu', 'ap'])
   put('one')
 }

@@ -2,7 +2,6 @@ import { afterEach, describe, expect, test } from '@jest/globals'
 import { simulate } from '../../helpers/simulator.js'
 import {
   A,
-  ADMIN,
   B,
   CLI_PROMPT,
   CliRunner,
@@ -33,17 +32,6 @@ async function start(
 
 describe('switches of CloudHSM CLI', () => {
   test.each([
-    ['refuse', 1, [true, true, true, false, false]],
-    ['ignore', 0, [true, true, true, false, false]],
-    ['overwrite', 0, [true, true, true, true, true]],
-  ])('userReplicateExisting %s decides what user replicate does to an existing user', async (userReplicateExisting, code, matches) => {
-    await start({ userReplicateExisting })
-    await cli.run(changeTo('TEST-new-12'))
-    expect((await cli.run(replicate())).answer?.error_code).toBe(code)
-    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual(matches)
-  })
-
-  test.each([
     [{}, 'Received error response code from Server. Response Code: 187'],
     [{ cliPartialFailure: 'count' }, 'User change password failed on 1 of 3 connections'],
     [{ errorTexts: 'nonsense' }, 'Twas brillig, and the slithy toves'],
@@ -61,12 +49,6 @@ describe('switches of CloudHSM CLI', () => {
       false,
       false,
     ])
-  })
-
-  test('with cliExitStatus zero, a failed command exits with 0', async () => {
-    await start({ cliExitStatus: 'zero' })
-    const { answer, code } = await cli.run(changeTo('TEST-new-12', 'unknown'))
-    expect([code, answer?.error_code]).toEqual([0, 1])
   })
 
   test('with cliDiscovery off, only the HSMs in the config are used', async () => {
@@ -116,31 +98,6 @@ describe('switches of CloudHSM CLI', () => {
     await session.run('TEST-officer-1', CLI_PROMPT)
     const info = await session.run('cluster hsm-info', CLI_PROMPT)
     expect(info.match(/"serial-number"/g)).toHaveLength(shown)
-  })
-
-  test('with cliReadingLogsIn off, user list ignores a wrong PIN', async () => {
-    await start({ cliReadingLogsIn: false })
-    expect(
-      (
-        await cli.run(`user list --cluster-id ${A}`, {
-          ...ADMIN,
-          CLOUDHSM_PIN: 'admin:TEST-wrong-1',
-        })
-      ).code,
-    ).toBe(0)
-  })
-
-  test.each([
-    [true, 1],
-    [false, 0],
-  ])('quorumGatesOwnPassword %s decides whether changing your own password needs approvals', async (quorumGatesOwnPassword, code) => {
-    await start({ quorumGatesOwnPassword })
-    await cli.sim.fault('quorum')
-    const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_crypto:TEST-old-1' }
-    expect((await cli.run(changeTo('TEST-own-12'), own)).code).toBe(code)
-    expect((await cli.run(changeTo('TEST-own-12'))).answer?.data).toBe(
-      'Quorum approval is required for this operation',
-    )
   })
 
   test.each([

@@ -213,28 +213,22 @@ describe('password changes', () => {
   })
 
   test('a password change drops MFA and quorum keys, and activates the first admin', () => {
-    const hsm = hsmWith({ loginWithoutSecondFactor: 'accept' }, [
+    const hsm = hsmWith({}, [
       { ...user(1, 'PRECO', 'admin', 'password'), mofnPubKey: true, mfa: true },
       user(2, 'AU', 'app_user', null),
     ])
     const session = hsm.openSession()
-    hsm.login(session, withPassword('PRECO:admin', 'password'))
+    session.user = find(hsm, 'admin') ?? null
     expect(
       reason(changePassword(hsm, session, withPassword('PRECO:admin', 'TEST-officer-9'))),
     ).toBe('done')
     expect(find(hsm, 'admin')).toMatchObject({ id: 1, type: 'CO', mofnPubKey: false, mfa: false })
   })
 
-  test.each([
-    ['refuse', 'HSM Error: RET_USER_LOGIN_FAILURE', 0],
-    ['count', 'HSM Error: RET_USER_LOGIN_FAILURE', 1],
-    ['accept', 'done', 0],
-  ] as const)('loginWithoutSecondFactor %s decides the result of a login without MFA', (loginWithoutSecondFactor, answer, failures) => {
-    const hsm = hsmWith({ loginWithoutSecondFactor }, [
-      { ...user(1, 'CO', 'admin', 'password'), mfa: true },
-    ])
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CO:admin', 'password')))).toBe(answer)
-    expect(find(hsm, 'admin')?.failures).toBe(failures)
+  test("CMU's login without the second factor counts as a failed one", () => {
+    const hsm = hsmWith({}, [{ ...user(1, 'CO', 'admin', 'password'), mfa: true }])
+    expect(hsm.login(hsm.openSession(), withPassword('CO:admin', 'password')).ok).toBe(false)
+    expect(find(hsm, 'admin')?.failures).toBe(1)
   })
 
   test('with a quorum, user management needs approvals, except for your own password', () => {
