@@ -329,17 +329,27 @@ describe('questions', () => {
 
 describe('a typo', () => {
   test.each([
+    'check payments',
     'check',
+    'status payments',
     'status',
-    'repair -y',
-    'rotate:start -y',
-    'dr:failback -y',
-    'dr:failover -y --lost us-east-1',
+    'repair payments -y',
+    'rotate:start payments -y',
+    'rotate:start --all -y',
+    'dr:failback payments -y --to us-east-1',
+    'dr:failback --all -y --to us-east-1',
+    'dr:failover payments -y --lost us-east-1',
+    'dr:failover --all -y --lost us-east-1',
   ])('in the --skip of %s is refused', async (command) => {
-    const all = command.includes(':') ? ['--all'] : []
-    for (const families of [['payments'], all]) {
-      for (const place of ['eu-west-2', 'hsm-zzzzzzzzzzz'])
-        expect((await run(`${command} --skip ${place}`, ...families)).exitCode).toBe(2)
+    for (const [place, message] of [
+      ['eu-west-2', "eu-west-2 isn't a Region of payments"],
+      ['hsm-zzzzzzzzzzz', "can't skip hsm-zzzzzzzzzzz, which none of the remaining clusters has"],
+    ]) {
+      const { exitCode, stdout } = await run(`${command} --json --skip ${place}`)
+      expect([exitCode, JSON.parse(stdout)]).toMatchObject([
+        2,
+        { error: { code: 'USAGE', message } },
+      ])
     }
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
