@@ -1,4 +1,5 @@
-import { afterEach } from '@jest/globals'
+import { setImmediate } from 'node:timers/promises'
+import { afterEach, jest } from '@jest/globals'
 import { LOCATIONS } from '../../src/client-config/installation.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
@@ -130,4 +131,20 @@ export async function failureOf(work: Promise<unknown>): Promise<HsmFailure> {
   )
   if (error instanceof HsmFailure) return error
   throw error
+}
+
+/** Runs `work` on a clock that gains 20 ms with each turn of the event loop. */
+export async function fastForward<T>(work: () => Promise<T>): Promise<T> {
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
+  let hasEnded = false
+  const result = work()
+  void Promise.allSettled([result]).then(() => {
+    hasEnded = true
+  })
+  while (!hasEnded) {
+    jest.advanceTimersByTime(20)
+    await setImmediate()
+  }
+  jest.useRealTimers()
+  return result
 }

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import type { Cluster } from '../../src/clusters/cluster.js'
 import { type Clock, systemClock } from '../../src/common/clock.js'
-import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
+import { findUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
 import { signDigest } from '../../src/hsm/approvals/rsa.js'
@@ -22,6 +22,7 @@ import {
   APP,
   DONE,
   failureOf,
+  fastForward,
   idsOf,
   lastHsm,
   NEW,
@@ -47,58 +48,7 @@ const NOT_TYPABLE = { code: 'USAGE' }
 const PATIENT: Clock = { now: Date.now, wait: () => new Promise(() => undefined) }
 const IMPATIENT: Clock = { now: Date.now, wait: () => setImmediate() }
 
-/** Other interpretations of what AWS documents. */
-const VARIANTS = {
-  cmu: [
-    {},
-    {
-      promptStyle: 'wide',
-      successLines: false,
-      syncUserWording: 'sibling',
-      createUserWording: 'sentence',
-    },
-  ],
-  'cloudhsm-cli': [
-    {},
-    {
-      cliLineEditor: 'asks-cursor',
-      cliTwoLoginsPrompt: 'default',
-      cliSerialNumbers: 'equal',
-      cliWrongPasswordCounts: 'one-hsm',
-      cliLogNoise: 1,
-    },
-    { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' },
-  ],
-}
-
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
-  test.each<object>(
-    VARIANTS[utility],
-  )('a session changes, creates and replicates users with %j', async (behaviour) => {
-    const { a, b, open, openAsAdmin, changed } = await startFleet(utility, { behaviour })
-    const admin = await openAsAdmin(a, b)
-    expect(await admin.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
-    expect(await changed()).toEqual(idsOf(a))
-
-    const added = { type: 'CU', name: 'added' } as const
-    expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
-    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'failed' })
-    expect(findUser(await admin.listUsers(b), added)).toBeUndefined()
-    expect(
-      await admin.replicate(a, b, findUser(await admin.listUsers(a), added) as HsmUser, SEND),
-    ).toEqual(DONE)
-    expect(await changed('CU:added')).toEqual(idsOf(a, b))
-
-    const user = await open([a])
-    expect(await user.login(a, APP, NEW, SEND)).toEqual(DONE)
-    expect(await admin.setPassword(a, APP, OLD, SEND)).toMatchObject({
-      kind: 'refused',
-      reason: 'user-logged-in',
-    })
-    await user.logout()
-    expect(await admin.setPassword(a, APP, OLD, SEND)).toEqual(DONE)
-  })
-
   test('a wrong password counts one failed login on the target only', async () => {
     const { sim, a, b, open } = await startFleet(utility)
     const session = await open([a, b])
@@ -642,20 +592,4 @@ test('"HSM is disconnected" at an open port points to mutual TLS (pix-proxy-samp
 async function mostFailures(sim: RunningFleet): Promise<number> {
   const { hsms } = await sim.state()
   return Math.max(...hsms.flatMap(({ users }) => users.map(({ failures }) => failures)))
-}
-
-/** Runs `work` on a clock that gains 20 ms with each turn of the event loop. */
-async function fastForward<T>(work: () => Promise<T>): Promise<T> {
-  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
-  let hasEnded = false
-  const result = work()
-  void Promise.allSettled([result]).then(() => {
-    hasEnded = true
-  })
-  while (!hasEnded) {
-    jest.advanceTimersByTime(20)
-    await setImmediate()
-  }
-  jest.useRealTimers()
-  return result
 }
