@@ -142,7 +142,7 @@ for (const [utility, variant, fault, kind] of [
 }
 
 testWith(
-  { tokenSeconds: 100, cliTokenPath: 'path', cliTokenNumbers: 'plain' },
+  { tokenSeconds: 100, cliTokenNumbers: 'plain' },
   'the time that a quorum token has left is read',
   async (behaviour) => {
     const { a, openAsAdmin } = await startFleet('cloudhsm-cli', { behaviour })
@@ -163,6 +163,8 @@ testWith(
     })
     expect((await host.rotate()).exitCode).toBe(0)
     expect(await host.changed()).toEqual([true, true, true, true, true])
+    const { hsms } = await host.sim.state({ counters: true })
+    expect(hsms.slice(3).map(({ operations }) => operations?.change)).toEqual([1, 1])
   },
 )
 

@@ -121,8 +121,6 @@ const CLI_SWITCHES = {
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
   /** Whether `quorum token-sign list-quorum-values` fails if an HSM's connection was lost. */
   cliQuorumsNeedEveryHsm: z.boolean().default(true),
-  /** The JSON key in the output of `quorum token-sign generate`. */
-  cliTokenPath: z.enum(['filepath', 'path']).default('filepath'),
   /** Whether `quorum token-sign list` wraps its numbers in objects. */
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
   /** How many log lines appear in the middle of each piece of output. */

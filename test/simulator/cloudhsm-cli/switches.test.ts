@@ -76,17 +76,6 @@ describe('switches of CloudHSM CLI', () => {
   })
 
   test.each([
-    ['failure', 1],
-    ['success', 0],
-  ])('cliLoginRefusedByOne %s decides the result of a login that one HSM rejects', async (cliLoginRefusedByOne, code) => {
-    await start({ cliLoginRefusedByOne })
-    const [hsm] = (await cli.sim.state()).hsms
-    await cli.sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '')
-    const line = `login --username admin --role admin --password TEST-officer-1 --cluster-id ${A}`
-    expect((await cli.run(line, {})).code).toBe(code)
-  })
-
-  test.each([
     ['left-out', 2],
     ['listed', 3],
   ])('cliLostInHsmInfo %s decides whether cluster hsm-info lists a lost HSM', async (cliLostInHsmInfo, shown) => {

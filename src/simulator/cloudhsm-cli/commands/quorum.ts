@@ -48,7 +48,7 @@ export const generateToken: Command = {
       await cluster.send({ op: 'delete-tokens', scope: 'user' })
     checkAllSucceeded(replies, () => TEXTS.quorumFailed)
     writeQuorumFile(program, path, name, records)
-    return { [program.settings.cliTokenPath]: path }
+    return { filepath: path }
   },
 }
 
