@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import type { Stats } from 'node:fs'
-import { link, lstat, open, readFile, rename, stat, unlink } from 'node:fs/promises'
+import { link, lstat, open, readFile, rename, unlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { getSystemErrorMap } from 'node:util'
-import { CommandLine, LockstepError, tryOrNull } from './errors.js'
-import { shellWord } from './text.js'
+import { LockstepError, tryOrNull } from './errors.js'
 
 /**
  * Matches the header of an age-encrypted file, such as a `file:` state, or the age identity
@@ -24,11 +23,6 @@ interface WriteOptions {
   readonly mode?: number
   /** If true, the write fails if the file exists, and `errnoOf` the error is EEXIST. */
   readonly exclusive?: boolean
-  /**
-   * Whether the content is a password. If so, a new file gets mode 0600. An existing file must
-   * already be private, and the write fails if its owner, group and mode can't be kept.
-   */
-  readonly isPassword?: boolean
 }
 
 /**
@@ -68,18 +62,16 @@ export function decodeText(bytes: Uint8Array): string | null {
 export async function writeFileAtomically(
   path: string,
   content: string | Uint8Array,
-  { mode, exclusive = false, isPassword = false }: WriteOptions = {},
+  { mode, exclusive = false }: WriteOptions = {},
 ): Promise<void> {
   const draft = `${path}.${randomUUID()}.tmp`
   try {
     const replaced = exclusive ? null : await requireReplaceable(path)
-    if (replaced && isPassword) await requirePrivate(path, replaced)
-    const file = await open(draft, 'wx', replaced || isPassword ? 0o600 : mode)
+    const file = await open(draft, 'wx', replaced ? 0o600 : mode)
     try {
       if (replaced) {
         await file.chown(replaced.uid, replaced.gid).catch(ignoreUnsupported)
         await file.chmod(replaced.mode).catch(ignoreUnsupported)
-        if (isPassword) requireSameAccess(path, replaced, await file.stat())
       }
       await file.writeFile(content)
       await file.sync()
@@ -159,33 +151,6 @@ export async function requireReplaceable(path: string): Promise<Stats | null> {
     ])
   }
   return stats
-}
-
-/**
- * Refuses to put a password into an existing file that strangers could access. lockstep doesn't
- * tighten the mode itself, because that could lock out the application that reads the file.
- */
-async function requirePrivate(path: string, { mode, uid }: Stats): Promise<void> {
-  if (mode & 0o006) {
-    throw new LockstepError('FILE_UNUSABLE', `${path} is open to every account`, [
-      "Name a new file. Or, if this is your application's password file, make it private:",
-      new CommandLine(`chmod o= ${shellWord(path)}`),
-    ])
-  }
-  // In a folder such as /tmp, a stranger may have put the file there in order to get the password.
-  const folder = await stat(dirname(path))
-  if (folder.mode & 0o002 && uid !== process.getuid?.()) {
-    throw new LockstepError('FILE_UNUSABLE', `${path} is another account's, in a shared folder`, [
-      'Use a folder in which not everyone can create files.',
-    ])
-  }
-}
-
-function requireSameAccess(path: string, old: Stats, draft: Stats): void {
-  if (draft.uid === old.uid && draft.gid === old.gid && draft.mode === old.mode) return
-  throw new LockstepError('FILE_UNUSABLE', `can't keep the owner, group and mode of ${path}`, [
-    'The file is unchanged. Write it as root, or as an owner who is in its group.',
-  ])
 }
 
 function ignoreUnsupported(error: unknown): void {

@@ -1,7 +1,7 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
 import { LockstepError, Message, Quotation, throwIfInterrupted } from '../common/errors.js'
-import { resolvePath, writeFileAtomically } from '../common/files.js'
+import { resolvePath } from '../common/files.js'
 import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -17,6 +17,7 @@ import { readValidState } from '../regions/region.js'
 import { loginFor, loginsOf } from '../regions/slots.js'
 import { type Generation, userRecord } from '../state/document.js'
 import { generationById } from '../state/history.js'
+import { writePasswordFile } from './password-file.js'
 
 /** The longest time after a write for which a read may still return the old state. */
 const READ_LAG_MS = 5000
@@ -113,7 +114,7 @@ export async function deliverPassword(
   signal: AbortSignal,
 ): Promise<void> {
   const input = pin ? new Secret(`${user.name}:${password.reveal()}`) : password
-  if (to.kind === 'file') return writeFileAtomically(to.value, input.reveal(), { isPassword: true })
+  if (to.kind === 'file') return writePasswordFile(to.value, input)
   const variables = { LOCKSTEP_USERNAME: user.name, CLOUDHSM_PIN: undefined }
   const { error, output } = await runShell(to.value, { input, variables, signal, output: 'stderr' })
   if (error === null) return

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { chmod, chown, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, open, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
@@ -99,42 +99,6 @@ describe('files', () => {
     await chmod(path, 0o660)
     await writeFileAtomically(path, 'new')
     expect([await readText(path), (await stat(path)).mode & 0o777]).toEqual(['new', 0o660])
-  })
-
-  test("a password's file keeps its owner, group and mode", async () => {
-    const path = await newFile('old')
-    // Only root can give a file away.
-    if (process.getuid?.() === 0) await chown(path, 65534, 65533)
-    await chmod(path, 0o440)
-    const { uid, gid, mode } = await stat(path)
-    await writeFileAtomically(path, 'new', { isPassword: true })
-    expect([await readText(path), await stat(path)]).toMatchObject(['new', { uid, gid, mode }])
-  })
-
-  test.each<[string, (path: string) => Promise<unknown>]>([
-    ['that every account can read', (path) => chmod(path, 0o644)],
-    [
-      'that a stranger may have put into a shared folder',
-      async (path) => {
-        await chmod(join(path, '..'), 0o1777)
-        jest.spyOn(process as { getuid(): number }, 'getuid').mockReturnValue(65534)
-      },
-    ],
-    [
-      "whose owner this account can't keep",
-      async (path) => {
-        await using handle = await open(path)
-        const stats = Object.assign(await handle.stat(), { uid: 65534 })
-        jest.spyOn(Object.getPrototypeOf(handle) as typeof handle, 'stat').mockResolvedValue(stats)
-      },
-    ],
-  ])('a file %s gets no password', async (_, prepare) => {
-    const path = await newFile('old')
-    await chmod(path, 0o600)
-    await prepare(path)
-    const error = await errorOf(writeFileAtomically(path, 'new', { isPassword: true }))
-    expect([error.code, await readText(path)]).toEqual(['FILE_UNUSABLE', 'old'])
-    expect(await readdir(join(path, '..'))).toEqual(['file'])
   })
 
   test("a write doesn't follow a link", async () => {

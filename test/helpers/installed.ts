@@ -25,3 +25,13 @@ export function isInstalled(program: string, tests: string): boolean {
   process.stderr.write(`Skipped without ${program}: ${tests}\n`)
   return false
 }
+
+/**
+ * Tells whether the tests run as root, who alone can give a file to another account. If they don't,
+ * stderr says which tests are skipped. GitHub's workflow runs those a second time, with sudo.
+ */
+export function isRoot(tests: string): boolean {
+  if (process.geteuid?.() === 0) return true
+  process.stderr.write(`Skipped without root: ${tests}\n`)
+  return false
+}
