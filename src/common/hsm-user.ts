@@ -46,7 +46,7 @@ export function userName(user: string): string {
 
 /** Compares two user names, ignoring case as an HSM does. */
 export function sameName(a: string, b: string): boolean {
-  return a.toLowerCase() === b.toLowerCase()
+  return a.length === b.length && a.toLowerCase() === b.toLowerCase()
 }
 
 /** Compares users by type and name, as an HSM does. */

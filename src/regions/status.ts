@@ -163,6 +163,7 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
   })
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
+  const createdAt = new Map(history.generations.map((one) => [one.id, one.createdAt]))
   return {
     family: settings.name,
     state,
@@ -171,7 +172,7 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
       wanted && settings.everyMs ? isoTime(Date.parse(wanted.createdAt) + settings.everyMs) : null,
     regions,
     history: history.decisions.map(({ at, kind, generation, by, reason = null }) => {
-      const adoptedAt = generationById(history, generation)?.createdAt ?? null
+      const adoptedAt = createdAt.get(generation) ?? null
       return {
         at: at === BEFORE_ALL ? adoptedAt : at,
         kind,

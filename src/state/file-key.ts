@@ -122,5 +122,7 @@ async function decrypt(bytes: Uint8Array, key: Secret): Promise<Secret> {
  * line, which is no secret, would be used as a passphrase.
  */
 function findIdentity(key: Secret): string | undefined {
-  return /^\s*((AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN|age1\w{58})\S*)/m.exec(key.reveal())?.[1]
+  return /^[ \t\ufeff]*((AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN|age1\w{58})\S*)/m.exec(
+    key.reveal(),
+  )?.[1]
 }

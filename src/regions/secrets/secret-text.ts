@@ -1,10 +1,12 @@
 // Reads and replaces the login in an application's secret, and leaves the rest of its text alone.
-import { applyEdits, type Edit, visit } from 'jsonc-parser'
+
+import { type JSONPath, visit } from 'jsonc-parser'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
 import { type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import { parseJson } from '../../common/json.js'
+import { groupBy } from '../../common/maps.js'
 import { isTypable, LOGIN_KEYS, type Login, withoutUserName } from '../../common/password.js'
-import { encodingsOf } from '../../common/redactor.js'
+import { encodingsOf, rememberPassword } from '../../common/redactor.js'
 import { Secret } from '../../common/secret.js'
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
@@ -19,6 +21,12 @@ const PIN_KEY = /pin$|^(hsm_)?password$/i
 const WHOLE_PIN = /^(\w+)(:)(.+)(?=\r?\n?$)/g
 const PIN_IN_URI = /(?<=pin-value=)(\w+)(:|%3A)([^&;<\s"']+)/gi
 
+/**
+ * The most characters in a dotted key. Every value repeats the keys above it, so without a limit, a
+ * long key above many values would cost quadratic time.
+ */
+const MAX_KEY_LENGTH = 256
+
 /** How to read and replace the login in one kind of secret. */
 export interface SecretFormat {
   readonly parse: typeof parseSecretText
@@ -32,7 +40,9 @@ export const APPLICATION_FORMAT: SecretFormat = { parse: parseSecretText, update
  * One value of a secret, with its position in the text. A nested value has a dotted key, such as
  * `hsm.pin`.
  */
-interface Value extends Omit<Edit, 'content'> {
+interface Value {
+  readonly offset: number
+  readonly length: number
   readonly key: string
   readonly text: string
 }
@@ -48,6 +58,9 @@ interface LoginChange {
 }
 
 type Replacement = LoginChange & { readonly old: Login }
+
+/** A secret's user names and passwords, by the `prefixOf` their keys. The first of each counts. */
+type Siblings = Record<'names' | 'passwords', ReadonlyMap<string, readonly [Value, ...Value[]]>>
 
 /**
  * Reads the login that a secret gives to applications: its username and password, or else its PIN.
@@ -67,7 +80,8 @@ export function parseSecretText(
     return users.find((user) => sameName(user.name, name))
   }
 
-  const values = valuesOf(text.reveal())
+  const values = valuesOf(text.reveal(), label)
+  rememberPasswords(values)
   const pairs = findPairs(values)
   const logins = [...pairs, ...findPins(values)]
   const found = logins.find(({ name }) => userNamed(name))
@@ -115,20 +129,25 @@ export function updateSecretText(
     const filled = JSON.stringify({ username, password, pin: `${username}:${password}` })
     return { text: new Secret(filled), leftovers: [] }
   }
-  const values = valuesOf(text.reveal())
+  const values = valuesOf(text.reveal(), 'the secret')
+  const siblings = siblingsAmong(values)
   const isJson = parseObject(text.reveal()) !== null
   const change = { users, old, next }
-  const edits: Edit[] = []
+  let result = ''
+  let end = 0
   const leftovers: string[] = []
   for (const value of values) {
-    const whole = replaceName(value, values, change) ?? replacePassword(value, values, change)
+    const whole = replaceName(value, siblings, change) ?? replacePassword(value, siblings, change)
     const { updated, rest } =
       whole === null ? replacePins(value, change) : { updated: whole, rest: '' }
-    if (updated !== value.text)
-      edits.push({ ...value, content: isJson ? JSON.stringify(updated) : updated })
+    if (updated !== value.text) {
+      result +=
+        text.reveal().slice(end, value.offset) + (isJson ? JSON.stringify(updated) : updated)
+      end = value.offset + value.length
+    }
     if (containsPassword(rest, old.password)) leftovers.push(value.key)
   }
-  return { text: new Secret(applyEdits(text.reveal(), edits)), leftovers }
+  return { text: new Secret(result + text.reveal().slice(end)), leftovers }
 }
 
 /** Parses a JSON object, or returns null. A blank text counts as `{}`. */
@@ -141,17 +160,34 @@ export function parseObject(text: string): Record<string, unknown> | null {
 /**
  * Lists the values of a JSON object, including nested values. Any other text counts as a single
  * value with the key `pin`.
+ * @throws {LockstepError} `SECRET_UNUSABLE` if a key is too long
  */
-function valuesOf(text: string): Value[] {
+function valuesOf(text: string, label: string): Value[] {
   if (parseObject(text) === null) return [{ key: 'pin', text, offset: 0, length: text.length }]
   const values: Value[] = []
+  function keyOf(path: JSONPath): string {
+    const key = path.join('.')
+    if (key.length <= MAX_KEY_LENGTH) return key
+    throw new LockstepError(
+      'SECRET_UNUSABLE',
+      `${label} has a key of more than ${MAX_KEY_LENGTH} characters, counting the keys above it`,
+    )
+  }
   visit(text, {
+    // This also limits the depth, which `parseObject` misses below a key that appears twice.
+    onObjectBegin: (_offset, _length, _line, _column, path) => void keyOf(path()),
+    onArrayBegin: (_offset, _length, _line, _column, path) => void keyOf(path()),
     onLiteralValue(value, offset, length, _line, _column, path) {
-      if (value !== null)
-        values.push({ key: path().join('.'), text: String(value), offset, length })
+      if (value !== null) values.push({ key: keyOf(path()), text: String(value), offset, length })
     },
   })
   return values
+}
+
+/** Has other systems' passwords masked too, since an error of AWS may quote the whole secret. */
+function rememberPasswords(values: readonly Value[]): void {
+  for (const { key, text } of values)
+    if (PASSWORD_KEY.test(key) || PIN_KEY.test(key)) rememberPassword(text)
 }
 
 function findPairs(values: readonly Value[]): { name: string; password: string }[] {
@@ -172,25 +208,21 @@ function findPins(values: readonly Value[]): { name: string; password: string }[
 }
 
 /** Returns the new user's name if this value names the old user, and otherwise null. */
-function replaceName(value: Value, values: readonly Value[], change: Replacement): string | null {
+function replaceName(value: Value, { passwords }: Siblings, change: Replacement): string | null {
   const { key, text } = value
   const { old, next } = change
   if (!USER_KEY.test(key)) return null
   // If the name is paired with a different password, as db_user is with db_password, it belongs to
   // another system's user who happens to have the same name.
-  const password = siblingOf(value, PASSWORD_KEY, values) ?? old.password.reveal()
+  const password = passwords.get(prefixOf(key))?.[0].text ?? old.password.reveal()
   const isOld = sameName(text, old.user.name) && password.endsWith(old.password.reveal())
   return (OWN_KEY.test(key) ? isOurs(text, change) : isOld) ? nameFor(text, next) : null
 }
 
 /** Returns the new password if this value is the user's password, and otherwise null. */
-function replacePassword(
-  value: Value,
-  values: readonly Value[],
-  change: Replacement,
-): string | null {
+function replacePassword(value: Value, { names }: Siblings, change: Replacement): string | null {
   const { key, text } = value
-  const owner = PASSWORD_KEY.test(key) ? siblingOf(value, USER_KEY, values) : undefined
+  const owner = PASSWORD_KEY.test(key) ? names.get(prefixOf(key))?.[0].text : undefined
   if (owner !== undefined && !isOurs(owner, change)) return null
   // A `password` or `HSM_PASSWORD` that is paired with our user's name is replaced even if another
   // tool has changed it. If it's written as a PIN, `replacePins` handles it instead.
@@ -236,18 +268,25 @@ function containsPassword(text: string, password: Secret): boolean {
 function patternOf(password: Secret): string {
   return password.reveal().replace(/[ -/:-@[-`{-~]/g, (character) => {
     const hex = character.charCodeAt(0).toString(16)
-    return `(?:%${hex}|%${hex.toUpperCase()}|\\x${hex})`
+    // No two alternatives may match the same text, or a mismatch would take exponential time.
+    const anyCase = hex.replace(/[a-f]/, (digit) => `[${digit}${digit.toUpperCase()}]`)
+    return `(?:%${anyCase}|\\x${hex})`
   })
 }
 
-/**
- * Finds the other half of a login by its prefix. For example, `db_user` pairs with `db_password`.
- */
-function siblingOf({ key }: Value, kind: RegExp, values: readonly Value[]): string | undefined {
-  function prefixOf(one: string): string {
-    return one.replace(PASSWORD_KEY, '').replace(/user[_-]?(name)?$/i, '')
+function siblingsAmong(values: readonly Value[]): Siblings {
+  function byPrefix(kind: RegExp): Siblings['names'] {
+    return groupBy(
+      values.filter(({ key }) => kind.test(key)),
+      ({ key }) => prefixOf(key),
+    )
   }
-  return values.find((one) => kind.test(one.key) && prefixOf(one.key) === prefixOf(key))?.text
+  return { names: byPrefix(USER_KEY), passwords: byPrefix(PASSWORD_KEY) }
+}
+
+/** Returns what the two keys of a login share. For example, `db_user` pairs with `db_password`. */
+function prefixOf(key: string): string {
+  return key.replace(PASSWORD_KEY, '').replace(/user[_-]?(name)?$/i, '')
 }
 
 function isOurs(name: string, { users }: LoginChange): boolean {
