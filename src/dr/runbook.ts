@@ -7,6 +7,7 @@ import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import { groupBy } from '../common/maps.js'
+import { printable } from '../common/printable.js'
 import { formatDay, formatList, shellWord } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
@@ -40,7 +41,7 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
     regions,
     clusterRows,
     hasOneRegion: regions.length === 1,
-    hasCold: clusterRows.some(({ kind }) => kind.startsWith('cold')),
+    hasCold: clusterRows.length > members.length || members.some(({ role }) => role === 'cold'),
     hasHooks: settings.hooks['before-change'] !== undefined,
     alternate: settings.alternate,
     roles: [...new Set(members.flatMap(({ roleArn }) => roleArn ?? []))],
@@ -55,9 +56,17 @@ export async function buildRunbook(family: OpenFamily): Promise<string> {
     secrets: [...new Set(secrets.map(({ secret }) => shellWord(secret.name)))],
     stateFolder: state.kind === 'file' && state.value,
     // Mustache calls the returned function with the text between `{{#run}}` and `{{/run}}`.
-    run: () => (command: string) => String(family.commandLine(command)),
+    run: () => (command: string) => escapeFact(family.commandLine(command)),
   }
-  return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: String })
+  return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
+}
+
+/**
+ * Keeps a fact within its line, and within its backticks. That is enough, because the template has
+ * paths and other free text only in code, where Markdown means nothing else.
+ */
+function escapeFact(fact: unknown): string {
+  return printable(String(fact)).replaceAll('`', '\\x60')
 }
 
 async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...Cluster[]]> {

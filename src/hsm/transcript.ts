@@ -1,4 +1,4 @@
-import { printableLines } from '../common/printable.js'
+import { printable, printableLines } from '../common/printable.js'
 import { VERSION } from '../common/version.js'
 
 /** A program that is running or has ended. `history` returns its output without passwords. */
@@ -16,7 +16,10 @@ export class Transcript {
 
   /** Adds a program that has just been started. */
   add(commandLine: string, program: Recorded): void {
-    this.#runs.push({ heading: `# ${new Date().toISOString()}\n$ ${commandLine}`, program })
+    this.#runs.push({
+      heading: `# ${new Date().toISOString()}\n$ ${printable(commandLine)}`,
+      program,
+    })
   }
 
   /** Returns the dialogs so far as text. */

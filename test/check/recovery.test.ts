@@ -543,7 +543,9 @@ describe('dr runbook', () => {
     expectScreen('runbook.md', markdown)
     expectScreen(
       'runbook.html',
-      /<main>.*?Start a cluster from a backup<\/h2>/s.exec(renderRunbookPage(markdown))?.[0] ?? '',
+      /<main>.*?Start a cluster from a backup<\/h2>/s.exec(
+        renderRunbookPage('payments', markdown),
+      )?.[0] ?? '',
     )
   })
 

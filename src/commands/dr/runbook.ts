@@ -19,8 +19,11 @@ export default class Runbook extends BaseCommand {
 
   async run(): Promise<{ markdown: string }> {
     const { args } = await this.parse(Runbook)
-    const markdown = await buildRunbook(await this.openFamily(args.family))
-    await this.writeDocument(this.format === 'html' ? renderRunbookPage(markdown) : markdown)
+    const family = await this.openFamily(args.family)
+    const markdown = await buildRunbook(family)
+    await this.writeDocument(
+      this.format === 'html' ? renderRunbookPage(family.settings.name, markdown) : markdown,
+    )
     return { markdown }
   }
 }

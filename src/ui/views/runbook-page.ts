@@ -1,9 +1,12 @@
-import { marked } from 'marked'
-import { firstLine } from '../../common/text.js'
+import { Marked } from 'marked'
 import { Markup, markup, renderPage } from '../html.js'
 
-/** Renders a runbook's Markdown as a page for printing. Its first heading is the page's title. */
-export function renderRunbookPage(markdown: string): string {
-  const content = new Markup(marked.parse(markdown, { async: false }))
-  return renderPage(firstLine(markdown).slice(2), markup`<div class="runbook">${content}</div>`)
+/** A runbook has no HTML of its own, so whatever looks like HTML is shown as text. */
+const converter = new Marked({ renderer: { html: ({ text }) => markup`${text}`.text } })
+
+/** Renders a family's runbook, which is Markdown, as a page for printing. */
+export function renderRunbookPage(family: string, markdown: string): string {
+  const content = new Markup(converter.parse(markdown, { async: false }))
+  const title = `Disaster recovery runbook: ${family}`
+  return renderPage(title, markup`<div class="runbook">${content}</div>`)
 }
