@@ -1,6 +1,5 @@
 import { printable } from './printable.js'
-import { maskPasswords } from './redactor.js'
-import { truncate } from './text.js'
+import { maskAndCut } from './redactor.js'
 
 /** The program's exit codes. */
 export const EXIT = {
@@ -96,8 +95,7 @@ export class Quotation {
   readonly text: string
 
   constructor(text: string) {
-    const masked = maskPasswords(text, 'others')
-    this.text = printable(truncate(masked.trimEnd(), MAX_QUOTATION_LENGTH))
+    this.text = printable(maskAndCut(text.trimEnd(), MAX_QUOTATION_LENGTH, 'others'))
   }
 
   toString(): string {
@@ -160,7 +158,7 @@ export class Message {
 /** Masks, shortens and escapes a sentence. A command stays whole, or it couldn't be pasted. */
 function safeLine<Line extends Detail>(line: Line): Line | string {
   if (typeof line !== 'string') return line
-  return printable(truncate(maskPasswords(line, 'lockstep'), MAX_LINE_LENGTH))
+  return printable(maskAndCut(line, MAX_LINE_LENGTH, 'lockstep'))
 }
 
 /**

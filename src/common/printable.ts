@@ -1,5 +1,4 @@
-import { maskPasswords } from './redactor.js'
-import { truncate } from './text.js'
+import { maskAndCut } from './redactor.js'
 
 /**
  * Control characters, invisible and bidirectional formatting characters, lone surrogates, and
@@ -21,9 +20,7 @@ export function printable(text: string): string {
  * a sentence or a table: one line of limited length, without passwords and without padding.
  */
 export function foreignText(text: string, length = 200): string {
-  // Mask first, because a password that has been cut or escaped can't be found any more.
-  const masked = maskPasswords(text, 'others')
-  return printable(truncate(masked.replace(/ +/g, ' ').trim(), length))
+  return printable(maskAndCut(text, length, 'others').replace(/ +/g, ' ').trim())
 }
 
 /** Works like `printable`, but keeps the line breaks. It's for whole documents, not for screens. */

@@ -2,8 +2,8 @@ import { cached } from './maps.js'
 
 /** The shortest password that an HSM accepts. */
 const SHORTEST = 7
-/** A longer secret is a document, such as a state. Its passwords are remembered one by one. */
-const LONGEST = 256
+/** The longest PIN. A longer secret is a document, whose passwords are remembered one by one. */
+const LONGEST = 64
 
 /**
  * Matches a password that could also be one of lockstep's own words or names, such as `password` or
@@ -16,7 +16,7 @@ const known = new Set<string>()
 /** The lengths of the `known` texts by their first characters, so that one pass finds them all. */
 const lengthsByStart = new Map<string, Set<number>>()
 
-/** Makes `maskPasswords` find this password from now on. Every `Secret` calls this. */
+/** Makes `maskAndCut` find this password from now on. Every `Secret` calls this. */
 export function rememberPassword(password: string): void {
   if (password.length < SHORTEST || password.length > LONGEST || known.has(password)) return
   for (const form of encodingsOf(password)) {
@@ -26,19 +26,23 @@ export function rememberPassword(password: string): void {
 }
 
 /**
- * Replaces every password that this process knows with `[secret]`.
+ * Replaces every password that this process knows with `[secret]`, and cuts the text after `length`
+ * characters. It does both at once, because a password that has been cut can't be found any more.
  * @param author who wrote the text. In lockstep's own sentences, `ORDINARY` passwords stay.
  */
-export function maskPasswords(text: string, author: 'lockstep' | 'others'): string {
+export function maskAndCut(text: string, length: number, author: 'lockstep' | 'others'): string {
+  const shown = text.slice(0, length)
   const found: Span[] = []
-  for (let from = 0; from + SHORTEST <= text.length; from += 1) {
-    for (const length of lengthsByStart.get(text.slice(from, from + SHORTEST)) ?? []) {
-      const piece = text.slice(from, from + length)
+  for (let from = 0; from < shown.length; from += 1) {
+    let to = from
+    for (const size of lengthsByStart.get(text.slice(from, from + SHORTEST)) ?? []) {
+      const piece = text.slice(from, from + size)
       if (known.has(piece) && (author === 'others' || !ORDINARY.test(piece)))
-        found.push({ from, to: from + length })
+        to = Math.max(to, from + piece.length)
     }
+    if (to > from) found.push({ from, to })
   }
-  return withSpansMasked(text, found)
+  return withSpansMasked(shown, found) + (text.length > length ? '...' : '')
 }
 
 /**
@@ -49,7 +53,7 @@ const PIECE = 8
 
 /**
  * Removes passwords from the output of a program that lockstep has given them to. Unlike
- * `maskPasswords`, it also finds their pieces.
+ * `maskAndCut`, it also finds their pieces.
  */
 export class Redactor {
   readonly #pieces = new Set<string>()

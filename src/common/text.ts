@@ -16,11 +16,6 @@ export function shortenList(items: readonly string[], between = ', ', shown = 5)
     : `${items.slice(0, shown).join(between)} and ${items.length - shown} more`
 }
 
-/** Cuts a text after `length` characters, and appends `...` if anything was cut. */
-export function truncate(text: string, length: number): string {
-  return text.length > length ? `${text.slice(0, length)}...` : text
-}
-
 /** Formats a duration in its two largest units, spelled as in lockstep.yaml: `45s`, `2m 14s`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.round(ms / 1000)

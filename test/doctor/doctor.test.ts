@@ -105,7 +105,7 @@ test.each([
   await writeFile(config, JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
   process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = config
   const { checks } = await diagnose({}, { ...systemClock, now: () => Date.parse(year) })
-  expect(checks.find(({ topic }) => topic === 'certificate')?.message).toContain(seen)
+  expect(checks.find(({ topic }) => topic === 'certificate')?.message.headline).toContain(seen)
 })
 
 test("an expired certificate of this host isn't blamed on the cluster's CA", async () => {
