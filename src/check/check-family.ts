@@ -226,9 +226,12 @@ async function searchClones(
     if (listed.has(clusterId) && !listed.has(originId)) findings.add('note', 'NOT_CHECKED', message)
   }
   for (const failure of formatFailures(failures)) {
-    findings.add('note', 'NOT_CHECKED', `the search for clones is incomplete: ${failure}`, [
-      'To search only some Regions, set "search-regions" in lockstep.yaml.',
-    ])
+    findings.add(
+      'note',
+      'NOT_CHECKED',
+      failure.withPrefix('the search for clones is incomplete: '),
+      ['To search only some Regions, set "search-regions" in lockstep.yaml.'],
+    )
   }
 }
 

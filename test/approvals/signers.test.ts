@@ -60,7 +60,7 @@ test.each([
   }
   expect(await changed()).toEqual(idsOf(b))
   expect(operator.events.filter(({ type }) => type === 'signatures-needed')).toMatchObject(
-    codes.map((code) => ({ message: expect.stringContaining(code) })),
+    codes.map((code) => ({ message: { headline: expect.stringContaining(code) } })),
   )
   expect(await readdir(folder)).toEqual([])
 })

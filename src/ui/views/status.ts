@@ -4,6 +4,7 @@
 import { type Detail, distinctHints, type Hint, type LockstepError } from '../../common/errors.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
+import { foreignText } from '../../common/printable.js'
 import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
 import {
   type ClusterStatus,
@@ -173,7 +174,8 @@ function remarksOnRegion(
   if (joined.length > 0)
     remarks.push(`AWS added ${formatList(joined)} after the last verified login`)
   const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
-  if (approvers.size > 0) remarks.push(`${formatList([...approvers])} approved the last change`)
+  if (approvers.size > 0)
+    remarks.push(`${foreignText(formatList([...approvers]))} approved the last change`)
   if (stopped) remarks.push('applications may not work until the change is finished')
   return remarks
 }
