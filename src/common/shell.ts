@@ -4,8 +4,8 @@ import { closeSync, existsSync, openSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { errnoOf } from './files.js'
+import { packagePath } from './package-path.js'
 import { Secret } from './secret.js'
 
 /**
@@ -45,7 +45,7 @@ const STOP_AT_ERRORS = '-eo pipefail'
 const ONLY_PARSE = '-n -O extglob'
 
 /** A folder with only the script `lockstep`, which runs this package with `LOCKSTEP_NODE`. */
-const OWN_PROGRAM_FOLDER = fileURLToPath(new URL('../../../bin/for-hooks', import.meta.url))
+const OWN_PROGRAM_FOLDER = packagePath('bin/for-hooks')
 
 /** Where commands are looked for if lockstep was started without a PATH. */
 const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin'

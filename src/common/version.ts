@@ -1,6 +1,5 @@
-import { createRequire } from 'node:module'
+import { readFileSync } from 'node:fs'
+import { packagePath } from './package-path.js'
 
 /** The version of this package. */
-export const VERSION: string = createRequire(import.meta.url)(
-  'cloudhsm-lockstep/package.json',
-).version
+export const VERSION: string = JSON.parse(readFileSync(packagePath('package.json'), 'utf8')).version

@@ -1,6 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
 import Mustache from 'mustache'
 import { chooseUtility } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
@@ -8,6 +6,7 @@ import { isoTime } from '../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import { groupBy } from '../common/maps.js'
 import { printable } from '../common/printable.js'
+import { packagePath } from '../common/package-path.js'
 import { formatDay, formatList, shellWord } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
@@ -15,8 +14,7 @@ import { capabilitiesOf } from '../hsm/capabilities.js'
 import { secretsOf } from '../regions/secrets/served-secret.js'
 import { awsFlags } from './cold-start.js'
 
-const PACKAGE_FILE = createRequire(import.meta.url).resolve('cloudhsm-lockstep/package.json')
-const TEMPLATE = join(dirname(PACKAGE_FILE), 'templates/runbook.md')
+const TEMPLATE = packagePath('templates/runbook.md')
 
 /**
  * Builds the disaster recovery runbook as Markdown, for an operator who has nothing but this page.

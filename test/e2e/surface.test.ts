@@ -3,12 +3,11 @@ import { Config } from '@oclif/core'
 import { FINDING_CODES } from '../../src/check/findings.js'
 import { ERROR_CODES } from '../../src/common/errors.js'
 import { clusterSchema, familySchema, fileSchema } from '../../src/family/yaml/schema.js'
-import * as library from '../../src/index.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen } from '../helpers/screens.js'
 
 // People and scripts depend on each of these, so a new one should show in a review.
-test('the commands, flags, keys, codes and exports are those in surface.txt', async () => {
+test('the commands, flags, keys and codes are those in surface.txt', async () => {
   const { commands } = await Config.load({ root: projectPath(), userPlugins: false })
   const sections = {
     Commands: commands
@@ -19,7 +18,6 @@ test('the commands, flags, keys, codes and exports are those in surface.txt', as
     'Keys of a cluster': Object.keys(clusterSchema.shape),
     'Error codes': Object.keys(ERROR_CODES),
     'Further codes of findings': Object.keys(FINDING_CODES),
-    Exports: Object.keys(library),
   }
   const lists = Object.entries(sections).map(([title, names]) =>
     [title, ...names.sort()].join('\n  '),

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import * as z from 'zod'
 import { CommandLine, LockstepError, Message, tryOrNull } from '../../common/errors.js'
 import { othersMay, readText } from '../../common/files.js'
+import { packagePath } from '../../common/package-path.js'
 import { nearest, shortenList } from '../../common/text.js'
 import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from '../password-source.js'
 import { type FamilySettings, shareCluster } from '../settings.js'
@@ -17,7 +17,7 @@ import { clusterSchema, familySchema, fileSchema, signerSchema } from './schema.
 /** The file that lockstep looks for in the current folder. */
 export const SETTINGS_FILE = 'lockstep.yaml'
 
-const REFERENCE = fileURLToPath(new URL('../../../../docs/settings.md', import.meta.url))
+const REFERENCE = packagePath('docs/settings.md')
 
 /** The families of a lockstep.yaml. A mistake in one of them doesn't stop the others. */
 export interface SettingsFile {
