@@ -1,6 +1,12 @@
 #!/usr/bin/env node
-import { main } from '../dist/src/simulator/cli/main.js'
+// Node 12 must be able to parse this file. check-node.js says why.
+import './check-node.js'
 
 // Each write reports its own error. Without a listener, a closed pipe would end the simulator.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
-process.exitCode = await main(process.argv.slice(2))
+
+// This stays the exit code if Node runs out of work before main has returned.
+process.exitCode = 1
+import('../dist/src/simulator/cli/main.js').then(async ({ main }) => {
+  process.exitCode = await main(process.argv.slice(2))
+})

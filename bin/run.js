@@ -1,4 +1,6 @@
 #!/usr/bin/env node
+// Node 12 must be able to parse this file. check-node.js says why.
+import './check-node.js'
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 
@@ -9,12 +11,16 @@ if (!existsSync(built)) {
 }
 
 // oclif looks both up as it loads, which fails in a container whose account has no name.
-process.env.SHELL ??= '/bin/sh'
+if (process.env.SHELL === undefined) process.env.SHELL = '/bin/sh'
 try {
-  process.env.HOME ||= homedir()
+  if (!process.env.HOME) process.env.HOME = homedir()
 } catch {
   process.env.HOME = '/nonexistent'
 }
 
-const { main } = await import(built.href)
-await main(process.argv.slice(2))
+// main ends the process itself. If Node runs out of work before that, it would exit with 0.
+process.once('beforeExit', () => {
+  process.stderr.write('lockstep ended early because of a bug. Run "lockstep status".\n')
+  process.exitCode = 1
+})
+import(built.href).then(({ main }) => main(process.argv.slice(2)))

@@ -18,7 +18,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        # The oldest and the newest Node that "engines" in package.json allows, and the long-term
+        # releases between them. A test compares the two.
+        node: ['20.19.0', '22.13.0', '24', 'latest']
     steps:
       - uses: actions/checkout@v5
         with:
