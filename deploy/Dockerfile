@@ -3,7 +3,7 @@
 
 FROM node:24-bookworm-slim AS package
 COPY cloudhsm-lockstep-*.tgz /tmp/lockstep.tgz
-RUN npm install --global --offline --prefix /opt/lockstep /tmp/lockstep.tgz
+RUN npm install --global --offline --ignore-scripts --prefix /opt/lockstep /tmp/lockstep.tgz
 
 # AWS builds CloudHSM CLI for Ubuntu, but not for Debian.
 FROM ubuntu:24.04

@@ -5,7 +5,9 @@ mkdir -p "${1:?name a folder}"
 out=$(realpath "$1")
 cd "$(dirname "$0")/.."
 name=cloudhsm-lockstep-$(node --print "require('./package.json').version")
-npm pack --loglevel=warn --pack-destination "$out"
+# "prepack" installs from the lockfile again, whatever node_modules has, and then builds. With
+# ignore-scripts in an .npmrc, npm would skip that, and pack what it finds.
+npm pack --ignore-scripts=false --loglevel=warn --pack-destination "$out"
 
 # The SBOM is made from the unpacked package. In the clone, `npm sbom --omit=dev` leaves out every
 # dependency that a development tool uses too.
