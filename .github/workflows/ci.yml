@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-  # release.yml runs this for a tag.
+  # release.yml runs this before it publishes.
   workflow_call:
 
 permissions:

@@ -1,8 +1,9 @@
 name: Release
 
-on:
-  push:
-    tags: ['v*']
+# Whoever can push a branch or a tag can run a changed copy of this file there. Such a run can't get
+# an attestation for refs/heads/main, and that is what SECURITY.md tells users to demand.
+# CONTRIBUTING.md lists the repository's settings that this relies on.
+on: workflow_dispatch
 
 permissions: {}
 
@@ -12,20 +13,45 @@ defaults:
     shell: bash
 
 jobs:
+  guard:
+    name: Check the branch and the settings
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    permissions:
+      actions: read
+    steps:
+      # GitHub would create a missing environment without protection, and publish at once.
+      - name: Refuse another branch, or an environment without a reviewer
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          if [[ $GITHUB_REF != refs/heads/main ]]; then
+            echo "A release comes only from main, but this run is for $GITHUB_REF."
+            exit 1
+          fi
+          reviewers='.protection_rules[] | select(.type == "required_reviewers") | .reviewers[]'
+          if ! gh api "repos/$GITHUB_REPOSITORY/environments/release" | jq --exit-status "$reviewers" > /dev/null; then
+            echo 'The environment "release" must exist, and require a reviewer. See CONTRIBUTING.md.'
+            exit 1
+          fi
+
   ci:
     name: CI
+    needs: guard
     permissions:
       contents: read
     uses: ./.github/workflows/ci.yml
 
   pack:
     name: Pack
+    needs: guard
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
       contents: read
     outputs:
       digest: ${{ steps.pack.outputs.digest }}
+      tag: ${{ steps.version.outputs.tag }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -35,17 +61,15 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - name: Compare the tag with the version and the changelog
+      - name: Compare the version with the changelog
+        id: version
         run: |
           version=$(node --print "require('./package.json').version")
-          if [[ $GITHUB_REF_NAME != "v$version" ]]; then
-            echo "The tag is $GITHUB_REF_NAME, but package.json has version $version."
-            exit 1
-          fi
           if ! grep --quiet "^## $version ([0-9-]*)$" CHANGELOG.md; then
             echo "CHANGELOG.md needs the heading \"## $version (YYYY-MM-DD)\"."
             exit 1
           fi
+          echo "tag=v$version" >> "$GITHUB_OUTPUT"
       - name: Pack
         id: pack
         run: |
@@ -63,6 +87,8 @@ jobs:
   publish:
     name: Attest and publish
     needs: [ci, pack]
+    # The job waits here until one of this environment's reviewers approves it.
+    environment: release
     runs-on: ubuntu-latest
     timeout-minutes: 10
     permissions:
@@ -80,6 +106,12 @@ jobs:
         run: |
           digest=$(sha256sum -- * | sha256sum)
           test "$digest" = "$DIGEST"
+      # This fails if the tag exists. "gh release create" would take it, whatever commit it names.
+      - name: Tag the commit that was packed
+        env:
+          GH_TOKEN: ${{ github.token }}
+          TAG: ${{ needs.pack.outputs.tag }}
+        run: gh api "repos/$GITHUB_REPOSITORY/git/refs" --raw-field "ref=refs/tags/$TAG" --raw-field "sha=$GITHUB_SHA"
       - uses: actions/attest-build-provenance@v4
         id: attest
         with:
@@ -89,8 +121,9 @@ jobs:
           BUNDLE: ${{ steps.attest.outputs.bundle-path }}
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
+          TAG: ${{ needs.pack.outputs.tag }}
         run: |
           cp "$BUNDLE" provenance.sigstore.json
-          gh release create "$GITHUB_REF_NAME" --verify-tag --title "$GITHUB_REF_NAME" \
+          gh release create "$TAG" --verify-tag --title "$TAG" \
             --notes 'CHANGELOG.md lists the changes, and SECURITY.md says how to verify these files.' \
             cloudhsm-lockstep-* SHA256SUMS provenance.sigstore.json
