@@ -112,7 +112,7 @@ export async function checkFamilies(
       'USAGE',
       `--current-password is for one family, so name one of these: ${shortenList(families.names)}`,
     )
-  const ends = await (options.adminLogin ? families.inTurn(check) : families.atOnce(check))
+  const ends = await (options.adminLogin ? families.changeEach(check) : families.readEach(check))
   return ends.map(({ family, result }) => {
     if (hasCode(result, 'INTERRUPTED')) throw result
     return result instanceof LockstepError ? uncheckedFamily(family, result) : result
@@ -182,7 +182,10 @@ export async function checkFamily(
     ),
     findings,
     users: settings.users.map(formatUser),
-    password: status.wanted && { createdAt: status.wanted.createdAt, dueAt: status.dueAt },
+    password:
+      status.passwordSince === null
+        ? null
+        : { createdAt: status.passwordSince, dueAt: status.dueAt },
     notChecked: [
       ...(settings.secret === undefined && sources.length === 0
         ? ["your applications' copy of the password"]
@@ -241,7 +244,8 @@ function checkState(
   findings: Findings,
 ): void {
   const { everyMs = 0 } = family.settings
-  const next = ['To rotate:', family.commandLine('rotate start')]
+  // If a Region lacks the latest password, its own finding says what to do.
+  const next = state === 'current' ? ['To rotate:', family.commandLine('rotate start')] : []
   const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
   if (state === 'empty')
     findings.add(

@@ -1,5 +1,5 @@
 import { describeSingleHsm } from '../clusters/active.js'
-import type { Cluster } from '../clusters/cluster.js'
+import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
 import { type Hint, LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -15,7 +15,8 @@ import { noKeysError, refusalMarker } from '../regions/logins/login.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/served-secret.js'
 import { emptySlots, includesLogin, loginFor } from '../regions/slots.js'
-import { unlessExpired, wasRefused } from '../state/document.js'
+import { countsAsStopped, unlessExpired } from '../state/document.js'
+import { wasRefused } from '../state/refusals.js'
 import type { StoredState } from '../state/stored-state.js'
 import { Findings } from './findings.js'
 import { checkLogins } from './logins.js'
@@ -118,7 +119,7 @@ function mayLogIn(
       )
     // If a change has stopped the applications, it has probably replaced their password on the
     // HSMs, so a login with that password would fail.
-    return !state.document.changing?.stopped
+    return !countsAsStopped(state.document)
   }
   const otherRun = describeOtherRun(state, now)
   if (otherRun)
@@ -181,7 +182,15 @@ function safeGivenPasswords(
     let reason = `It isn't the password that lockstep has for ${formatUser(login.user)}, so it's probably outdated.`
     if (loginFor([login.user], served) === undefined) {
       if (
-        !clusters?.some(({ clusterId }) => state && wasRefused(state.document, clusterId, marker))
+        !clusters?.some(
+          (cluster) =>
+            state &&
+            wasRefused(
+              state.document,
+              { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) },
+              marker,
+            ),
+        )
       )
         return true
       reason = `An earlier check's stored password of ${formatUser(login.user)} was refused there.`

@@ -54,7 +54,7 @@ async function suggestForGivenPassword(
       health.commandLine('check'),
     ]
   }
-  const set = overwriteHints(family, skip)
+  const set = overwriteHints(family, user, skip)
   const lock = describeTotalLock(wrong, user)
   if (lock) return [lock, ...set]
   const retype = [

@@ -15,7 +15,12 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
 import { failoverHints } from '../regions/advice/next-steps.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
-import { needsNewPassphrase, recordRefusal, refusalMarker } from '../regions/logins/login.js'
+import {
+  clearRefusal,
+  needsNewPassphrase,
+  recordRefusal,
+  refusalMarker,
+} from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { loginsSetByHand, readValidState } from '../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
@@ -211,8 +216,9 @@ async function tryPassword(
   const result = await guard.tryPassword({ ...cluster, state: null }, login)
   const { state } = cluster
   if (state === null || needsNewPassphrase(family.settings, state)) return result
-  if (result.works || !includesLogin(typed, login))
-    await recordRefusal(cluster, refusalMarker(login.user), !result.works)
+  const marker = refusalMarker(login.user)
+  if (result.works) await clearRefusal(cluster, marker)
+  else if (!includesLogin(typed, login)) await recordRefusal(cluster, marker, result.refused)
   return result
 }
 

@@ -15,6 +15,12 @@ export function parseJson(text: string): unknown {
   return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
 }
 
+/** Returns the `format` of a stored document if it's higher than `known`, and otherwise null. */
+export function formatAbove(known: number, json: unknown): number | null {
+  const { format } = Object(json) as { format?: unknown }
+  return typeof format === 'number' && format > known ? format : null
+}
+
 function isWithinDepth(json: unknown, depth: number): boolean {
   return (
     typeof json !== 'object' ||

@@ -5,12 +5,13 @@ import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
+import { type ChangeRequest, hasEnded } from '../rotation/change.js'
+import { failback } from '../rotation/kinds/failback.js'
 import { runChange } from '../rotation/run-change.js'
 import type { Recovery } from './recovery.js'
 
 /** What `dr failback` was asked to do. */
-export interface FailbackRequest extends Omit<ChangeRequest, 'action' | 'skip' | 'only'> {
+export interface FailbackRequest extends Omit<ChangeRequest, 'skip'> {
   /** The Regions that have returned. */
   readonly to: readonly RegionName[]
 }
@@ -19,9 +20,7 @@ export interface FailbackRequest extends Omit<ChangeRequest, 'action' | 'skip' |
  * The result of a failback. The outcome is `done` only if the final check finds the family ready.
  */
 export interface Failback extends Recovery {
-  /** The repair's result. Null if the family has none of the returning Regions. */
-  readonly change: ChangeResult | null
-  /** Null if the repair was paused or declined, or if a signal interrupted the check. */
+  /** Null if the repair didn't run to its end, or if a signal interrupted the check. */
   readonly check: FamilyCheck | null
 }
 
@@ -36,7 +35,7 @@ export async function failBack(
   request: FailbackRequest,
 ): Promise<FamilyOutcome<Failback>[]> {
   families.requireIncluded(request.to)
-  return families.inTurn((family, skip) => failBackFamily(family, skip, request))
+  return families.changeEach((family, skip) => failBackFamily(family, skip, request))
 }
 
 async function failBackFamily(
@@ -45,19 +44,18 @@ async function failBackFamily(
   { to, ...request }: FailbackRequest,
 ): Promise<Failback> {
   // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
-  const only = to.filter((region) => family.settings.regions.includes(region))
-  const repair = { ...request, skip, action: 'repair', only, isFailback: true } as const
-  const change = only.length > 0 ? await runChange(family, repair) : null
-  const { outcome = 'done', error = null } = change ?? {}
+  const returning = to.filter((region) => family.settings.regions.includes(region))
+  const change =
+    returning.length > 0 ? await runChange(family, failback(returning), { ...request, skip }) : null
   const unchecked = {
     family: family.settings.name,
-    error,
+    error: change?.error ?? null,
     regions: [],
     findings: [],
     change,
     check: null,
   }
-  if (outcome === 'paused' || outcome === 'declined') return { ...unchecked, outcome }
+  if (change !== null && !hasEnded(change)) return { ...unchecked, outcome: change.outcome }
   // Don't let the check throw: to the caller, a thrown error means that nothing was changed.
   const check = await orError(checkFamily(family, { skip, keys: 'if-possible' }))
   if (check instanceof LockstepError) return { ...unchecked, outcome: 'partial' }
@@ -65,7 +63,7 @@ async function failBackFamily(
   const checkedAt = isoTime(family.clock.now())
   return {
     ...unchecked,
-    outcome: check.state === 'ready' ? outcome : 'partial',
+    outcome: check.state === 'ready' && change?.outcome !== 'partial' ? 'done' : 'partial',
     regions: check.regions.map((one) => ({ ...one, workedAt: one.works ? checkedAt : null })),
     findings: check.findings,
     check,

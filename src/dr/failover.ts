@@ -18,8 +18,10 @@ import type { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
+import { type ChangeRequest, type ChangeResult, hasEnded } from '../rotation/change.js'
+import { failover } from '../rotation/kinds/failover.js'
 import { runChange } from '../rotation/run-change.js'
+import { countsAsStopped } from '../state/document.js'
 import { awaitsJob, isPending } from '../state/history.js'
 import { coldStartSteps } from './cold-start.js'
 import type { RecoveredRegion, Recovery } from './recovery.js'
@@ -27,7 +29,7 @@ import type { RecoveredRegion, Recovery } from './recovery.js'
 /**
  * What `dr failover` was asked to do. `retry`, `takeOver` and `confirm` matter only for a repair.
  */
-export interface FailoverRequest extends Omit<ChangeRequest, 'action' | 'skip'> {
+export interface FailoverRequest extends Omit<ChangeRequest, 'skip'> {
   /** The Regions that the operator has declared lost. lockstep never calls them. */
   readonly lost: readonly RegionName[]
   /** Called for each Region as soon as it has been checked, before anything is repaired. */
@@ -52,8 +54,6 @@ export interface RemainingRegion extends RecoveredRegion {
 export interface Failover extends Recovery {
   readonly lost: readonly RegionName[]
   readonly regions: readonly RemainingRegion[]
-  /** The repair's result. Null if no repair was needed, or if `error` kept it from starting. */
-  readonly change: ChangeResult | null
   /** Hints on what the operator must do before running the failover again. */
   readonly next: readonly Hint[]
 }
@@ -85,8 +85,8 @@ export async function failOver(
   }
 
   // Check all families first, so that repairing one can't delay the news that another works.
-  await families.atOnce(checkOnce)
-  return families.inTurn(async (family, skip) =>
+  await families.readEach(checkOnce)
+  return families.changeEach(async (family, skip) =>
     repairAndConclude(family, skip, request, await checkOnce(family, skip)),
   )
 }
@@ -120,13 +120,14 @@ async function repairAndConclude(
   // Skip the Regions that need no repair, so that an error there can't keep another Region stopped.
   const others = checked.filter((health) => !needsRepair(health)).map(({ name }) => name)
   const repair = await orError(
-    runChange(family, { ...request, action: 'failover', skip: skip.withRegions(others) }),
+    runChange(family, failover(), { ...request, skip: skip.withRegions(others) }),
   )
-  const isDeclined = !(repair instanceof LockstepError) && repair.outcome === 'declined'
+  const isUntouched =
+    !(repair instanceof LockstepError) && ['declined', 'planned'].includes(repair.outcome)
   const latest = checked.map(async (before) => {
     // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
     // run would only wait for the same timeouts again.
-    if (isDeclined || signal.aborted || (!before.works && !needsRepair(before))) return before
+    if (isUntouched || signal.aborted || (!before.works && !needsRepair(before))) return before
     const after = await checkRemainingRegion(family, before.name, skip)
     if (signal.aborted) return before
     return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
@@ -180,7 +181,7 @@ function summarize(health: TimedHealth, backups: readonly RestorePoint[]): Remai
 }
 
 function isStopped({ region }: RegionHealth): boolean {
-  return region?.state.document.changing?.stopped ?? false
+  return region !== null && countsAsStopped(region.state.document)
 }
 
 function needsRepair(health: RegionHealth): boolean {
@@ -235,7 +236,7 @@ function outcomeOf(
   repair: ChangeResult | LockstepError | null,
 ): Failover['outcome'] {
   if (repair instanceof LockstepError) return 'failed'
-  if (repair?.outcome === 'paused' || repair?.outcome === 'declined') return repair.outcome
+  if (repair !== null && !hasEnded(repair)) return repair.outcome
   const running = checked.filter(({ hsmCount }) => hsmCount !== 0)
   const allWork = running.length > 0 && running.every(({ works }) => works)
   return allWork && (repair === null || !checked.some(needsRepair)) ? 'done' : 'partial'

@@ -1,88 +1,44 @@
-// The record of a disaster recovery drill, which `dr failover` and `dr failback` write to `--out`.
+// Builds the record of a disaster recovery drill from the results of its runs.
 
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
-import { withoutErrors } from '../common/errors.js'
-import type { RegionName } from '../common/ids.js'
+import { LockstepError, withoutErrors } from '../common/errors.js'
 import { groupBy } from '../common/maps.js'
 import type { Skip } from '../common/skip.js'
 import type { FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import type { RecoveredRegion, Recovery } from './recovery.js'
+import {
+  type DrillRecord,
+  type FamilyRecord,
+  type FamilySummary,
+  type MeasuredRegion,
+  RECORD_FORMAT,
+  type RunRecord,
+} from './record-schema.js'
+import type { Recovery } from './recovery.js'
 
-/**
- * The record for an auditor: the latest run, and the runs that were already in the file. A drill
- * can take several runs, since a cold Region needs a second failover once it has started. The
- * record contains no password. Times are UTC, ISO 8601.
- */
-export interface DrillRecord extends RunRecord {
-  /** The runs that were already in the file, oldest first. */
-  readonly earlier: readonly RunRecord[]
-  /** A summary for each family, over the runs that `runsOfDrill` selects. */
-  readonly summary: readonly FamilySummary[]
-}
+/** What a record needs of a family's result. That of any change will do. */
+export type RecordedResult = Pick<Recovery, 'outcome' | 'error'> &
+  Partial<Pick<Recovery, 'regions' | 'findings'>>
 
-/**
- * A family's results over a whole drill. `failover` and `failback` are the outcomes of the last run
- * of each command, or null if that command wasn't run.
- */
-export interface FamilySummary extends Record<RunFacts['command'], Recovery['outcome'] | null> {
-  readonly family: string
-  /**
-   * The Regions of the drill's failovers or, if there were none, of its failbacks. Durations are
-   * measured from the start of the first of those runs.
-   */
-  readonly regions: readonly (MeasuredRegion & { readonly wasCold: boolean })[]
-}
-
-/** One failover or failback. */
-export interface RunRecord extends Omit<RunFacts, 'callers'>, Pick<Recovery, 'outcome' | 'error'> {
-  /** The ARNs with which the command signed in, and their accounts. Empty if STS didn't answer. */
-  readonly by: readonly string[]
-  readonly accounts: readonly string[]
-  readonly simulated: boolean
-  readonly families: readonly FamilyRecord[]
-}
-
-/** One family's result in one run. */
-export interface FamilyRecord extends Recovery {
-  readonly regions: readonly MeasuredRegion[]
-}
-
-/**
- * A Region's result, with the durations that count toward the recovery time objective (RTO) and the
- * recovery point objective (RPO).
- */
-export interface MeasuredRegion extends RecoveredRegion {
-  /** From the start of the command until `workedAt`: the HSMs' part of the recovery time. */
-  readonly secondsUntilWorking: number | null
-  /** From `backupAt` until the start of the command. */
-  readonly backupAgeSeconds: number | null
-}
-
-/** The facts about a run that the command collects for `recordRun`. */
-export interface RunFacts {
-  readonly command: 'failover' | 'failback'
-  readonly reason: string | null
-  readonly lost: readonly RegionName[]
-  readonly skipped: readonly string[]
-  readonly dryRun: boolean
-  readonly host: string
-  readonly startedAt: string
-  readonly endedAt: string
-  /** What happened, in order. `family` is null for a step that concerns all families. */
-  readonly steps: readonly { at: string; family: string | null; text: string }[]
-  readonly callers: readonly FamilyOutcome<Caller>[]
-}
+/** What a command knows about its own run. */
+type RunFacts = Omit<RunRecord, 'outcome' | 'error' | 'by' | 'accounts' | 'simulated' | 'families'>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
-interface Caller {
+export interface Caller {
   readonly arns: readonly string[]
   readonly simulated: boolean
 }
 
-const WORST_FIRST = ['paused', 'failed', 'declined', 'partial', 'done'] as const
+const BADNESS: Record<RunRecord['outcome'], number> = {
+  done: 0,
+  partial: 1,
+  planned: 2,
+  declined: 3,
+  failed: 4,
+  paused: 5,
+}
 
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
 export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Caller> {
@@ -91,16 +47,16 @@ export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Ca
   return { arns, simulated: await family.aws.isSimulated(family.settings.members[0]) }
 }
 
-/**
- * Builds the record of one run. Its `outcome` and `error` come from the family that fared worst.
- */
+/** Builds the record of one run. */
 export function recordRun(
-  { callers, ...facts }: RunFacts,
-  recoveries: readonly Recovery[],
+  facts: RunFacts,
+  callers: readonly FamilyOutcome<Caller>[],
+  ends: readonly FamilyOutcome<RecordedResult>[],
 ): RunRecord {
   const known = withoutErrors(callers.map(({ result }) => result))
   const by = [...new Set(known.flatMap(({ arns }) => arns))].filter(accountOf)
-  const [worst] = WORST_FIRST.flatMap((bad) => recoveries.filter(({ outcome }) => outcome === bad))
+  const families = ends.map((end) => recordFamily(end, facts.startedAt))
+  const [worst] = families.toSorted((a, b) => BADNESS[b.outcome] - BADNESS[a.outcome])
   return {
     outcome: worst?.outcome ?? 'failed',
     error: worst?.error ?? null,
@@ -108,41 +64,59 @@ export function recordRun(
     accounts: [...new Set(by.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
     ...facts,
-    families: recoveries.map(({ family, outcome, error, regions, findings }) => ({
-      family,
-      outcome,
-      error,
-      regions: regions.map((region) => measure(region, facts.startedAt)),
-      findings,
+    families,
+  }
+}
+
+function recordFamily(
+  { family, result }: FamilyOutcome<RecordedResult>,
+  startedAt: string,
+): FamilyRecord {
+  const ending: RecordedResult =
+    result instanceof LockstepError ? { outcome: 'failed', error: result } : result
+  const { outcome, error, regions = [], findings = [] } = ending
+  return {
+    family,
+    outcome,
+    error: error && { code: error.code, message: error.message, hints: error.hints.map(String) },
+    regions: regions.map((region) => measure(region, startedAt)),
+    findings: findings.map(({ code, severity, region, message, next }) => ({
+      code,
+      severity,
+      region,
+      message: String(message),
+      next: next.map(String),
     })),
   }
 }
 
 /** Adds a run to a drill's record, or starts a new record if `record` is null. */
 export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
-  const earlier = record === null ? [] : [...record.earlier, withoutHistory(record)]
+  const earlier = record === null ? [] : [...record.earlier, lastRunOf(record)]
   const runs = runsOfDrill({ ...run, earlier })
   const names = new Set(runs.flatMap(({ families }) => families.map(({ family }) => family)))
-  return { ...run, summary: [...names].map((name) => summarize(name, runs)), earlier }
+  const summary = [...names].map((name) => summarize(name, runs))
+  return { format: RECORD_FORMAT, ...run, summary, earlier }
 }
 
 /**
  * Returns the runs that belong to the same drill as the last run: those with the same `reason` and
  * the same value of `simulated`. Dry runs never count.
  */
-export function runsOfDrill(last: Omit<DrillRecord, 'summary'>): RunRecord[] {
+export function runsOfDrill(last: RunRecord & Pick<DrillRecord, 'earlier'>): RunRecord[] {
   return [...last.earlier, last].filter(
     ({ reason, simulated, dryRun }) =>
       reason === last.reason && simulated === last.simulated && !dryRun,
   )
 }
 
-function withoutHistory({ earlier: _, summary: __, ...run }: DrillRecord): RunRecord {
+function lastRunOf(record: DrillRecord): RunRecord {
+  const { format: _format, summary: _summary, earlier: _earlier, ...run } = record
   return run
 }
 
 function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
-  function resultsOf(command: RunFacts['command']) {
+  function resultsOf(command: string) {
     return runs
       .filter((run) => run.command === command)
       .flatMap(({ families, startedAt }) => families.map((one) => ({ ...one, startedAt })))
@@ -175,7 +149,10 @@ function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
   return { family, failover: failovers.at(-1)?.outcome ?? null, failback, regions }
 }
 
-function measure(recovered: RecoveredRegion, startedAt: string): MeasuredRegion {
+function measure(
+  recovered: Omit<MeasuredRegion, 'secondsUntilWorking' | 'backupAgeSeconds'>,
+  startedAt: string,
+): MeasuredRegion {
   const { region, works, hsms, keys, workedAt, backupAt } = recovered
   return {
     region,

@@ -1,6 +1,7 @@
 import type { Finding } from '../check/findings.js'
 import type { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import type { ChangeResult } from '../rotation/change.js'
 
 /** The part of a family's result that a failover and a failback have in common. */
 export interface Recovery {
@@ -9,8 +10,10 @@ export interface Recovery {
    * `partial` if a Region doesn't work or isn't ready, and `failed` if an error occurred before
    * anything was changed.
    */
-  readonly outcome: 'done' | 'partial' | 'paused' | 'failed' | 'declined'
+  readonly outcome: 'done' | 'partial' | 'paused' | 'failed' | 'declined' | 'planned'
   readonly error: LockstepError | null
+  /** The result of the change. Null if none was needed, or if `error` kept it from starting. */
+  readonly change: ChangeResult | null
   /** The Regions that the run reports on. Empty if it ended before checking them. */
   readonly regions: readonly RecoveredRegion[]
   /** Sorted by severity, worst first. */

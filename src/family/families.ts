@@ -94,10 +94,9 @@ export class Families {
   }
 
   /**
-   * Runs the work for several families at once, so use it only for work that needs no admin's
-   * login. The results are in the order of `names`.
+   * Runs work that needs no admin's login for each family, up to eight at a time. The results are in the order of `names`.
    */
-  atOnce<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
+  readEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
     return this.#run(
       this.chosen.map((one) => [one]),
       READS_AT_ONCE,
@@ -106,10 +105,10 @@ export class Families {
   }
 
   /**
-   * Like `atOnce`, but families that share a cluster take turns, because they usually share its
-   * admin.
+   * Runs a change for each family, up to four at a time. Families that share a cluster take turns,
+   * because they usually share its admin.
    */
-  inTurn<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
+  changeEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
     return this.#run(groupByClusters(this.chosen), CHANGES_AT_ONCE, work)
   }
 

@@ -302,18 +302,9 @@ export class OpenFamily {
     return new CommandLine('lockstep', command, this.settings.name, ...flags, fileFlag)
   }
 
-  /**
-   * Builds the command that sets the stored passwords again: `repair`, or for the admins
-   * `rotate admin`, which has no `--skip`.
-   */
+  /** Builds the command that sets the stored passwords again. */
   repairCommand(skip = Skip.NOTHING, ...flags: string[]): CommandLine {
-    if (this.settings.ofAdmins) return this.commandLine('rotate admin', ...flags)
-    return this.commandLine('repair', ...flags, ...skip.flags)
-  }
-
-  /** The key of lockstep.yaml that names this family's state, for messages. */
-  get stateName(): 'state' | 'admin-state' {
-    return this.settings.ofAdmins ? 'admin-state' : 'state'
+    return this.commandLine(this.settings.repairedBy, ...flags, ...skip.flags)
   }
 
   get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {
@@ -321,7 +312,7 @@ export class OpenFamily {
   }
 
   #openAdmins(): OpenFamily | null {
-    if (this.settings.ofAdmins) return this
+    if (this.settings.stateName === 'admin-state') return this
     const settings = settingsOfAdmins(this.settings)
     return settings && this.#openBeside(settings)
   }
@@ -347,8 +338,7 @@ export class OpenFamily {
   }
 
   #readStateKey(scope: AwsScope, isNew: boolean): Promise<Secret> {
-    const { name, stateKey } = this.settings
-    const key = this.stateName
+    const { name, stateKey, stateName: key } = this.settings
     const label = isNew
       ? `a new passphrase to encrypt the ${key} of ${name} (keep it safe)`
       : `the passphrase for the ${key} of ${name}`

@@ -50,16 +50,20 @@ export interface FamilySettings extends Installation {
   readonly regions: readonly RegionName[]
   /**
    * The users to rotate, exactly two with `alternate`. Never a user that AWS manages, and never the
-   * admin who sets the passwords, unless `ofAdmins` is set.
+   * admin who sets the passwords, except in `settingsOfAdmins`.
    */
   readonly users: readonly [HsmUserRef, ...HsmUserRef[]]
   readonly alternate: boolean
   readonly state: StateLocation
+  /** The key of lockstep.yaml that `state` comes from. */
+  readonly stateName: 'state' | 'admin-state'
+  /** The key of lockstep.yaml that names the secrets to which a new password is published. */
+  readonly publishesTo: 'secret' | 'admin-password'
+  /** The command that sets the users' stored passwords again. */
+  readonly repairedBy: 'repair' | 'rotate admin'
   /** Set together with `adminState`, or not at all. If set, all clusters have the same `admin`. */
   readonly secondAdmin?: HsmUserRef | undefined
   readonly adminState?: StateLocation | undefined
-  /** True for the settings that `settingsOfAdmins` derives, whose `users` are the two admins. */
-  readonly ofAdmins?: boolean
   readonly stateKey: PasswordSource
   /**
    * The name of the applications' secret, unless a Region's clusters name their own. Use `secretIn`
@@ -90,17 +94,15 @@ export function settingsOfAdmins(settings: FamilySettings): FamilySettings | nul
   if (secondAdmin === undefined || adminState === undefined) return null
   return {
     ...settings,
-    ofAdmins: true,
     users: [members[0].admin, secondAdmin],
     state: adminState,
+    stateName: 'admin-state',
+    publishesTo: 'admin-password',
+    repairedBy: 'rotate admin',
     alternate: false,
     secret: undefined,
     hooks: { 'before-change': undefined, 'after-change': undefined },
-    // `rotate admin` has a single stage, because every Region must store the admins' existing
-    // passwords before the first password changes.
-    stages: undefined,
     everyMs: undefined,
-    bakeTimeMs: 0,
   }
 }
 

@@ -79,7 +79,7 @@ export function damageError(
 
   return new LockstepError(
     'STATE_UNUSABLE',
-    new Message(`the ${family.stateName} in ${region} is damaged`, damage),
+    new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
     [
       "To rebuild it from the other Regions' states:",
       family.repairCommand(Skip.NOTHING, '--take-over'),

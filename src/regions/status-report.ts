@@ -18,7 +18,7 @@ export interface StatusReport {
  */
 export async function readStatusReport(chosen: Families): Promise<StatusReport> {
   let simulated = false
-  const ends = await chosen.atOnce(async (family, skip) => {
+  const ends = await chosen.readEach(async (family, skip) => {
     const status = await readStatus(family, skip)
     throwIfInterrupted(family.operator.signal)
     if (await isSimulated(family, status)) simulated = true

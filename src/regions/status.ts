@@ -1,4 +1,4 @@
-import type { Cluster } from '../clusters/cluster.js'
+import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
 import { type Hint, LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
@@ -7,16 +7,24 @@ import { foreignText } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
-import { type Generation, type RegionState, unlessExpired, userRecord } from '../state/document.js'
+import {
+  countsAsStopped,
+  type Generation,
+  type RegionState,
+  unlessExpired,
+  userRecord,
+} from '../state/document.js'
 import {
   BEFORE_ALL,
   generationById,
   generationWith,
   type History,
   isPending,
+  unfinishedKind,
   wantedGeneration,
   wasVerified,
 } from '../state/history.js'
+import { concernsAny } from '../state/refusals.js'
 import { type Need, nextSteps } from './advice/next-steps.js'
 import {
   damageError,
@@ -42,9 +50,11 @@ export interface Status {
    */
   readonly wanted: GenerationStatus | null
   /**
-   * When the next rotation is due: `every` after the creation of `wanted`. Null if either is
-   * missing.
+   * When the oldest password was stored that a Region's applications get, or should get. Null before
+   * the first decision.
    */
+  readonly passwordSince: string | null
+  /** When the next rotation is due: `every` after `passwordSince`. Null if either is missing. */
   readonly dueAt: string | null
   readonly regions: readonly RegionStatus[]
   /** The decisions, oldest first. */
@@ -72,6 +82,13 @@ export interface DecisionStatus {
   readonly generation: string
   readonly by: string
   readonly reason: string | null
+  /**
+   * Whether a person gave the password, or else lockstep generated it. Null if the generation is no
+   * longer kept.
+   */
+  readonly isGiven: boolean | null
+  /** Whether this is the last decision, and its rotation or rollback has yet to end in some Region. */
+  readonly isUnfinished: boolean
 }
 
 /** What one Region's state and secrets say, compared with the family's last decision. */
@@ -163,26 +180,50 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
   })
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
-  const createdAt = new Map(history.generations.map((one) => [one.id, one.createdAt]))
+  const passwordSince = wanted ? oldestInUse(wanted, regions) : null
   return {
     family: settings.name,
     state,
     wanted: wanted ? generationStatus(settings, wanted) : null,
+    passwordSince,
     dueAt:
-      wanted && settings.everyMs ? isoTime(Date.parse(wanted.createdAt) + settings.everyMs) : null,
+      passwordSince && settings.everyMs
+        ? isoTime(Date.parse(passwordSince) + settings.everyMs)
+        : null,
     regions,
-    history: history.decisions.map(({ at, kind, generation, by, reason = null }) => {
-      const adoptedAt = createdAt.get(generation) ?? null
-      return {
-        at: at === BEFORE_ALL ? adoptedAt : at,
-        kind,
-        generation,
-        by: foreignText(by),
-        reason: reason && foreignText(reason),
-      }
-    }),
+    history: describeHistory(history, readableRegions(allRegions)),
     next: nextSteps({ family, allRegions, skip }, needOf(state, regions, wanted?.id, skip)),
   }
+}
+
+function describeHistory(history: History, regions: readonly Region[]): DecisionStatus[] {
+  const isUnderWay = regions.some(({ state }) => unfinishedKind(state.document) !== 'repair')
+  const generations = new Map(history.generations.map((one) => [one.id, one]))
+  return history.decisions.map((decision) => {
+    const { at, kind, generation, by, reason = null } = decision
+    const { createdAt = null, isGiven = null } = generations.get(generation) ?? {}
+    const isUnfinished = isUnderWay && decision === history.decisions.at(-1)
+    return {
+      at: at === BEFORE_ALL ? createdAt : at,
+      kind,
+      generation,
+      by: foreignText(by),
+      reason: reason && foreignText(reason),
+      isGiven,
+      isUnfinished,
+    }
+  })
+}
+
+/**
+ * Returns when the oldest password was stored that applications get, or should get. So a rotation
+ * doesn't count before it has reached every Region.
+ */
+function oldestInUse(wanted: Generation, regions: readonly RegionStatus[]): string {
+  const served = regions.flatMap(({ serves }) =>
+    serves === null || serves === 'other' ? [] : serves,
+  )
+  return isoTime(Math.min(...[wanted, ...served].map(({ createdAt }) => Date.parse(createdAt))))
 }
 
 function needOf(
@@ -236,7 +277,7 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
     state: regionState(settings, region, history),
     error: null,
     serves: describeServed(settings, region, history),
-    stopped: document.changing?.stopped ?? false,
+    stopped: countsAsStopped(document),
     pausedBy: document.changing?.error ? foreignText(document.changing.error) : null,
     inUse: lease && { holder: foreignText(lease.holder), until: lease.until },
     clusters: settings.members.flatMap((member) => {
@@ -313,13 +354,14 @@ function clusterStatus(
   const logins = loginsOf(settings, generation)
   const isVerified =
     generation && at && logins.every((login) => wasVerified(state, clusterId, login))
-  const refused = [...settings.users, admin].filter(
-    (user) => userRecord(state, clusterId, user).refused.length > 0,
+  const listed = hsmIdsOf([cluster])
+  const refused = [...settings.users, admin].filter((user) =>
+    userRecord(state, clusterId, user).refused.some((refusal) => concernsAny(refusal, listed)),
   )
   return {
     clusterId,
     role,
-    hsms: cluster.hsms.map(({ hsmId }) => hsmId),
+    hsms: listed,
     verified: isVerified
       ? { generation: generationStatus(settings, generation), at, hsms, approvedBy }
       : null,

@@ -5,13 +5,16 @@ import type { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { UtilityName } from '../common/utility.js'
-import type { UserPasswordFlag } from '../family/given-passwords.js'
 import type { Status } from '../regions/status.js'
+import type { Changing } from '../state/document.js'
 
-/** What a command that changes passwords was asked to do. */
+/** The kinds of change. Each has its file in kinds/. */
+export type KindName = 'rotate' | 'repair' | 'rollback' | 'failover' | 'failback' | 'admins'
+
+/** The options that every kind of change has. */
 export interface ChangeRequest {
-  /** `rotate resume` and `dr failback` are a `repair`. */
-  readonly action: 'rotate' | 'rollback' | 'repair' | 'failover'
+  /** Whether to end after the plan has been shown, with the outcome `planned`. */
+  readonly dryRun?: boolean | undefined
   /** The Regions and HSMs to leave out. For a failover, this includes the lost Regions. */
   readonly skip?: Skip | undefined
   /** Whether passwords that were refused may be tried once more. */
@@ -24,26 +27,12 @@ export interface ChangeRequest {
   /** Whether `confirm` asks a person. If so, their yes also allows taking another run's leases. */
   readonly asksPerson?: boolean | undefined
   /**
-   * Whether a rotation prompts for the current password if lockstep doesn't know it. Without that
-   * password, the rotation can't be rolled back.
+   * Whether a change may prompt for a current password that lockstep doesn't know. Without that
+   * password, a rotation can't be rolled back.
    */
   readonly asksForCurrent?: boolean | undefined
-  readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
-  /** The sources of `--new-password`. A user who isn't listed gets a generated password. */
-  readonly newPasswords?: readonly UserPasswordFlag[] | undefined
   /** The run pauses before this Region's stage. */
   readonly pauseBefore?: RegionName | undefined
-  /**
-   * Limits a repair to these Regions, and those that are cold or down. Any other Region may have all
-   * the traffic, and is left alone. See `isLeftAlone`.
-   */
-  readonly only?: readonly RegionName[] | undefined
-  /** Whether the command is `dr failback`, whose `--to` is `only`. */
-  readonly isFailback?: boolean | undefined
-  /** Whether the command is `rotate resume`. If there is nothing to resume, the plan says so. */
-  readonly isResume?: boolean | undefined
-  /** Whether a repair runs the hooks in every Region, also where the password already works. */
-  readonly restart?: boolean | undefined
   readonly reason?: string | undefined
   /**
    * Which try of a scheduled rotation this is, counted from 1. The count starts again once a change
@@ -56,8 +45,8 @@ export interface ChangeRequest {
    */
   troubleElsewhere?(): string | null
   /**
-   * Shows the plan, and returns whether to carry it out. If the plan has an obstacle, the answer is
-   * ignored and the obstacle is thrown.
+   * Shows the plan, and returns whether to carry it out. The answer is ignored in a dry run, and if
+   * the plan has an obstacle, which is thrown.
    */
   confirm(plan: PlanSummary): Promise<boolean>
 }
@@ -65,9 +54,7 @@ export interface ChangeRequest {
 /** What a person is shown before a change. It contains no password. Times are UTC, ISO 8601. */
 export interface PlanSummary {
   readonly family: string
-  readonly action: ChangeRequest['action']
-  /** Whether it's `rotate admin`. */
-  readonly ofAdmins: boolean
+  readonly kind: KindName
   readonly simulated: boolean
   readonly utility: UtilityName
   /** The users to be set, such as `CU:app_crypto`. */
@@ -78,8 +65,7 @@ export interface PlanSummary {
    */
   readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
-  readonly finishes: 'rotate' | 'rollback' | 'adopt' | null
-  readonly isFailback: boolean
+  readonly finishes: Changing['kind'] | null
   readonly regions: readonly RegionSummary[]
   /**
    * The Regions to be changed, stage by stage. A Region moves ahead if it turns out to refuse its
@@ -97,7 +83,7 @@ export interface PlanSummary {
   readonly bakeTimeMs: number
   readonly pauseBefore: RegionName | null
   /** Whether the hooks run in every Region, also in those that needn't stop. */
-  readonly restart: boolean
+  readonly restartsAll: boolean
   /** Whole sentences about what a person might not expect, such as that there is no rollback. */
   readonly notes: readonly string[]
   /** The names of the other runs whose leases this run would take. */
@@ -139,9 +125,11 @@ export interface StageRegion {
 export interface ChangeResult {
   /**
    * A change is `partial` if it skipped a Region or an HSM, left a Region pending or changing, or
-   * has `issues`. It's `declined` if `confirm` said no.
+   * has `issues`. It's `declined` if `confirm` said no, and `planned` after a dry run.
    */
-  readonly outcome: 'done' | 'partial' | 'paused' | 'declined'
+  readonly outcome: 'done' | 'partial' | 'paused' | 'declined' | 'planned'
+  /** The plan of a dry run. Missing for any other outcome. */
+  readonly plan?: PlanSummary | undefined
   /** The error that paused the change. Null for any other outcome. */
   readonly error: LockstepError | null
   /**
@@ -161,4 +149,9 @@ export interface ChangeResult {
   /** The Regions that have their old password again, because their stage failed. */
   readonly undone: readonly RegionName[]
   readonly status: Status
+}
+
+/** Tells whether a change has run to its end, with or without issues. */
+export function hasEnded({ outcome }: Pick<ChangeResult, 'outcome'>): boolean {
+  return outcome === 'done' || outcome === 'partial'
 }

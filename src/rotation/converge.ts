@@ -9,11 +9,12 @@ import type { RegionName } from '../common/ids.js'
 import { typedLogins } from '../family/given-passwords.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
+import type { Pause } from './advice.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { Plan } from './plan/plan.js'
 import { bakeTimeOf, namesOf, requirePausable, stagesOf } from './plan/stages.js'
-import { procedureFor } from './procedures.js'
 import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
+import type { GivenPasswords } from './situation.js'
 import { startApplications, stopApplications } from './steps/applications.js'
 import {
   bake,
@@ -22,7 +23,8 @@ import {
   silentRegions,
   workingRegions,
 } from './steps/contact.js'
-import type { GivenPasswords, RegionGoal } from './steps/decide.js'
+import { decide } from './steps/decide.js'
+import type { RegionGoal } from './steps/goal.js'
 import { requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
 import {
@@ -32,24 +34,23 @@ import {
   recordRelease,
   recordStop,
 } from './steps/records.js'
-import { beginStage, inStep, isChanged, newProgress, type Run, type Stage } from './steps/run.js'
+import { beginStage, inStep, isChanged, newProgress, type Run, type StageRun } from './steps/run.js'
 import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
 import { undoOrThrow } from './steps/undo.js'
 import { awaitLateWrites } from './steps/waits.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
-  extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'stopped' | 'undone'> {
-  /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
-  readonly silent: readonly RegionName[]
+  extends Pause,
+    Pick<ChangeResult, 'error' | 'issues' | 'working' | 'undone'> {
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
 }
 
 /**
  * Sets the chosen passwords on every cluster of the plan, stage by stage, even if the state says
- * that a cluster has them already. Rotations, rollbacks, repairs and failovers all run through this
- * function. docs/architecture.md lists the steps.
+ * that a cluster has them already. Every kind of change runs through this function.
+ * docs/architecture.md lists the steps.
  * @throws {LockstepError} if it stops before the change has begun. Later errors are returned.
  */
 export async function converge(plan: Plan, given: GivenPasswords): Promise<ConvergeResult> {
@@ -81,15 +82,15 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
  * stopping an application or changing an HSM, so they come first.
  */
 async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promise<Run> {
-  const { family, request, sessions } = plan
-  const { decide, Writer } = procedureFor(family)
+  const { family, kind, request, sessions } = plan
+  const { rules, Writer } = kind
   const { settings } = family
   const regions = plan.regions.map(({ region }) => region)
 
   // No other run may write from here on, not even by a command that is still on its way.
   await leases.take(regions, request.attempt)
   await awaitLateWrites(
-    family,
+    { family, rules },
     plan.regions.map(({ region, expected }) => ({ region, logins: expected })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
@@ -98,11 +99,11 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   // `decide` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
   const guard = new LoginGuard(family, sessions, request.retry ?? false, typedLogins(given.current))
-  const change = await decide({ ...plan, given, guard })
-  const stages = stagesOf(settings, request, change.goals)
+  const change = await decide({ ...plan, guard }, given)
+  const stages = stagesOf(settings, rules, change.goals)
   requirePausable(settings, request, stages)
   // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
-  for (const { region } of request.only ? change.goals : [])
+  for (const { region } of change.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
@@ -110,14 +111,14 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   await leases.confirm(namesOf(plan.regions))
   requireNoTrouble(request, stages[0] ?? [])
   const progress = newProgress(plan, change.workingAtStart)
-  return { ...plan, ...change, leases, guard, writer, stages, progress }
+  return { ...plan, ...change, rules, leases, guard, writer, stages, progress }
 }
 
 /**
  * Runs the stages in order. A stage begins only once the previous stage's applications work again.
  */
 async function carryOut(run: Run): Promise<void> {
-  const { family, request, stages } = run
+  const { family, rules, stages } = run
   await recordDecision(run)
   for (const [index, goals] of stages.entries()) {
     const regions = namesOf(goals)
@@ -138,8 +139,7 @@ async function carryOut(run: Run): Promise<void> {
       await bakeAndEnd(stage)
     }
     family.operator.report({ type: 'stage-ended', undone: failure !== undefined })
-    // A failover only needs its Regions to work, with whichever password.
-    if (failure && (request.action !== 'failover' || failure.code === 'INTERRUPTED')) throw failure
+    if (failure && (!rules.onlyRestoresService || failure.code === 'INTERRUPTED')) throw failure
   }
   if (stages.length > 1) {
     throwIfInterrupted(family.operator.signal)
@@ -166,7 +166,7 @@ function requireNoTrouble(request: ChangeRequest, goals: readonly RegionGoal[]):
  * Checks again, before a later stage, that the run can go on. The earlier stages may have taken
  * hours, and meanwhile a Region may have been lost, a session dropped or an HSM replaced.
  */
-async function prepareLaterStage(stage: Stage): Promise<void> {
+async function prepareLaterStage(stage: StageRun): Promise<void> {
   const { family, goals, writer, sessions, leases } = stage
   // Ask AWS before the HSMs. If a Region is lost, AWS times out much sooner than its HSMs do.
   await leases.confirmAllNow()
@@ -189,7 +189,7 @@ async function prepareLaterStage(stage: Stage): Promise<void> {
  * Runs the first half of a stage, which can be undone: stops the applications and sets the
  * passwords on the HSMs. The state is written first, so that a kill can't lose a password.
  */
-async function stopAndSet(stage: Stage): Promise<void> {
+async function stopAndSet(stage: StageRun): Promise<void> {
   await recordBegin(stage)
   await stopAndTestSessions(stage, stage.goals)
   const failure = await orError(setPasswords(stage))
@@ -201,7 +201,7 @@ async function stopAndSet(stage: Stage): Promise<void> {
  * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
  */
-async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
+async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
   const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
   // Each test adds to the downtime. A user's session that has broken alone only makes
@@ -220,7 +220,7 @@ async function stopAndTestSessions(stage: Stage, goals: readonly RegionGoal[]): 
  * But an application that is still logged in on such an HSM blocks the write.
  * @throws {LockstepError} `failure` if stopping applications can't help, or the retry's error
  */
-async function stopAndRetry(stage: Stage, failure: LockstepError): Promise<void> {
+async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<void> {
   const running = stage.goals.filter(
     (goal) => refusesAnywhere(goal, goal.served) && !mustStop(goal, goal.served, goal.logins),
   )
@@ -239,11 +239,11 @@ async function stopAndRetry(stage: Stage, failure: LockstepError): Promise<void>
  * have started.
  * @throws {LockstepError} the first error of the other Regions
  */
-async function bakeAndEnd(stage: Stage): Promise<void> {
-  const { family, request, goals, failures } = stage
+async function bakeAndEnd(stage: StageRun): Promise<void> {
+  const { family, rules, goals, failures } = stage
   const [failure] = failures.values()
   const started = goals.filter((goal) => !failures.has(goal))
-  const bakeTimeMs = bakeTimeOf(family.settings, request)
+  const bakeTimeMs = bakeTimeOf(family.settings, rules)
   if (bakeTimeMs > 0 && clustersOf(started.filter(isChanged)).length > 0) {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure

@@ -7,7 +7,8 @@ import { describeMissingOrLocked } from '../hsm/listed-users.js'
 import { locationOf, type Target } from '../hsm/target.js'
 import { losesPassword, type Region, servedLogins } from '../regions/region.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
-import { type RegionState, wasRefusedBy } from '../state/document.js'
+import { countsAsStopped, type RegionState } from '../state/document.js'
+import { wasRefused } from '../state/refusals.js'
 
 /** A Region with its clusters that have HSMs, and the lists of users that were read from them. */
 export interface ListedRegion {
@@ -32,12 +33,12 @@ export function isUp(settings: FamilySettings, listed: ListedRegion): boolean {
 
 /** Tells whether a Region's state says that its applications are stopped. */
 export function isStopped({ region }: Pick<ListedRegion, 'region'>): boolean {
-  return region.state.document.changing?.stopped ?? false
+  return countsAsStopped(region.state.document)
 }
 
 /** Tells whether an earlier run had left a Region stopped when this run began. */
 export function wasStopped({ before }: { readonly before: RegionState }): boolean {
-  return before.changing?.stopped ?? false
+  return countsAsStopped(before)
 }
 
 /** Tells whether any target in a Region is known to refuse one of these logins. */
@@ -59,7 +60,7 @@ export function isDown(listed: ListedRegion, served: readonly Login[]): boolean 
 
 /** Tells whether a target has refused this password, or lists the user as missing or locked. */
 function refuses({ region, listings }: ListedRegion, target: Target, login: Login): boolean {
-  if (wasRefusedBy(region.state.document, locationOf(target), login)) return true
+  if (wasRefused(region.state.document, locationOf(target), login)) return true
   const own = listings.filter((listing) => listing.target.id === target.id)
   return describeMissingOrLocked(own, login.user) !== null
 }

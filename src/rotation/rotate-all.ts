@@ -8,10 +8,12 @@ import { asksForPassphrase } from '../family/settings.js'
 import { readStatus, type Status } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { type IdleResult, rotateIfDue, runUnlessBlocked } from './schedule.js'
+import { rotation } from './kinds/rotate.js'
+import { type IdleResult, objectionOf, rotateIfDue, runUnlessBlocked } from './schedule.js'
 
 /** What `rotate start --all` was asked to do. */
-export interface AllRequest extends Pick<ChangeRequest, 'reason' | 'asksForCurrent' | 'confirm'> {
+export interface AllRequest
+  extends Pick<ChangeRequest, 'reason' | 'dryRun' | 'asksForCurrent' | 'confirm'> {
   /** Whether to rotate only the families that are due, as with `--due`. */
   readonly due?: boolean | undefined
   /** Called with each family's result as soon as that family's run has ended. */
@@ -41,10 +43,10 @@ export async function rotateAll(
 ): Promise<FamilyResult[]> {
   // A family that an earlier run has left stopped holds back those before it in the file too.
   const troubles = new Map<OpenFamily, string | null>()
-  await families.atOnce(async (family, skip) => {
+  await families.readEach(async (family, skip) => {
     troubles.set(family, describeStopped(family, await findStopped(family, skip, null)))
   })
-  const ends = await families.inTurn(async (family, skip) => {
+  const ends = await families.changeEach(async (family, skip) => {
     const troubleElsewhere = () =>
       [...troubles].find(([other, trouble]) => other !== family && trouble)?.[1] ?? null
     const result = await rotateOne(family, { ...request, skip, troubleElsewhere })
@@ -66,13 +68,11 @@ async function rotateOne(
   const end = await orError(
     due
       ? rotateIfDue(family, request)
-      : runUnlessBlocked(family, { ...request, action: 'rotate' }, request.troubleElsewhere),
+      : runUnlessBlocked(family, rotation(), request, () =>
+          objectionOf(request.troubleElsewhere()),
+        ),
   )
-  if (end instanceof LockstepError) return failed(name, end)
-  // This family's own next step would stop a Region, which must wait for the other family too.
-  if (end.outcome === 'blocked' && end.reason === request.troubleElsewhere())
-    return { family: name, ...end, status: { ...end.status, next: [] } }
-  return { family: name, ...end }
+  return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
 }
 
 /** Returns why no other family may be stopped now that this one has ended, or null. */

@@ -1,23 +1,19 @@
-import { type Hint, LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
-import { formatUser } from '../common/hsm-user.js'
-import { type MistypedPassword, withSecondTry } from '../common/second-try.js'
-import type { Secret } from '../common/secret.js'
+import { LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { withSecondTry } from '../common/second-try.js'
 import { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { readLogins } from '../family/given-passwords.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { failoverHints } from '../regions/advice/next-steps.js'
-import { readAdminPasswords } from '../regions/logins/admin-state.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
 import { type Status, statusOf } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
+import type { Pause } from './advice.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
+import type { ChangeKind } from './change-kind.js'
 import { type ConvergeResult, converge } from './converge.js'
 import { expectedStages, outdatedSecrets, type Plan, planChange } from './plan/plan.js'
 import { summarizePlan } from './plan/plan-summary.js'
-import { procedureFor } from './procedures.js'
-import type { GivenPasswords } from './steps/decide.js'
+import { askAgain, readPasswords } from './read-passwords.js'
+import type { GivenPasswords } from './situation.js'
 
 /**
  * Plans a change of passwords, asks for confirmation, and carries it out.
@@ -28,6 +24,7 @@ import type { GivenPasswords } from './steps/decide.js'
  */
 export async function runChange(
   family: OpenFamily,
+  kind: ChangeKind,
   request: ChangeRequest,
   alreadyRead?: RegionsByName,
 ): Promise<ChangeResult> {
@@ -41,21 +38,20 @@ export async function runChange(
   )
   const sessions = new SessionPool(client, family.operator)
   try {
-    const { rules } = procedureFor(family)
     const plan = await planChange({
       family,
-      rules,
+      kind,
       request: { ...request, skip },
       allRegions,
       sessions,
     })
     throwIfInterrupted(family.operator.signal)
-    const isConfirmed = await request.confirm(await summarizePlan(plan))
+    const summary = await summarizePlan(plan)
+    const isConfirmed = await request.confirm(summary)
     if (plan.obstacle) throw plan.obstacle
-    if (!isConfirmed) {
-      const nothing = { error: null, issues: [], working: [], stopped: [], undone: [] }
-      return { outcome: 'declined', ...nothing, status: statusOf(family, allRegions, skip) }
-    }
+    if (request.dryRun) return { outcome: 'planned', plan: summary, ...unchanged(plan) }
+    if (!isConfirmed) return { outcome: 'declined', ...unchanged(plan) }
+
     // Testing that a secret is writable sends a real put, and some deployments react to every put.
     // So the test comes only after the plan was confirmed.
     const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
@@ -66,7 +62,7 @@ export async function runChange(
   } finally {
     await sessions.close()
   }
-  return runChange(family, { ...request, asksForCurrent: false })
+  return runChange(family, kind, { ...request, asksForCurrent: false })
 }
 
 /**
@@ -79,12 +75,17 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
   let given = first
   return withSecondTry(family.operator, async (typo) => {
     if (typo !== null) given = await askAgain(plan, given, typo)
-    if (family.settings.alternate && given.current.length < plan.currentSources.length) return null
+    if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
     // mistyped, the users' refused passwords have had that try already.
     const retry = plan.request.retry && typo?.code !== 'ADMIN_REFUSED'
     return converge({ ...plan, request: { ...plan.request, retry } }, given)
   })
+}
+
+function unchanged(plan: Plan): Omit<ChangeResult, 'outcome'> {
+  const status = statusAfter(plan, plan.allRegions, null)
+  return { error: null, issues: [], working: [], stopped: [], undone: [], status }
 }
 
 function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
@@ -97,7 +98,9 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   if (takeover) throw takeover.withHints('To see how far it is:', family.commandLine('status'))
 
   const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
-  const status = statusOf(family, new Map([...allRegions, ...silent]), request.skip)
+  // If a Region's state doesn't answer, the status has the better advice.
+  const pause = error && silent.size === 0 ? ending : null
+  const status = statusAfter(plan, new Map([...allRegions, ...silent]), pause)
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
   const isPartial = request.skip.names.length > 0 || issues.length > 0 || isUnfinished
@@ -109,93 +112,11 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
     working: ending.working.filter((name) => !silent.has(name)),
     stopped,
     undone,
-    status:
-      error && silent.size === 0 ? { ...status, next: afterPause(plan, ending, status) } : status,
+    status,
   }
 }
 
-/** Returns what to do after a pause, with what the run knows beyond the state. */
-function afterPause(plan: Plan, ending: ConvergeResult, status: Status): Hint[] {
-  const { family, request, rules } = plan
-  // `rotate resume` wouldn't run the hooks in the remaining Regions.
-  if (request.restart) return repeatHints(plan, ending, 'rehearse', 'repair', ['--restart'])
-  // `rotate resume` would also stop the Regions that have the traffic.
-  if (request.isFailback) {
-    const to = (request.only ?? []).map((region) => `--to ${region}`)
-    return repeatHints(plan, ending, 'fail back', 'dr failback', to)
-  }
-  const failover = rules.hasApplications ? failoverHints(family, ending.silent) : []
-  // If only the last logins have failed, the state shows nothing left to do.
-  const check = ['To see whether every Region works:', family.commandLine('check')]
-  return [...failover, ...(status.next.length > 0 ? status.next : check)]
-}
-
-/**
- * Returns the hints for running a paused command again. It may stop Regions that work, so it has to
- * wait for the skipped ones. Meanwhile, a failover can start a Region that has stayed stopped.
- */
-function repeatHints(
-  { family, request: { skip } }: Plan,
-  { stopped, silent }: ConvergeResult,
-  verb: string,
-  command: string,
-  flags: readonly string[],
-): Hint[] {
-  const andBack = skip.regions.length > 0 ? ` and can use ${formatList(skip.regions)}` : ''
-  return [
-    ...(silent.length > 0 ? failoverHints(family, [...skip.regions, ...silent]) : []),
-    ...(stopped.length > 0 ? failoverHints(family, skip.regions) : []),
-    `After you have fixed the cause${andBack}, ${verb} again:`,
-    family.commandLine(command, ...flags, ...new Skip([], skip.hsms).flags),
-  ]
-}
-
-/** Asks again for the mistyped password: the users' current one, or else the admin's. */
-async function askAgain(
-  plan: Plan,
-  { current, next }: GivenPasswords,
-  typo: MistypedPassword,
-): Promise<GivenPasswords> {
-  // The admin may still be logged in on some clusters.
-  await plan.sessions.close()
-  if (typo.code === 'LOGIN_REFUSED') return readPasswords(plan, { next })
-  plan.family.adminPasswords.forget()
-  const tried = current.map((login) => ({ ...login, isTyped: false }))
-  return readPasswords(plan, { current: tried, next })
-}
-
-/**
- * Reads the admins' passwords and the users' given ones, prompting if needed. This happens before
- * the leases are taken, so that a person who walks away from a prompt blocks no other run.
- * @param known the passwords that needn't be read again
- */
-async function readPasswords(
-  plan: Plan,
-  known: Partial<GivenPasswords> = {},
-): Promise<GivenPasswords> {
-  const { family, regions } = plan
-  const region = regions[0]?.region.name
-  const adminPasswords: Secret[] = []
-  const changed = expectedStages(plan).flat()
-  for (const { cluster, adminState } of changed.flatMap(({ listings }) => listings))
-    adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
-  const current =
-    known.current ?? (await readLogins(family, plan.currentSources, 'current', region))
-  const next = known.next ?? (await readLogins(family, plan.newSources, 'new', region))
-
-  // The prompts follow each other, so it's easy to type the admin's password for a user. The state
-  // would then keep that password, even if it's refused.
-  const mistaken = [...current, ...next].find(({ password }) =>
-    adminPasswords.some((admin) => admin.equals(password)),
-  )
-  if (mistaken) {
-    throw new LockstepError(
-      'PASSWORD_UNUSABLE',
-      `you gave the admin's password for ${formatUser(mistaken.user)}`,
-      [
-        "lockstep doesn't store an admin's password with a user's. If the two really have the same password, rotate without giving the current one.",
-      ],
-    )
-  }
-  return { current, next }
+function statusAfter(plan: Plan, allRegions: RegionsByName, pause: Pause | null): Status {
+  const status = statusOf(plan.family, allRegions, plan.request.skip)
+  return { ...status, next: plan.kind.nextSteps(plan, status, pause) }
 }

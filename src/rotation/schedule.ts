@@ -1,6 +1,6 @@
 // `rotate start --due`, which a scheduler runs without a person. Such a run is called a job.
 
-import { LockstepError } from '../common/errors.js'
+import { type Hint, LockstepError } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -10,11 +10,18 @@ import { type Status, statusOf, withFailbackWarning } from '../regions/status.js
 import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
-import { isStaged } from './plan/stages.js'
+import type { ChangeKind } from './change-kind.js'
+import { repairWhereDown } from './kinds/failback.js'
+import { repair } from './kinds/repair.js'
+import { rotation } from './kinds/rotate.js'
+import { hasStages } from './plan/stages.js'
 import { runChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
-export type JobRequest = Pick<ChangeRequest, 'skip' | 'reason' | 'confirm' | 'troubleElsewhere'>
+export type JobRequest = Pick<
+  ChangeRequest,
+  'skip' | 'reason' | 'dryRun' | 'confirm' | 'troubleElsewhere'
+>
 
 /**
  * The result of a job that has written nothing. If it's `blocked`, `status.next` says what a person
@@ -26,6 +33,12 @@ export interface IdleResult {
   readonly reason: string
   readonly error: null
   readonly status: Status
+}
+
+/** Why a plan must not be carried out. `next` replaces the advice of the family's status. */
+interface Objection {
+  readonly reason: string
+  readonly next?: readonly Hint[]
 }
 
 /**
@@ -50,7 +63,7 @@ const MAX_EARLY_MS = 60 * 60_000
  */
 export async function rotateIfDue(
   family: OpenFamily,
-  { skip = Skip.NOTHING, reason, confirm, troubleElsewhere = () => null }: JobRequest,
+  { skip = Skip.NOTHING, reason, dryRun, confirm, troubleElsewhere = () => null }: JobRequest,
 ): Promise<ChangeResult | IdleResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
@@ -87,45 +100,54 @@ export async function rotateIfDue(
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
   const isAnyStopped = status.regions.some(({ stopped }) => stopped)
-  // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone. An
-  // empty `only` does that, since Regions that are down are always included.
-  const only = isAnyStopped && skip.regions.length > 0 && isStaged(family.settings) ? [] : undefined
-  const action = isResuming ? 'repair' : 'rotate'
-  const request = {
-    action,
-    attempt: attempts + 1,
-    only,
-    skip,
-    reason,
-    confirm,
-    troubleElsewhere,
-  } as const
-  function objectTo({ risk }: PlanSummary): string | null {
-    if (risk === null) return isAnyStopped ? null : troubleElsewhere()
-    return `it would stop the applications in ${formatList(risk.stops)} while ${formatList(risk.down)} may be down`
+  // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone.
+  const isCautious = isAnyStopped && skip.regions.length > 0 && hasStages(family.settings)
+  const resumption = isCautious ? repairWhereDown() : repair()
+  const request = { attempt: attempts + 1, skip, reason, dryRun, confirm, troubleElsewhere }
+  function objectTo({ risk }: PlanSummary): Objection | null {
+    if (risk === null) return isAnyStopped ? null : objectionOf(troubleElsewhere())
+    const { stops, down } = risk
+    return {
+      reason: `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
+    }
   }
-  return runUnlessBlocked(family, request, objectTo, allRegions)
+  return runUnlessBlocked(
+    family,
+    isResuming ? resumption : rotation(),
+    request,
+    objectTo,
+    allRegions,
+  )
 }
 
 /**
- * Works like `runChange`, but ends as `blocked`, without showing the plan, if `objectTo` returns a
- * reason against it.
+ * Turns another family's trouble into an objection. It has no advice, since this family's own next
+ * step would stop a Region, which must wait for the other family too.
+ */
+export function objectionOf(troubleElsewhere: string | null): Objection | null {
+  return troubleElsewhere === null ? null : { reason: troubleElsewhere, next: [] }
+}
+
+/**
+ * Works like `runChange`, but ends as `blocked`, without showing the plan, if `objectTo` has an
+ * objection.
  */
 export async function runUnlessBlocked(
   family: OpenFamily,
+  kind: ChangeKind,
   request: ChangeRequest,
-  objectTo: (plan: PlanSummary) => string | null,
+  objectTo: (plan: PlanSummary) => Objection | null,
   alreadyRead?: RegionsByName,
 ): Promise<ChangeResult | IdleResult> {
-  let reason: string | null = null
+  let objection = null as Objection | null
   async function confirm(plan: PlanSummary): Promise<boolean> {
-    reason = plan.obstacle ? null : objectTo(plan)
-    return reason === null && request.confirm(plan)
+    objection = plan.obstacle ? null : objectTo(plan)
+    return objection === null && request.confirm(plan)
   }
-  const result = await runChange(family, { ...request, confirm }, alreadyRead)
-  return reason === null
-    ? result
-    : { outcome: 'blocked', reason, error: null, status: result.status }
+  const result = await runChange(family, kind, { ...request, confirm }, alreadyRead)
+  if (objection === null) return result
+  const { reason, next = result.status.next } = objection
+  return { outcome: 'blocked', reason, error: null, status: { ...result.status, next } }
 }
 
 /**

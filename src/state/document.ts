@@ -2,12 +2,17 @@
 // explains how a run uses it.
 
 import * as z from 'zod'
-import { ERROR_CODES, type ErrorCode } from '../common/errors.js'
 import { canonicalUser, type HsmUserRef, isUserName } from '../common/hsm-user.js'
-import { type ClusterId, type HsmId, isClusterId, isHsmId } from '../common/ids.js'
-import { parseJson } from '../common/json.js'
-import { isTypable, type Login } from '../common/password.js'
+import { type ClusterId, isClusterId, isHsmId } from '../common/ids.js'
+import { formatAbove, parseJson } from '../common/json.js'
+import { isTypable } from '../common/password.js'
 import { Secret } from '../common/secret.js'
+
+/**
+ * The format that this release writes. Once it's released, any change to the schema must raise this
+ * number, and `parseState` must go on reading the earlier formats. See docs/upgrading.md.
+ */
+export const STATE_FORMAT = 1
 
 /** The most characters in a decision's `reason`, so that 50 decisions fit into a secret. */
 export const MAX_REASON_LENGTH = 200
@@ -17,8 +22,7 @@ const DAY_MS = 24 * 60 * 60 * 1000
 const id = z.string().regex(/^\w[\w-]{0,63}$/)
 const time = z.iso.datetime()
 const user = z.string().regex(/^[A-Z]+:\w{1,31}$/)
-const hsmId = z.custom<HsmId>((value) => typeof value === 'string' && isHsmId(value))
-const errorCode = z.enum(Object.keys(ERROR_CODES) as ErrorCode[])
+const hsmId = z.string().refine(isHsmId)
 const secret = z.codec(z.string(), z.instanceof(Secret), {
   decode: (text) => new Secret(text),
   encode: (value) => value.reveal(),
@@ -28,6 +32,8 @@ const generationSchema = z.strictObject({
   id,
   createdAt: time,
   passwords: z.record(user, secret.refine(isTypable)),
+  /** False only if lockstep has generated all of these passwords. */
+  isGiven: z.boolean(),
 })
 
 const decisionSchema = z.strictObject({
@@ -42,13 +48,17 @@ const decisionSchema = z.strictObject({
   reason: z.string().optional(),
 })
 
+const refusalSchema = z.strictObject({
+  password: secret,
+  /** The HSMs that refused it. Left out with CloudHSM CLI, whose login doesn't tell which did. */
+  hsms: z.array(hsmId).optional(),
+})
+
 const userRecordSchema = z.strictObject({
   /** The generation that every HSM of the cluster has for the user, or null if that isn't known. */
   generation: id.nullable(),
   /** The passwords that the cluster has refused for the user, which aren't tried again unasked. */
-  refused: z.array(secret),
-  /** The HSMs that accepted the last password in `refused`, although other HSMs refused it. */
-  acceptedBy: z.array(hsmId).optional(),
+  refused: z.array(refusalSchema),
 })
 
 const clusterRecordSchema = z.strictObject({
@@ -60,7 +70,19 @@ const clusterRecordSchema = z.strictObject({
   approvedBy: z.array(z.string().refine(isUserName)).optional(),
 })
 
-const stateSchema = z.strictObject({
+const changingSchema = z.strictObject({
+  /** Tells a rotation or rollback from a repair that sets the same generation again. */
+  kind: z.enum(['rotate', 'rollback', 'repair']),
+  generation: id,
+  /** Whether the applications count as stopped, so that `after-change` must still run. */
+  stopped: z.boolean(),
+  /** The code of the error at which the last run paused. A later release may have further codes. */
+  error: z.string().optional(),
+})
+
+/** The state as it's stored. docs/formats/ has the same as a JSON schema. */
+export const stateSchema = z.strictObject({
+  format: z.literal(STATE_FORMAT),
   /** How many times the document has been written. */
   revision: z.number().nonnegative(),
   generations: z.array(generationSchema),
@@ -70,13 +92,8 @@ const stateSchema = z.strictObject({
   decisions: z.array(decisionSchema),
   /** The generation that this Region's applications were last given. */
   serving: id.nullable(),
-  /**
-   * A change that has begun here and hasn't ended. `stopped` means that the applications count as
-   * stopped, so `after-change` must still run. `error` says why the last run paused.
-   */
-  changing: z
-    .strictObject({ generation: id, stopped: z.boolean(), error: errorCode.optional() })
-    .nullable(),
+  /** A change that has begun here and hasn't ended. */
+  changing: changingSchema.nullable(),
   /**
    * How many scheduled jobs in a row have taken the lease without finishing. A run that a person
    * starts resets it to 0.
@@ -108,9 +125,25 @@ export type Decision = z.output<typeof decisionSchema>
 export type ClusterRecord = z.output<typeof clusterRecordSchema>
 type UserRecord = z.output<typeof userRecordSchema>
 
+/** A password that was refused on a cluster. */
+export type Refusal = z.output<typeof refusalSchema>
+
+/** A change that has begun in a Region, and hasn't ended. */
+export type Changing = z.output<typeof changingSchema>
+
+/**
+ * What a stored document turns out to be: a valid `state`, one with `damage`, which is a sentence
+ * that doesn't quote it, or the work of a later release, with its `newerFormat`.
+ */
+export type ParsedState =
+  | { readonly state: RegionState }
+  | { readonly damage: string }
+  | { readonly newerFormat: number }
+
 /** Returns the state of a Region in which lockstep has never written. */
 export function emptyState(): RegionState {
   return {
+    format: STATE_FORMAT,
     revision: 0,
     generations: [],
     decisions: [],
@@ -127,24 +160,28 @@ export function emptyState(): RegionState {
  * Parses and validates a stored document, which may have been written by something other than
  * lockstep. Null and `{}` count as an empty state.
  * @param now milliseconds since 1970
- * @returns the state, or a sentence that says what is wrong without quoting the document
  */
-export function parseState(text: Secret | null, now: number): RegionState | string {
+export function parseState(text: Secret | null, now: number): ParsedState {
   // AWS's console can't create a secret without a value, so a new secret may contain `{}`.
-  if (text === null || text.reveal() === '{}') return emptyState()
-  const { data: state, error } = stateSchema.safeParse(parseJson(text.reveal()))
+  if (text === null || text.reveal() === '{}') return { state: emptyState() }
+  const json = parseJson(text.reveal())
+  // The format comes first, since nothing else in a newer document need fit this release's schema.
+  const newerFormat = formatAbove(STATE_FORMAT, json)
+  if (newerFormat !== null) return { newerFormat }
+
+  const { data: state, error } = stateSchema.safeParse(json)
   if (error) {
     const field = error.issues[0]?.path[0]
-    if (field === undefined) return "It isn't a JSON object with lockstep's fields."
-    return `Its field "${String(field)}" isn't valid.`
+    if (field === undefined) return { damage: "It isn't a JSON object with lockstep's fields." }
+    return { damage: `Its field "${String(field)}" isn't valid.` }
   }
   if (timesIn(state).some((at) => Date.parse(at) > now + DAY_MS))
-    return "It has a time that is more than a day ahead of this host's clock."
+    return { damage: "It has a time that is more than a day ahead of this host's clock." }
   const kept = state.generations.map((generation) => generation.id)
   const needed = [state.decisions.at(-1)?.generation, state.serving]
   if (needed.some((generation) => generation && !kept.includes(generation)))
-    return 'It lacks the wanted or the served password.'
-  return state
+    return { damage: 'It lacks the wanted or the served password.' }
+  return { state }
 }
 
 /** Returns a state as JSON, with its passwords in plain text. */
@@ -175,42 +212,9 @@ export function setUserRecord(
   return cluster
 }
 
-/** Tells whether the state remembers that a cluster has refused this password. */
-export function wasRefused(state: RegionState, clusterId: ClusterId, login: Login): boolean {
-  return userRecord(state, clusterId, login.user).refused.some((refused) =>
-    refused.equals(login.password),
-  )
-}
-
-/** Like `wasRefused`, but false for HSMs that are known to have accepted the password since. */
-export function wasRefusedBy(
-  state: RegionState,
-  { clusterId, hsmIds }: { readonly clusterId: ClusterId; readonly hsmIds: readonly HsmId[] },
-  login: Login,
-): boolean {
-  const { refused, acceptedBy = [] } = userRecord(state, clusterId, login.user)
-  const isAccepted =
-    refused.at(-1)?.equals(login.password) && hsmIds.every((one) => acceptedBy.includes(one))
-  return !isAccepted && wasRefused(state, clusterId, login)
-}
-
-/**
- * Remembers or forgets that a cluster has refused a password.
- * @param acceptedBy those of the cluster's HSMs that have accepted the password nevertheless
- */
-export function setRefused(
-  draft: RegionState,
-  clusterId: ClusterId,
-  login: Login,
-  isRefused: boolean,
-  acceptedBy?: HsmId[],
-): void {
-  const { refused } = userRecord(draft, clusterId, login.user)
-  const others = refused.filter((password) => !password.equals(login.password))
-  setUserRecord(draft, clusterId, login.user, {
-    refused: isRefused ? [...others, login.password] : others,
-    acceptedBy,
-  })
+/** Tells whether a state counts its Region's applications as stopped. */
+export function countsAsStopped({ changing }: RegionState): boolean {
+  return changing?.stopped ?? false
 }
 
 /** Returns a `lease` or an `inFlight`, or null if it has expired. */

@@ -6,12 +6,13 @@ import { canonicalUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import {
+  type Changing,
   type Decision,
   type Generation,
   type RegionState,
   userRecord,
-  wasRefused,
 } from './document.js'
+import { wasRefused } from './refusals.js'
 
 /** The part of the state that Regions share. All other fields describe only their own Region. */
 export type History = Pick<RegionState, 'generations' | 'decisions'>
@@ -64,6 +65,21 @@ export function isPending({ decisions, serving, changing }: RegionState): boolea
 /** Tells whether a change is under way in a Region, or has yet to reach it. */
 export function isUnfinished(state: RegionState): boolean {
   return state.changing !== null || isPending(state)
+}
+
+/**
+ * Returns the kind of change that a run carries on in a Region, unless it makes a decision of its
+ * own: that of the unfinished change, or else a repair.
+ */
+export function unfinishedKind(state: RegionState): Changing['kind'] {
+  if (state.changing) return state.changing.kind
+  return isPending(state) ? kindOfLastDecision(state) : 'repair'
+}
+
+/** Returns the kind of change that carries out the last decision. For an adoption, that's a repair. */
+export function kindOfLastDecision({ decisions }: History): Changing['kind'] {
+  const kind = decisions.at(-1)?.kind
+  return kind === 'rotate' || kind === 'rollback' ? kind : 'repair'
 }
 
 /** Tells whether a job has left a change unfinished in a Region, so that the next job resumes it. */
@@ -129,14 +145,20 @@ export function generationWith(history: History, logins: readonly Login[]): Gene
  */
 export function wasVerified(state: RegionState, clusterId: ClusterId, login: Login): boolean {
   const { generation } = userRecord(state, clusterId, login.user)
-  return hasLogin(generationById(state, generation), login) && !wasRefused(state, clusterId, login)
+  return (
+    hasLogin(generationById(state, generation), login) && !wasRefused(state, { clusterId }, login)
+  )
 }
 
 /**
  * Makes a generation with an ID such as `20261202-3fa9c1d2`: the date and random digits, which
  * reveal nothing about the passwords.
  */
-export function newGeneration(logins: readonly Login[], now: number): Generation {
+export function newGeneration(
+  logins: readonly Login[],
+  origin: 'given' | 'generated',
+  now: number,
+): Generation {
   const createdAt = isoTime(now)
   return {
     id: `${createdAt.slice(0, 10).replaceAll('-', '')}-${randomBytes(4).toString('hex')}`,
@@ -144,6 +166,7 @@ export function newGeneration(logins: readonly Login[], now: number): Generation
     passwords: Object.fromEntries(
       logins.map(({ user, password }) => [canonicalUser(user), password]),
     ),
+    isGiven: origin === 'given',
   }
 }
 

@@ -2,8 +2,16 @@ import pLimit from 'p-limit'
 import type { Clock } from '../common/clock.js'
 import { LockstepError, Message } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { VERSION } from '../common/version.js'
 import type { StateBackend, Version } from './backend.js'
-import { copyState, emptyState, formatState, parseState, type RegionState } from './document.js'
+import {
+  copyState,
+  emptyState,
+  formatState,
+  parseState,
+  type RegionState,
+  STATE_FORMAT,
+} from './document.js'
 
 /** Thrown if another run has taken a lease that this run had. */
 export class TakenOver extends LockstepError {}
@@ -18,15 +26,16 @@ export class StoredState {
   holder: string | null = null
   readonly #inTurn = pLimit(1)
 
+  /** @throws {LockstepError} `STATE_UNUSABLE` for a newer format, which must never be replaced */
   constructor(
     readonly region: RegionName,
     private readonly backend: StateBackend,
     private readonly clock: Clock,
     private version: Version,
   ) {
-    const parsed = parseState(version.text, clock.now())
-    this.document = typeof parsed === 'string' ? emptyState() : parsed
-    this.damage = typeof parsed === 'string' ? parsed : null
+    const parsed = this.#parse(version)
+    this.document = 'state' in parsed ? parsed.state : emptyState()
+    this.damage = 'damage' in parsed ? parsed.damage : null
   }
 
   /**
@@ -48,12 +57,12 @@ export class StoredState {
    */
   amend(change: (draft: RegionState) => void): Promise<void> {
     if (this.holder !== null) return this.update(change)
-    return this.#write(change, ({ text }) => {
-      const state = parseState(text, this.clock.now())
-      if (typeof state !== 'string') return state
+    return this.#write(change, (successor) => {
+      const parsed = this.#parse(successor)
+      if ('state' in parsed) return parsed.state
       throw new LockstepError(
         'STATE_UNUSABLE',
-        new Message(`the state in ${this.region} is damaged`, state),
+        new Message(`the state in ${this.region} is damaged`, parsed.damage),
       )
     })
   }
@@ -92,9 +101,28 @@ export class StoredState {
     })
   }
 
+  #parse({ text }: Version): { state: RegionState } | { damage: string } {
+    const parsed = parseState(text, this.clock.now())
+    if (!('newerFormat' in parsed)) return parsed
+    const empty = this.backend.commandToEmpty?.()
+    const forged =
+      "Only if no release has that format is the number forged. Then empty the state, which erases this Region's stored passwords and history, and repair:"
+    throw new LockstepError(
+      'STATE_UNUSABLE',
+      new Message(
+        `a newer lockstep has written the state in ${this.region}`,
+        `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
+      ),
+      [
+        'Upgrade lockstep on this host, or use a host that has the newer one.',
+        ...(empty ? [forged, empty] : []),
+      ],
+    )
+  }
+
   #requireOwnLease({ text }: Version): RegionState {
-    const state = parseState(text, this.clock.now())
-    if (typeof state !== 'string' && state.lease?.holder === this.holder) return state
+    const parsed = parseState(text, this.clock.now())
+    if ('state' in parsed && parsed.state.lease?.holder === this.holder) return parsed.state
     if (this.holder === null) {
       throw new LockstepError(
         'IN_USE',

@@ -1,29 +1,32 @@
-import { extname } from 'node:path'
 import { Command, type Interfaces } from '@oclif/core'
 import { openAws } from '../aws/open-aws.js'
-import { CommandLine, EXIT, hasCode, LockstepError } from '../common/errors.js'
+import { CommandLine, EXIT, hasCode } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
-import { formatList, shellWord } from '../common/text.js'
+import { shellWord } from '../common/text.js'
 import { Families } from '../family/families.js'
 import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.js'
 import { readSettingsFile, type SettingsFile } from '../family/yaml/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
 import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
 import { drawLines, formatFor, type Line } from './lines.js'
-import { type LogFile, openLogFile, requireOutputPath } from './output-files.js'
+import {
+  type Format,
+  formatOfFile,
+  type LogFile,
+  openLogFile,
+  requireNoRecord,
+  requireOutputPath,
+} from './output-files.js'
 import { TerminalOperator } from './terminal-operator.js'
 
 /** One Ctrl-C can arrive twice: from the terminal, and from a wrapper such as `timeout` or `npx`. */
 const SAME_CTRL_C_MS = 1000
 
 type Values = Record<string, unknown>
-
-/** A form in which a command can print its result, or write it to `--out`. */
-export type Format = 'table' | 'json' | 'html' | 'markdown' | 'prometheus' | 'emf'
 
 /** The flags that `BaseCommand` handles itself. A command only has to declare them. */
 interface SharedFlags {
@@ -37,14 +40,6 @@ interface SharedFlags {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-const EXTENSIONS = {
-  table: '.txt',
-  json: '.json',
-  html: '.html',
-  markdown: '.md',
-  prometheus: '.prom',
-  emf: '.emf',
-}
 
 /**
  * Matches a password source that must not be printed, because it may contain the password itself:
@@ -74,11 +69,6 @@ export abstract class BaseCommand extends Command {
    * neither the file's extension nor whether the file can be written.
    */
   protected readonly formats: readonly Format[] = []
-  /**
-   * Whether `--out` may name an existing record of a drill. Only the commands that add to such a
-   * record set this, so that no other report overwrites one.
-   */
-  protected readonly continuesRecord: boolean = false
   /** The format that `--format` or the extension of `--out` asks for. Set by `parse`. */
   protected format: Format | undefined
   /** Collects the dialog with AWS's utility. Set by `parse` if `--transcript` was given. */
@@ -108,7 +98,7 @@ export abstract class BaseCommand extends Command {
     this.#flags = parsed.flags as SharedFlags
     this.skip = Skip.combine(this.#flags.skip)
     this.operator.verbose = this.#flags.verbose === true
-    this.format = this.#flags.format ?? this.#formatOfFile(this.#flags.out)
+    this.format = this.#flags.format
     await this.#openFiles(this.#flags)
     this.operator.expectOutput()
     for (const signal of SIGNALS) process.on(signal, this.#onSignal)
@@ -242,21 +232,12 @@ export abstract class BaseCommand extends Command {
     for (const signal of SIGNALS) process.off(signal, this.#onSignal)
   }
 
-  #formatOfFile(out: string | undefined): Format | undefined {
-    if (out === undefined || this.formats.length === 0) return undefined
-    const format = this.formats.find((one) => EXTENSIONS[one] === extname(out).toLowerCase())
-    if (format !== undefined) return format
-    const extensions = formatList(
-      this.formats.map((one) => EXTENSIONS[one]),
-      'or',
-    )
-    const hints = ['To get a PDF, print the .html file from a browser.']
-    throw new LockstepError('USAGE', `the file of --out must end in ${extensions}`, hints)
-  }
-
   async #openFiles({ events, transcript, out }: SharedFlags): Promise<void> {
-    if (out !== undefined && this.formats.length > 0)
-      await requireOutputPath(out, this.continuesRecord)
+    if (out !== undefined && this.formats.length > 0) {
+      this.format ??= formatOfFile(out, this.formats)
+      await requireOutputPath(out)
+      await requireNoRecord(out)
+    }
     if (events !== undefined) {
       this.#eventsFile = await openLogFile(events, this.operator)
       this.operator.on('event', (event) => {

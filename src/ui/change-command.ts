@@ -2,41 +2,55 @@ import type { Interfaces } from '@oclif/core'
 import { EXIT, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
-import type { Families } from '../family/families.js'
+import type { Recovery } from '../dr/recovery.js'
+import type { Families, FamilyOutcome } from '../family/families.js'
 import type { AdminPasswordFlag } from '../family/password-source.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { SettingsFile } from '../family/yaml/settings-file.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
+import type { ChangeKind } from '../rotation/change-kind.js'
 import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
-import { exitCodeOf } from './errors.js'
+import { exitCodeOf, renderError } from './errors.js'
 import type { changeFlags } from './flags.js'
+import { drawLines, type Line } from './lines.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
-import { questionOf, renderPlan } from './views/plan.js'
+import { renderPlan } from './views/plan.js'
+import { questionOf } from './views/plan-wording.js'
 import { failureNotice, noticeOf, renderChange, renderPausedChange } from './views/results.js'
 
-/** The shared flags of a change. Only some commands have `--all` and `--lost`. */
+/** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
   readonly all?: boolean
   readonly lost?: readonly RegionName[]
+  readonly reason?: string | undefined
+  readonly 'pause-before'?: RegionName | undefined
 }
 
 /** What `--json` prints after a change, or after `--dry-run`. */
-export type ChangeOutput = ChangeResult | { readonly plan: PlanSummary }
+export type ChangeOutput = ChangeResult | Pick<ChangeResult, 'outcome' | 'plan'>
 
 /** The exit code of each outcome except `failed`, whose exit code depends on the error. */
 const EXIT_CODES = {
   done: EXIT.done,
   'not-due': EXIT.done,
   unscheduled: EXIT.done,
+  planned: EXIT.done,
   declined: EXIT.nothingChanged,
   partial: EXIT.doneWithIssues,
   blocked: EXIT.doneWithIssues,
   paused: EXIT.paused,
 }
 
-const WORST_FIRST = [EXIT.paused, EXIT.usage, EXIT.nothingChanged, EXIT.doneWithIssues, EXIT.inUse]
+const WORST_FIRST = [
+  EXIT.paused,
+  EXIT.usage,
+  EXIT.nothingChanged,
+  EXIT.doneWithIssues,
+  EXIT.inUse,
+  EXIT.done,
+]
 
 /** How a command ended for one family. */
 interface Ending {
@@ -49,8 +63,6 @@ interface Ending {
  * confirmation, shows progress, and ends with the family's status.
  */
 export abstract class ChangeCommand extends BaseCommand {
-  /** The plans that `--dry-run` has shown. */
-  protected readonly dryRunPlans: PlanSummary[] = []
   protected readonly outbox = new Outbox(this.operator, this.commandName)
 
   /**
@@ -60,11 +72,12 @@ export abstract class ChangeCommand extends BaseCommand {
   protected async change(
     name: string | undefined,
     flags: ChangeFlags,
-    own: Omit<ChangeRequest, 'confirm'>,
+    kind: ChangeKind,
+    own: Pick<ChangeRequest, 'asksForCurrent'> = {},
   ): Promise<ChangeOutput> {
     const { families, request } = await this.prepareChange(name, flags)
     const result = await families.single((family, skip) =>
-      runChange(family, { ...request, skip, ...own }),
+      runChange(family, kind, { ...request, skip, ...own }),
     )
     return this.finishChange(result, families)
   }
@@ -76,7 +89,7 @@ export abstract class ChangeCommand extends BaseCommand {
   protected async prepareChange(
     name: string | undefined,
     flags: ChangeFlags,
-  ): Promise<{ families: Families; request: Omit<ChangeRequest, 'action' | 'skip'> }> {
+  ): Promise<{ families: Families; request: Omit<ChangeRequest, 'skip'> }> {
     if (flags.all && name)
       throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
@@ -88,12 +101,19 @@ export abstract class ChangeCommand extends BaseCommand {
       lost,
     )
     if (!flags['dry-run'])
-      await families.atOnce(async (family, skip) => this.outbox.addFamily(family, skip.regions))
+      await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
     const request = {
+      dryRun: flags['dry-run'],
+      reason: flags.reason,
+      pauseBefore: flags['pause-before'],
       retry: flags.retry,
       takeOver: flags['take-over'],
       asksPerson: !flags.yes && hasTerminal(),
-      confirm: (plan: PlanSummary) => this.#confirm(plan, file.family(plan.family), flags),
+      confirm: async (plan: PlanSummary) => {
+        const isConfirmed = await this.#confirm(plan, file.family(plan.family), flags)
+        this.operator.emit('plan', plan, isConfirmed)
+        return isConfirmed
+      },
     }
     return { families, request }
   }
@@ -105,8 +125,7 @@ export abstract class ChangeCommand extends BaseCommand {
    */
   protected async finishChange(result: ChangeResult, families?: Families): Promise<ChangeOutput> {
     await this.operator.endProgress()
-    const [plan] = this.dryRunPlans
-    if (plan !== undefined) return { plan }
+    if (result.outcome === 'planned') return { outcome: result.outcome, plan: result.plan }
     if (result.outcome === 'declined') {
       this.cancel()
       return result
@@ -121,14 +140,48 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /**
-   * Sets the exit code for the worst outcome among the families. A dry run declines every plan, so
-   * `declined` counts as success there.
+   * Ends a failover or failback: shows the families' results, sends each one's notification, and sets
+   * the exit code.
+   * @param render returns the final screen. It's also called with one result, for its notification.
    */
+  protected async finishRecoveries<Result extends Recovery>(
+    ends: readonly FamilyOutcome<Result>[],
+    families: Families,
+    render: (results: readonly Result[]) => Line[],
+  ): Promise<void> {
+    await this.operator.endProgress()
+    const shown: Result[] = []
+    const notes: Line[] = []
+    const endings = ends.map(({ family, result }): Ending => {
+      if (result instanceof LockstepError) {
+        notes.push(...renderError(result, ends.length > 1 ? `${family}: ` : ''))
+        this.outbox.send(failureNotice(result), family)
+        return { outcome: 'failed', error: result }
+      }
+      const { outcome, error } = result
+      if (outcome === 'declined') notes.push(`Canceled. Nothing has changed for ${family}.`)
+      else if (outcome !== 'planned') {
+        shown.push(result)
+        const lines = drawLines(render([result]))
+        this.outbox.send({ outcome, code: error?.code ?? null, lines }, family)
+      }
+      return result
+    })
+    if (shown.length > 0) {
+      this.operator.note('')
+      this.print(...render(shown))
+    }
+    this.operator.note(...notes)
+    for (const { change } of shown) if (change) this.suggestDelivery(families, change)
+    this.exitWithWorst(endings)
+  }
+
+  /** Sets the exit code for the worst outcome among the families. */
   protected exitWithWorst(endings: readonly Ending[]): void {
-    const codes = endings
-      .filter(({ outcome }) => outcome !== 'declined' || this.dryRunPlans.length === 0)
-      .map(({ outcome, error }) => (outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome]))
-    process.exitCode = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.done
+    const codes = endings.map(({ outcome, error }) =>
+      outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome],
+    )
+    process.exitCode = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.bug
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -153,7 +206,6 @@ export abstract class ChangeCommand extends BaseCommand {
   ): Promise<boolean> {
     const screen = renderPlan(plan, settings, flags.verbose)
     if (flags['dry-run']) {
-      this.dryRunPlans.push(plan)
       this.print(...screen, ...(flags.all ? [''] : []))
       return false
     }
@@ -169,7 +221,7 @@ export abstract class ChangeCommand extends BaseCommand {
    */
   protected suggestDelivery(families: Families, { outcome, status }: ChangeResult): void {
     const family = families.opened.find(({ settings }) => settings.name === status.family)
-    if (family === undefined || outcome === 'declined') return
+    if (family === undefined || outcome === 'declined' || outcome === 'planned') return
     const { secret, hooks, users, alternate } = family.settings
     // A Region that is still `changing` counts too if the new password is already the one that its
     // applications must use.

@@ -153,13 +153,18 @@ export const changeFlags = {
   transcript: transcriptFlag,
 }
 
-/** The flags that `dr failover` and `dr failback` share. */
-export const drillFlags = {
-  ...changeFlags,
-  all: Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' }),
+/** The flags of a command that has a `Recorder`. */
+const recordFlags = {
   reason: Flags.string({ summary: 'Say why in the record, e.g. DR-2027-Q1', helpValue: 'TEXT' }),
   out: Flags.string({
     summary: 'Add this run to a record for auditors, in a .html or .json file',
     helpValue: 'FILE',
   }),
+}
+
+/** The flags that `dr failover` and `dr failback` share. */
+export const drillFlags = {
+  ...changeFlags,
+  all: Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' }),
+  ...recordFlags,
 }

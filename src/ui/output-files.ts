@@ -1,10 +1,11 @@
 // The files that flags name for output: the logs of `--events` and `--transcript`, and `--out`.
 import { accessSync, closeSync, constants, openSync, writeFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, extname } from 'node:path'
 import { LockstepError } from '../common/errors.js'
-import { fileError, requireReplaceable } from '../common/files.js'
+import { fileError, readText, requireReplaceable } from '../common/files.js'
+import { parseJson } from '../common/json.js'
 import type { Operator } from '../common/operator.js'
+import { formatList } from '../common/text.js'
 
 /** An open log file, for `--events` or `--transcript`. */
 export interface LogFile {
@@ -16,8 +17,20 @@ export interface LogFile {
   close(): void
 }
 
-/** Recognizes a drill's record by a line of its JSON, which the HTML page contains too. */
-const DRILL_RECORD = /^ {2}"earlier": \[/m
+/** A form in which a command can print its result, or write it to `--out`. */
+export type Format = keyof typeof EXTENSIONS
+
+const EXTENSIONS = {
+  table: '.txt',
+  json: '.json',
+  html: '.html',
+  markdown: '.md',
+  prometheus: '.prom',
+  emf: '.emf',
+}
+
+/** The element in which the page of a drill carries its record. No other page has a script. */
+const RECORD_ELEMENT = { start: '<script type="application/json">', end: '</script>' }
 
 /** `/dev/null`, or an inherited file descriptor such as the one that a shell passes for `>(jq)`. */
 const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
@@ -48,22 +61,54 @@ export async function openLogFile(path: string, operator: Operator): Promise<Log
 }
 
 /**
+ * Returns the format that the extension of `--out` asks for.
+ * @throws {LockstepError} `USAGE` if it's none of these
+ */
+export function formatOfFile(path: string, formats: readonly Format[]): Format {
+  const format = formats.find((one) => EXTENSIONS[one] === extname(path).toLowerCase())
+  if (format !== undefined) return format
+  const extensions = formats.map((one) => EXTENSIONS[one])
+  throw new LockstepError(
+    'USAGE',
+    `the file of --out must end in ${formatList(extensions, 'or')}`,
+    ['To get a PDF, print the .html file from a browser.'],
+  )
+}
+
+/**
  * Checks that the file of `--out` can be written, so that a wrong path fails before the command
  * does its work.
- * @param mayReplaceRecord whether an existing file may be the record of a drill
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
-export async function requireOutputPath(path: string, mayReplaceRecord: boolean): Promise<void> {
+export async function requireOutputPath(path: string): Promise<void> {
   try {
-    const exists = (await requireReplaceable(path)) !== null
-    if (exists && !mayReplaceRecord && DRILL_RECORD.test(await readFile(path, 'utf8'))) {
-      const hints = ['In --out, name another file.']
-      throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, hints)
-    }
+    await requireReplaceable(path)
     accessSync(dirname(path), constants.W_OK)
   } catch (error) {
     throw fileError(error, 'write', path)
   }
+}
+
+/**
+ * Keeps a report from overwriting the record of a drill.
+ * @throws {LockstepError} `FILE_UNUSABLE`
+ */
+export async function requireNoRecord(path: string): Promise<void> {
+  const text = await readText(path).catch(() => '')
+  if (recordIn(text) === null) return
+  const hints = ['In --out, name another file.']
+  throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, hints)
+}
+
+/**
+ * Returns the JSON of the record in a page or a JSON file, even if it's damaged or of a newer format.
+ * Returns null for any other text.
+ */
+export function recordIn(text: string): object | null {
+  const [, embedded] = text.split(RECORD_ELEMENT.start)
+  const json = Object(parseJson(text) ?? parseJson(embedded?.split(RECORD_ELEMENT.end)[0] ?? ''))
+  // No other output of lockstep has a `format`.
+  return embedded !== undefined || 'format' in json ? json : null
 }
 
 async function openForAppending(path: string): Promise<number> {

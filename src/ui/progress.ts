@@ -115,6 +115,13 @@ export class Progress {
 
   /** Returns an event's line in a log, or null if it gets none. */
   logLine(event: RunEvent, verbose: boolean): string | null {
+    const text = this.describeEvent(event, verbose)
+    const isDetail = 'hsmIds' in event || event.type === 'published'
+    return text !== null && isDetail ? `- ${text}` : text
+  }
+
+  /** Returns what a log says about an event, or null if it says nothing. */
+  describeEvent(event: RunEvent, verbose: boolean): string | null {
     switch (event.type) {
       case 'stage-started':
         return this.#stage?.title ?? null
@@ -128,13 +135,13 @@ export class Progress {
       case 'wait-started':
         return describeWait(event.what, Date.parse(event.until))
       case 'published':
-        return `- ${this.#published.at(-1)}`
+        return this.#published.at(-1) ?? null
     }
     if (!('hsmIds' in event)) return null
     if (event.type === 'logged-in')
-      return verbose ? `- ${targetOf(event)}: logged in as ${event.user}` : null
+      return verbose ? `${targetOf(event)}: logged in as ${event.user}` : null
     const isNews = this.#step !== null && event.type !== 'write'
-    return isNews || verbose ? `- ${this.#describe(event)}` : null
+    return isNews || verbose ? this.#describe(event) : null
   }
 
   /** Returns the title of what is running, and then its latest details. */

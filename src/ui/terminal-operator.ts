@@ -2,6 +2,7 @@ import { EventEmitter, setMaxListeners } from 'node:events'
 import { Message } from '../common/errors.js'
 import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
+import type { PlanSummary } from '../rotation/change.js'
 import { formatFor, type Line, labeled } from './lines.js'
 import { Progress } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
@@ -11,14 +12,18 @@ import { canRedraw, widthOf } from './style.js'
 const EMPTY_SCREEN_MS = 1500
 const PLEASE_WAIT = "Working... If a Region doesn't answer, this takes half a minute."
 
+/** What others, such as the `Outbox` and a `Recorder`, can listen to. */
+interface Heard {
+  event: [event: RunEvent & { family?: string }]
+  /** A plan was shown, and has been answered. */
+  plan: [plan: PlanSummary, isConfirmed: boolean]
+}
+
 /**
  * The `Operator` of the CLI, which prints events and asks questions on stderr. Text and questions
  * go through one queue, so that they don't mix with each other or with the animated task list.
  */
-export class TerminalOperator
-  extends EventEmitter<{ event: [RunEvent & { family?: string }] }>
-  implements Operator
-{
+export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   readonly progress = new Progress()
   /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
   verbose = false

@@ -7,17 +7,13 @@ import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import type { Failback } from '../../src/dr/failback.js'
 import type { Failover } from '../../src/dr/failover.js'
-import {
-  addRun,
-  type DrillRecord,
-  identifyCaller,
-  type RunFacts,
-  recordRun,
-} from '../../src/dr/record.js'
+import { addRun, identifyCaller, recordRun } from '../../src/dr/record.js'
+import { type DrillRecord, parseRecord } from '../../src/dr/record-schema.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { readStatus } from '../../src/regions/status.js'
-import { extractRecordJson, renderDrillPage } from '../../src/ui/views/drill-page.js'
+import { recordIn } from '../../src/ui/output-files.js'
+import { renderDrillPage } from '../../src/ui/views/drill-page.js'
 import { renderFailbacks, renderFailovers } from '../../src/ui/views/failover.js'
 import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
@@ -362,15 +358,22 @@ test('without a secret, a failover says which Region still has the old password'
 test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
   const world = await rotated({ clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
   const caller = await world.run((family) => identifyCaller(family, skipping(US)))
-  async function record<T extends Recovery>(command: RunFacts['command'], work: () => Promise<T>) {
+  async function record<T extends Recovery>(command: string, work: () => Promise<T>) {
     const startedAt = isoTime(world.time.now())
     const result = await work()
     const facts = { command, reason: 'DR-1 </script>', skipped: [], dryRun: false, host: 'bastion' }
-    const steps = [{ at: startedAt, family: 'payments', text: 'Set the password' }]
+    const steps = [
+      { at: startedAt, family: 'payments', type: 'step-started', text: 'Set the password' },
+    ]
     const callers = [{ family: 'payments', result: caller }]
     const times = { startedAt, endedAt: isoTime(world.time.now()) }
     const lost = command === 'failover' ? [US] : []
-    return { result, run: recordRun({ ...facts, ...times, lost, steps, callers }, [result]) }
+    return {
+      result,
+      run: recordRun({ ...facts, ...times, lost, steps }, callers, [
+        { family: 'payments', result },
+      ]),
+    }
   }
 
   const first = await record('failover', () => loseSource(world))
@@ -390,15 +393,15 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   expect(cold?.backupAt).toBe(first.result.regions[1]?.backupAt)
   const failed = {
     family: 'cards',
-    outcome: 'failed',
+    outcome: 'failed' as const,
     error: null,
     regions: [],
     findings: [],
-  } as const
+  }
   const hidden = addRun(addRun(drill, { ...back.run, families: [failed] }), back.run)
   expect(/<h1>.*?<\/h1>/.exec(renderDrillPage(hidden))?.[0]).toContain('failback of cards failed')
   const page = renderDrillPage(drill)
-  expect(JSON.parse(extractRecordJson(page) ?? '')).toEqual(JSON.parse(JSON.stringify(drill)))
+  expect(parseRecord(recordIn(page) ?? {})).toEqual(drill)
   expectScreen(
     'drill.html',
     /<main>.*(?=<script)/s.exec(page)?.[0].replace(VERSION, 'VERSION') ?? '',

@@ -7,7 +7,6 @@ import { Secret } from '../../src/common/secret.js'
 import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/family.js'
 import { parseAdminPassword, parsePasswordSource } from '../../src/family/password-source.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
-import { runChange } from '../../src/rotation/run-change.js'
 import { emptyState, formatState } from '../../src/state/document.js'
 import { newGeneration } from '../../src/state/history.js'
 import {
@@ -21,6 +20,7 @@ import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { skipping } from '../helpers/skip.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { change } from '../world/changes.js'
 import {
   A,
   ADMIN_SECRET,
@@ -178,7 +178,7 @@ describe('an open family', () => {
     const roles = await world.run(async (family) => {
       const connect = jest.spyOn(family.aws, 'secretsManager')
       family.aws.callerArn = async (place) => place.roleArn ?? 'no role'
-      await runChange(family, { action: 'rotate', confirm: world.confirm })
+      await change(family, 'rotate', { confirm: world.confirm })
       return new Set(connect.mock.calls.map(([place]) => place.roleArn))
     })
     expect(world.served(US)[0]?.password.equals(FIRST_PASSWORD)).toBe(false)
@@ -252,7 +252,7 @@ describe('an open family', () => {
 })
 
 describe('password get', () => {
-  const generation = newGeneration([LOGIN], 0)
+  const generation = newGeneration([LOGIN], 'given', 0)
   const stateText = formatState({ ...emptyState(), generations: [generation] })
 
   test('a hook gets its own password from a file: state, in a private file without a newline', async () => {

@@ -3,12 +3,12 @@ import type { LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import type { OpenFamily } from '../../src/family/family.js'
-import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
-import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
-import { runChange } from '../../src/rotation/run-change.js'
+import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
+import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
 import { noticeOf } from '../../src/ui/views/results.js'
 import { skipping } from '../helpers/skip.js'
+import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import type { Process } from '../world/process.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
 import type { Log } from './log.js'
@@ -16,9 +16,9 @@ import { rotateWithNeighbor, type Surroundings } from './neighbor.js'
 
 /** A command with its flags. */
 export interface CommandLine
-  extends Pick<ChangeRequest, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
+  extends Pick<ChangeOptions, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
   /** `job` is `rotate start --due`, and `admin` is `rotate admin`. */
-  readonly command: ChangeRequest['action'] | 'check' | 'failback' | 'job' | 'admin'
+  readonly command: ChangeName | 'check' | 'job' | 'admin'
   /** For a failover, the Regions among these are the lost ones. */
   readonly skip: readonly string[]
   /** The Regions of a failback's `--to`. */
@@ -132,7 +132,7 @@ export async function runCommand(
       }
     }
     default:
-      return claimsOf(await runChange(family, { ...request, action: command }), null)
+      return claimsOf(await change(family, command, request), null)
   }
 }
 

@@ -85,11 +85,10 @@ export class Refusals {
   #isInState({ region = '', clusterId = '', hsmIds = [], user, password }: Call): boolean {
     const name = isAdmin(user) && this.world.settings.adminState ? ADMIN_STATE : STATE
     const users = this.world.state(region, name)?.clusters[clusterId as ClusterId]?.users
-    const { refused = [], acceptedBy = [] } =
-      users?.[`${isAdmin(user) ? 'CO' : 'CU'}:${user}`] ?? {}
-    if (refused.at(-1) === password?.reveal() && hsmIds.every((id) => acceptedBy.includes(id)))
-      return false
-    return refused.some((text) => this.#isUnstored(user) || text === password?.reveal())
+    const { refused = [] } = users?.[`${isAdmin(user) ? 'CO' : 'CU'}:${user}`] ?? {}
+    return refused
+      .filter(({ hsms }) => hsms === undefined || hsms.some((id) => hsmIds.includes(id)))
+      .some((one) => this.#isUnstored(user) || one.password === password?.reveal())
   }
 
   #isSameLogin(a: Call, b: Call): boolean {

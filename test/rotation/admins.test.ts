@@ -4,13 +4,13 @@ import { Secret } from '../../src/common/secret.js'
 import type { OpenOptions } from '../../src/family/family.js'
 import type { PasswordSource } from '../../src/family/password-source.js'
 import type { Member } from '../../src/family/settings.js'
-import { type AdminRequest, rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
-import { runChange } from '../../src/rotation/run-change.js'
+import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { openClones } from '../../src/users/clones.js'
 import { getPassword, type PasswordRequest } from '../../src/users/get-password.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
 import { skipping } from '../helpers/skip.js'
+import { type ChangeOptions, change } from '../world/changes.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
@@ -39,7 +39,7 @@ const COLD: Layout = {
   ],
 }
 
-function start(world: World, request?: Partial<AdminRequest>, options?: OpenOptions) {
+function start(world: World, request?: Partial<ChangeOptions>, options?: OpenOptions) {
   return world.start(
     (family) => rotateAdmins(family, { confirm: world.confirm, ...request }),
     options,
@@ -283,7 +283,7 @@ describe('after the admins were rotated', () => {
     const source = world.sourceOf(await adminPassword(world, { at, region: EU }))
     const options = { adminPasswords: [{ clusterId: B, source }] }
     const repair = world.run(
-      (family) => runChange(family, { action: 'repair', confirm: world.confirm }),
+      (family) => change(family, 'repair', { confirm: world.confirm }),
       options,
     )
     expect(await repair).toMatchObject({ outcome: 'done' })
@@ -321,10 +321,9 @@ describe('after the admins were rotated', () => {
     const adminPasswords = [{ clusterId: B, source: world.sourceOf(await adminPassword(world)) }]
     world.calls.at({ secret: ADMIN_STATE, region: EU }, 'deny', 'always')
     expect(await errorOf(world.change('repair'))).toMatchObject({ code: 'AWS_DENIED' })
-    const repair = world.run(
-      (family) => runChange(family, { action: 'repair', confirm: world.confirm }),
-      { adminPasswords },
-    )
+    const repair = world.run((family) => change(family, 'repair', { confirm: world.confirm }), {
+      adminPasswords,
+    })
     expect(await repair).toMatchObject({ outcome: 'done' })
   })
 
@@ -374,7 +373,8 @@ test("a rotation of the admins can't skip a lost Region, and doesn't suggest tha
   const world = new World({ secondAdmin: true })
   world.setLost(EU)
   expect(await errorOf(start(world).result())).toMatchObject({ code: 'AWS_UNREACHABLE', hints: [] })
-  const request = { confirm: world.confirm, skip: skipping(EU) }
-  expect((await errorOf(start(world, request).result())).code).toBe('USAGE')
+  expect((await errorOf(start(world, { skip: skipping(EU) }).result())).code).toBe(
+    'AWS_UNREACHABLE',
+  )
   expect(world.calls.hsmWrites).toEqual([])
 })

@@ -3,11 +3,11 @@ import { checkFamily } from '../../src/check/check-family.js'
 import type { Login } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import { readStatus } from '../../src/regions/status.js'
-import type { ChangeRequest } from '../../src/rotation/change.js'
 import { withLateCommand } from '../../src/rotation/plan/late-commands.js'
 import { emptyState, MAX_REASON_LENGTH } from '../../src/state/document.js'
 import { errorOf } from '../helpers/errors.js'
 import { skipping } from '../helpers/skip.js'
+import type { ChangeOptions } from '../world/changes.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
@@ -22,6 +22,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
@@ -55,7 +56,12 @@ function failedLogins(world: World): number {
   return world.calls.matching({ name: 'login', outcome: 'login-refused' }).length
 }
 
-function withCurrent(world: World, password: Secret): Partial<ChangeRequest> {
+async function refusedIn(world: World): Promise<string[]> {
+  const { regions } = await world.run(readStatus)
+  return regions.flatMap(({ clusters }) => clusters).flatMap(({ refused }) => refused)
+}
+
+function withCurrent(world: World, password: Secret): Partial<ChangeOptions> {
   return { currentPasswords: [{ user: null, source: world.sourceOf(password) }] }
 }
 
@@ -246,11 +252,48 @@ describe('with CMU', () => {
     expect([world.hooks, failedLogins(world), working(world)]).toEqual([[], 1, [US, EU]])
   })
 
-  test('a cluster that loses its password during a repair costs one failed login', async () => {
+  test('a cluster that loses its password during a repair costs one failed login on each HSM', async () => {
     const world = await rotated({ utility: 'cmu' })
     world.calls.at({ name: 'login', user: ADMIN }, () => world.hsms.setPassword(USER, OTHER, US))
     await world.change('repair')
-    expect([failedLogins(world), working(world)]).toEqual([1, ALL])
+    expect([failedLogins(world), working(world)]).toEqual([world.hsms.in(US).length, ALL])
+  })
+
+  test("an HSM's replacement doesn't inherit its refusal of the applications' password", async () => {
+    const world = await rotated({ utility: 'cmu', hooks: true })
+    const { hsmId } = world.hsms.add(B)
+    world.hsms.setPassword(USER, OTHER, hsmId)
+    await world.run(checkFamily)
+    expect(await refusedIn(world)).toEqual([`CU:${USER}`])
+    world.hsms.add(B)
+    world.hsms.remove(hsmId)
+    expect(await refusedIn(world)).toEqual([])
+    const { outcome } = await world.run((family) =>
+      failOverOne(family, { lost: [US], confirm: world.confirm }),
+    )
+    expect([outcome, world.calls.hsmWrites, world.hooks]).toEqual(['done', [], []])
+  })
+
+  test.each([
+    false,
+    true,
+  ])("an HSM's replacement doesn't inherit its refusal of the admin (admin-state: %s)", async (secondAdmin) => {
+    const world = await rotated({ utility: 'cmu', secondAdmin })
+    const { hsmId } = world.hsms.add(B)
+    world.hsms.setPassword(ADMIN, OTHER, hsmId)
+    for (const _ of [1, 2])
+      expect((await errorOf(world.change('repair'))).code).toBe('ADMIN_REFUSED')
+    world.hsms.add(B)
+    world.hsms.remove(hsmId)
+    expect([(await world.change('repair')).outcome, failedLogins(world)]).toEqual(['done', 1])
+  })
+
+  test('a large cluster that refuses a password costs the state one version', async () => {
+    const world = await rotated(withClone({ hsms: 6 }, { utility: 'cmu' }))
+    world.hsms.setPassword(USER, OTHER, EU)
+    const before = world.state(EU)?.revision ?? 0
+    for (const _ of [1, 2]) await world.run(checkFamily)
+    expect([world.state(EU)?.revision, failedLogins(world)]).toEqual([before + 1, 6])
   })
 
   test("a repair stops the applications after all if they're still logged in on the HSM that refuses", async () => {
@@ -525,7 +568,7 @@ describe('a repair', () => {
 
   test('says in its plan that a resume has nothing to resume', async () => {
     const world = await rotated()
-    await world.change('repair', { isResume: true })
+    await world.change('resume')
     expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('resume'))
   })
 
@@ -753,7 +796,7 @@ describe('with alternate', () => {
 })
 
 test('late commands of two generations count as neither, so that every run waits', () => {
-  const changing = { generation: 'second', stopped: true }
+  const changing = { kind: 'rotate', generation: 'second', stopped: true } as const
   const inFlight = { generation: 'first', until: new Date(MINUTE).toISOString() }
   expect(withLateCommand({ ...emptyState(), changing, inFlight }, 0, 0)).toEqual({
     ...inFlight,

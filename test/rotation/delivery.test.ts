@@ -2,11 +2,11 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
-import { rotateAdmins } from '../../src/rotation/admins/rotate-admins.js'
-import { runChange } from '../../src/rotation/run-change.js'
+import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
+import { change } from '../world/changes.js'
 import { A, ADMIN_SECRET, AP, B, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
@@ -154,7 +154,7 @@ test("a hook that would have to ask for the state's passphrase stops the plan", 
       // The states stay those of the world.
       for (const region of ALL) family.stateOf(region)
       Object.assign(family.settings, { state: { kind: 'file', value: '/state' } })
-      return runChange(family, { action: 'rotate', confirm: world.confirm })
+      return change(family, 'rotate', { confirm: world.confirm })
     }),
   )
   expect([error.hints.join(), world.hooks]).toEqual([expect.stringContaining('state-key'), []])

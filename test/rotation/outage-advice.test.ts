@@ -3,12 +3,11 @@ import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { CommandLine, type Hint } from '../../src/common/errors.js'
 import { readStatus } from '../../src/regions/status.js'
-import type { ChangeRequest } from '../../src/rotation/change.js'
-import { runChange } from '../../src/rotation/run-change.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { type ChangeName, change } from '../world/changes.js'
 import { TWO_REGIONS } from '../world/each-call.js'
 import { A, AP, EU, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
@@ -117,8 +116,8 @@ test('a failback that leaves its Region stopped names a way to start it without 
   await world.change('rotate')
   world.setLost(US)
   world.calls.at({ name: 'setPassword', region: EU }, () => world.hsms.setReachable(EU, false))
-  const failback = { only: [EU], isFailback: true, skip: skipping(US) }
-  const { status, stopped } = await world.change('repair', failback)
+  const failback = { to: [EU], skip: skipping(US) }
+  const { status, stopped } = await world.change('failback', failback)
   expect([stopped, commandsIn(status.next)]).toEqual([
     [EU],
     [FAILOVER, `lockstep dr failback payments --to ${EU}`],
@@ -136,13 +135,10 @@ test("the hints after a pause keep an HSM's --skip", async () => {
   expect(commandsIn(status.next)[0]).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
 })
 
-async function commandsAfterObstacle(
-  world: World,
-  action: ChangeRequest['action'],
-): Promise<string[]> {
+async function commandsAfterObstacle(world: World, action: ChangeName): Promise<string[]> {
   const run = world.run((family) => {
     family.operator.rerun = (flag) => new CommandLine('again', flag)
-    return runChange(family, { action, confirm: world.confirm })
+    return change(family, action, { confirm: world.confirm })
   })
   const { hints } = await errorOf(run)
   expect(hints.filter((hint) => typeof hint === 'string').join()).not.toContain(`--skip ${US}`)

@@ -1,9 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
-import type { ChangeRequest } from '../../src/rotation/change.js'
-import { runChange } from '../../src/rotation/run-change.js'
 import { errorOf } from '../helpers/errors.js'
+import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import { ADMIN, ADMIN_PASSWORD, FIRST_PASSWORD, STANDBY, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
@@ -45,7 +44,7 @@ test('the first rotation asks for the current password, again after a typo, and 
 test('after a typo in both passwords, one run succeeds', async () => {
   const world = new World({ secrets: 'none' })
   world.typed.push(TYPO, new Secret('TEST-mistyped-too'), FIRST_PASSWORD, ADMIN_PASSWORD)
-  const { outcome } = await changeAtPrompt(world, { action: 'rotate', ...AT_A_TERMINAL })
+  const { outcome } = await changeAtPrompt(world, 'rotate', AT_A_TERMINAL)
   expect(outcome).toBe('done')
   expect(world.plans).toHaveLength(1)
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
@@ -55,7 +54,7 @@ test("an admin's typo doesn't cost a user another failed login", async () => {
   const world = await rotated({ clusters: [{ region: US, hsms: 1 }] })
   world.hsms.setPassword(USER, TYPO)
   world.typed.push(TYPO, ADMIN_PASSWORD)
-  expect((await changeAtPrompt(world, { action: 'repair', retry: true })).outcome).toBe('done')
+  expect((await changeAtPrompt(world, 'repair', { retry: true })).outcome).toBe('done')
   expect(world.calls.matching({ user: USER, outcome: 'login-refused' })).toHaveLength(1)
 })
 
@@ -111,16 +110,17 @@ test('an empty answer changes the other alternating user, so that plan is shown 
 test('that second plan gives the admin no further tries', async () => {
   const world = new World({ alternate: true, secrets: 'empty' })
   world.typed.push(TYPO, NOTHING, TYPO, TYPO, TYPO)
-  await errorOf(changeAtPrompt(world, { action: 'rotate', ...AT_A_TERMINAL }))
+  await errorOf(changeAtPrompt(world, 'rotate', AT_A_TERMINAL))
   expect(world.calls.matching({ user: ADMIN, outcome: 'login-refused' })).toHaveLength(2)
 })
 
 function changeAtPrompt(
   world: World,
-  request: Omit<ChangeRequest, 'confirm'> = { action: 'repair' },
+  name: ChangeName = 'repair',
+  request: Partial<ChangeOptions> = {},
 ) {
   return world.run(
-    (family) => runChange(family, { ...request, confirm: world.confirm }),
+    (family) => change(family, name, { ...request, confirm: world.confirm }),
     TYPED_ADMIN,
   )
 }

@@ -23,12 +23,12 @@ const user = { type: 'CU', name: 'App' } as const
 const password = new Secret('some-password')
 
 function rotate(state: RegionState, now = NOW): RegionState {
-  const generation = newGeneration([{ user, password }], now)
+  const generation = newGeneration([{ user, password }], 'generated', now)
   return { ...state, ...withDecision(state, generation, { kind: 'rotate', by: 'alice' }, now) }
 }
 
 test("a state that is read again has its passwords, whatever the case of the user's name", () => {
-  const state = parseState(formatState(rotate(emptyState())), NOW) as RegionState
+  const { state } = parseState(formatState(rotate(emptyState())), NOW) as { state: RegionState }
   expect(hasLogin(wantedGeneration(state), { user: { ...user, name: 'APP' }, password })).toBe(true)
   expect(JSON.stringify(state).includes(password.reveal())).toBe(false)
 })
@@ -38,12 +38,13 @@ test.each<[string, string | RegExp, string]>([
   ['a password that would type a command', password.reveal(), `${password.reveal()}\\nquit`],
   ['a time two days ahead', isoTime(NOW), '2026-12-04T03:15:00.000Z'],
   ['no wanted generation', /"generation":"/, '"generation":"x'],
+  ['no format', '"format":1,', ''],
   ['a missing end', /}$/, ''],
 ])("a state with %s is damaged, and isn't quoted", (_, part, replacement) => {
   const text = formatState(rotate(emptyState())).reveal().replace(part, replacement)
-  const damage = parseState(new Secret(text), NOW)
-  expect(typeof damage).toBe('string')
-  expect(String(damage).includes(password.reveal())).toBe(false)
+  const parsed = parseState(new Secret(text), NOW)
+  expect(Object.keys(parsed)).toEqual(['damage'])
+  expect(JSON.stringify(parsed).includes(password.reveal())).toBe(false)
 })
 
 test('a decision on a slow clock wins over the ones that it has read', () => {

@@ -8,13 +8,13 @@ import type { AwsSecret } from '../../src/aws/secret.js'
 import type { Clock } from '../../src/common/clock.js'
 import { Secret } from '../../src/common/secret.js'
 import { openFamily } from '../../src/family/family.js'
-import { runChange } from '../../src/rotation/run-change.js'
 import { SecretsManagerBackend } from '../../src/state/secrets-manager-backend.js'
 import { StoredState } from '../../src/state/stored-state.js'
 import type { StandIns } from '../contract/stand-ins.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { ADMIN_PASSWORD, OLD } from '../hsm/fleet.js'
+import { change } from '../world/changes.js'
 import { ADMIN_SECRET, EU, STATE, settingsOf, US } from '../world/layout.js'
 
 const NOW = '2026-12-01T00:00:00.000Z'
@@ -144,7 +144,7 @@ export function testState(start: () => Promise<StandIns>): void {
     const settings = settingsOf({ clusters, users: ['app'] })
     for (const action of ['rotate', 'rollback'] as const) {
       const family = openFamily(settings, new RecordingOperator(), { services: { aws } })
-      await runChange(family, { action, confirm: async () => true })
+      await change(family, action, { confirm: async () => true })
       for (const served of [filled, empty]) {
         const { password } = JSON.parse((await secrets.textOf(served)) ?? '')
         const { hsms } = await sim.check('CU:app', password)

@@ -6,6 +6,7 @@ import { listen } from '../aws/stand-ins.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { lockstep } from '../helpers/lockstep.js'
+import { projectPath } from '../helpers/project.js'
 import { fleetFixture, simulate } from '../helpers/simulator.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
 
@@ -37,7 +38,7 @@ describe('a change', () => {
   test('--dry-run --json prints the plan, and changes nothing even with --yes', async () => {
     const { exitCode, stdout } = await run('rotate:start payments --dry-run --json --yes')
     expect(exitCode).toBe(0)
-    expect(JSON.parse(stdout).plan).toMatchObject({ action: 'rotate', simulated: true })
+    expect(JSON.parse(stdout).plan).toMatchObject({ kind: 'rotate', simulated: true })
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
 
@@ -168,7 +169,8 @@ describe('jobs and notifications', () => {
 
   test('--all --dry-run changes nothing even with --yes', async () => {
     const { stdout } = await run('rotate:start --all --dry-run -y --json')
-    expect(JSON.parse(stdout).plans).toMatchObject([{ family: 'payments' }])
+    const [payments] = JSON.parse(stdout).families
+    expect(payments).toMatchObject({ outcome: 'planned', plan: { family: 'payments' } })
     expect(await hsmsWith('TEST-old-1')).toBe(4)
   })
 
@@ -197,8 +199,14 @@ describe('disaster recovery', () => {
 
   test('--out has the record also after a failure, and adds the next run to it', async () => {
     const out = join(fleet.dir, 'drill.json')
-    await writeFile(out, '{"earlier": [{"families": 7}]}')
-    expect((await run(failover, '--out', out)).stderr).toContain('FILE_UNUSABLE')
+    const example = await readFile(projectPath('fixtures/formats/record-1.json'), 'utf8')
+    const damaged = JSON.stringify(JSON.parse(example)).replace(
+      /"workedAt":"[^"]*"/,
+      '"workedAt":1',
+    )
+    await writeFile(out, damaged)
+    expect((await run(failover, '--out', out)).stderr).toMatch(/^Error: .* is a damaged record/)
+    expect((await run('status payments --out', out)).stderr).toContain('is the record of a drill')
     await writeFile(out, '')
     await run('repair payments -y')
     await fleet.fault('failures', '--user=CU:app_crypto', '--count=5', '--region=eu-west-1')

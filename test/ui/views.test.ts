@@ -9,7 +9,8 @@ import { formatFor } from '../../src/ui/lines.js'
 import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
-import { headlineOf, questionOf, renderPlan } from '../../src/ui/views/plan.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
+import { headlineOf, questionOf } from '../../src/ui/views/plan-wording.js'
 import { renderPausedChange } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
@@ -48,14 +49,14 @@ describe('screens', () => {
 
   test("each plan's first line names its action, and a takeover has its own question", async () => {
     const world = new World({ hooks: true })
-    const dryRun = { confirm: async (plan: PlanSummary) => !(await world.confirm(plan)) }
+    const dryRun = { dryRun: true }
     await world.change('repair')
     await world.change('repair', { restart: true })
     world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
     await world.startChange('rotate').stopped()
     for (const action of ['repair', 'rollback', 'failover'] as const)
       await world.change(action, { ...dryRun, asksPerson: true })
-    await world.change('repair', { ...dryRun, asksPerson: true, isFailback: true, only: [AP] })
+    await world.change('failback', { ...dryRun, asksPerson: true, to: [AP] })
     const lines = world.plans.map((plan) => `${headlineOf(plan)}\n  ${questionOf(plan)}`)
     expectScreen('plan-headlines.txt', lines.join('\n'))
   })

@@ -131,6 +131,9 @@ export function settingsOf(layout: Layout): FamilySettings {
     users: usersOf(layout),
     alternate,
     state: { kind: 'secretsmanager', value: STATE },
+    stateName: 'state',
+    publishesTo: 'secret',
+    repairedBy: 'repair',
     stateKey: { kind: 'prompt', value: '' },
     secret: layout.secrets === 'none' ? undefined : secret,
     hooks: {

@@ -9,11 +9,11 @@ import { type OpenFamily, openFamily } from '../../src/family/family.js'
 import type { PasswordSource } from '../../src/family/password-source.js'
 import type { FamilySettings } from '../../src/family/settings.js'
 import type { HsmClient, UtilitySession } from '../../src/hsm/hsm-client.js'
-import type { ChangeRequest, ChangeResult, PlanSummary } from '../../src/rotation/change.js'
-import { runChange } from '../../src/rotation/run-change.js'
+import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import type { RegionState } from '../../src/state/document.js'
 import { Applications } from './applications.js'
 import { Calls } from './calls.js'
+import { type ChangeName, type ChangeOptions, change } from './changes.js'
 import { Cloud } from './cloud.js'
 import { Hsms } from './hsms.js'
 import {
@@ -112,13 +112,13 @@ export class World {
   }
 
   /** Starts `runChange`, and says yes to its plan. */
-  startChange(action: ChangeRequest['action'], request: Partial<ChangeRequest> = {}) {
-    return this.start((family) => runChange(family, { action, confirm: this.confirm, ...request }))
+  startChange(name: ChangeName, request: Partial<ChangeOptions> = {}) {
+    return this.start((family) => change(family, name, { confirm: this.confirm, ...request }))
   }
 
   /** Runs `runChange` to its end. */
-  change(action: ChangeRequest['action'], request?: Partial<ChangeRequest>): Promise<ChangeResult> {
-    return this.startChange(action, request).result()
+  change(name: ChangeName, request?: Partial<ChangeOptions>): Promise<ChangeResult> {
+    return this.startChange(name, request).result()
   }
 
   /** Records a plan, and says yes. */

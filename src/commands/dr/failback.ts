@@ -1,10 +1,11 @@
 import { failBack } from '../../dr/failback.js'
-import type { DrillRecord } from '../../dr/record.js'
-import { DrillCommand } from '../../ui/drill-command.js'
+import type { DrillRecord } from '../../dr/record-schema.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
+import { Recorder } from '../../ui/recorder.js'
 import { renderFailbacks } from '../../ui/views/failover.js'
 
-export default class FailBack extends DrillCommand {
+export default class FailBack extends ChangeCommand {
   static override summary = 'Bring a Region back after an outage: repair it, and check the family.'
   static override description =
     "Run it before applications start in the returning Region. It also repairs Regions that are cold or don't work, and leaves all others alone. With CloudHSM CLI, the check names the keys that the returning Region lacks."
@@ -25,9 +26,15 @@ export default class FailBack extends DrillCommand {
 
   async run(): Promise<DrillRecord> {
     const { args, flags } = await this.parse(FailBack)
-    return this.drill('failback', args.family, flags, {
-      run: (families, request) => failBack(families, { ...request, to: flags.to }),
-      render: renderFailbacks,
+    const recorder = await Recorder.open(this.operator, {
+      name: 'failback',
+      flags,
+      skip: this.skip,
     })
+    const { families, request } = await this.prepareChange(args.family, flags)
+    recorder.follow(families)
+    const ends = await failBack(families, { ...request, to: flags.to })
+    await this.finishRecoveries(ends, families, renderFailbacks)
+    return recorder.finish(ends)
   }
 }

@@ -1,13 +1,14 @@
 import { CommandLine } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import { failOver, type RemainingRegion } from '../../dr/failover.js'
-import type { DrillRecord } from '../../dr/record.js'
-import { DrillCommand } from '../../ui/drill-command.js'
+import type { DrillRecord } from '../../dr/record-schema.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
 import { marked } from '../../ui/lines.js'
+import { Recorder } from '../../ui/recorder.js'
 import { renderFailovers, verdictOnRemaining } from '../../ui/views/failover.js'
 
-export default class FailOver extends DrillCommand {
+export default class FailOver extends ChangeCommand {
   static override summary = 'Find out which Regions work without a lost one, and repair the others.'
   static override description =
     "It never calls the lost Region, and usually changes nothing. If you need a Region without HSMs, it prints AWS's commands that start it. It doesn't move your traffic."
@@ -40,14 +41,20 @@ export default class FailOver extends DrillCommand {
       failback: commandLine('failback', `--to ${lost}`),
     }
 
+    const recorder = await Recorder.open(this.operator, {
+      name: 'failover',
+      flags,
+      skip: this.skip,
+    })
+    const { families, request } = await this.prepareChange(args.family, flags)
+    recorder.follow(families)
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
       this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
-      this.recordStep(family, text)
+      recorder.addStep({ family, type: 'region-checked', text })
     }
-    return this.drill('failover', args.family, flags, {
-      run: (families, request) => failOver(families, { ...request, lost, onRegion }),
-      render: (failovers) => renderFailovers(failovers, commands, verbose),
-    })
+    const ends = await failOver(families, { ...request, lost, onRegion })
+    await this.finishRecoveries(ends, families, (all) => renderFailovers(all, commands, verbose))
+    return recorder.finish(ends)
   }
 }

@@ -1,4 +1,4 @@
-import { rotateAdmins } from '../../rotation/admins/rotate-admins.js'
+import { rotateAdmins } from '../../rotation/kinds/admins.js'
 import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
 
@@ -18,9 +18,6 @@ export default class Admin extends ChangeCommand {
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Admin)
     const { families, request } = await this.prepareChange(args.family, flags)
-    const { reason } = flags
-    return this.finishChange(
-      await families.single((family) => rotateAdmins(family, { ...request, reason })),
-    )
+    return this.finishChange(await families.single((family) => rotateAdmins(family, request)))
   }
 }

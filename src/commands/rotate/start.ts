@@ -1,6 +1,6 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import { type CommandLine, LockstepError } from '../../common/errors.js'
-import type { PlanSummary } from '../../rotation/change.js'
+import { rotation } from '../../rotation/kinds/rotate.js'
 import { type FamilyResult, rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
 import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
@@ -17,10 +17,9 @@ import { noticeOf, renderIdle, renderResults } from '../../ui/views/results.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
 
-/** What `--all --json` prints. Only a dry run has `plans`. */
+/** What `--all --json` prints. */
 interface AllOutput {
   readonly families: readonly FamilyResult[]
-  readonly plans?: readonly PlanSummary[]
 }
 
 /**
@@ -68,14 +67,11 @@ export default class Start extends ChangeCommand {
     this.#isRepeated = flags.all || flags.due
     if (flags.all) return this.#rotateAll(args.family, flags)
     if (flags.due) return this.#rotateIfDue(args.family, flags)
-    return this.change(args.family, flags, {
-      action: 'rotate',
-      asksForCurrent: hasTerminal(),
+    const kind = rotation({
       newPasswords: flags['new-password'],
       currentPasswords: flags['current-password'],
-      pauseBefore: flags['pause-before'],
-      reason: flags.reason,
     })
+    return this.change(args.family, flags, kind, { asksForCurrent: hasTerminal() })
   }
 
   protected override rerun(flag?: string): CommandLine | null | undefined {
@@ -88,8 +84,9 @@ export default class Start extends ChangeCommand {
     flags: StartFlags,
   ): Promise<ChangeOutput | IdleResult> {
     const { families, request } = await this.prepareChange(name, flags)
-    const job = { ...request, reason: flags.reason }
-    const result = await families.single((family, skip) => rotateIfDue(family, { ...job, skip }))
+    const result = await families.single((family, skip) =>
+      rotateIfDue(family, { ...request, skip }),
+    )
     if (!('reason' in result)) return this.finishChange(result, families)
     this.print(...renderIdle(result))
     this.outbox.send(noticeOf(result))
@@ -98,12 +95,13 @@ export default class Start extends ChangeCommand {
   }
 
   async #rotateAll(name: string | undefined, flags: StartFlags): Promise<AllOutput> {
-    const { due, reason, yes, 'dry-run': isDryRun } = flags
-    if (!yes && !isDryRun) throw new LockstepError('USAGE', '--all needs --yes or --dry-run')
+    const { due, reason, yes, 'dry-run': dryRun } = flags
+    if (!yes && !dryRun) throw new LockstepError('USAGE', '--all needs --yes or --dry-run')
     const { families: chosen, request } = await this.prepareChange(name, flags)
     const families = await rotateAll(chosen, {
       due,
       reason,
+      dryRun,
       asksForCurrent: hasTerminal(),
       confirm: request.confirm,
       onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
@@ -113,6 +111,6 @@ export default class Start extends ChangeCommand {
     this.print(...renderResults(families))
     for (const result of families) if ('working' in result) this.suggestDelivery(chosen, result)
     this.exitWithWorst(families)
-    return isDryRun ? { families, plans: this.dryRunPlans } : { families }
+    return { families }
   }
 }

@@ -31,6 +31,9 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     // The casts are safe: the schema rejects an empty `users`, and any other kind of state.
     users: entry.users as [...FamilySettings['users']],
     state: toSource(entry.state, scope) as StateLocation,
+    stateName: 'state',
+    publishesTo: 'secret',
+    repairedBy: 'repair',
     secondAdmin: entry['second-admin'],
     adminState: entry['admin-state']
       ? (toSource(entry['admin-state'], scope) as StateLocation)

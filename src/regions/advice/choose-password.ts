@@ -46,7 +46,7 @@ export function choiceOfPasswordHints(
  * Returns hints for a password that every HSM refuses. A repair can't take over such a password, so
  * the hints suggest a rotation.
  */
-export function overwriteHints(family: OpenFamily, skip = Skip.NOTHING): Hint[] {
+export function overwriteHints(family: OpenFamily, user: HsmUserRef, skip = Skip.NOTHING): Hint[] {
   const { alternate, users } = family.settings
   const noCurrent = 'If lockstep asks for the current password, just press Enter:'
   if (alternate) {
@@ -56,10 +56,12 @@ export function overwriteHints(family: OpenFamily, skip = Skip.NOTHING): Hint[] 
       rotation,
     ]
   }
-  const which = users.length > 1 ? "each user's password" : 'the password'
+  // A rotation refuses a password that is in use, so any other user gets a generated one.
+  const others = users.length > 1 ? ' The other users get generated passwords.' : ''
+  const source = users.length > 1 ? `${user.name}=prompt` : 'prompt'
   return [
-    `If you're sure of ${which}, set it as the new one, which also unlocks the user. ${noCurrent}`,
-    family.commandLine('rotate start', '--new-password prompt', ...skip.flags),
+    `If you're sure of the password, set it as the new one, which also unlocks the user.${others} ${noCurrent}`,
+    family.commandLine('rotate start', `--new-password ${source}`, ...skip.flags),
   ]
 }
 

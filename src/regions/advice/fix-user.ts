@@ -185,7 +185,8 @@ function commandsWithPrompt(
   listings: readonly UserListing[],
 ): Hint[] | null {
   const owner = families.find(({ settings }) => hasUserOn(settings, user, listings))
-  if (owner?.settings.ofAdmins) return null
+  // `rotate admin` can't be given a current password.
+  if (owner && owner.settings.repairedBy !== 'repair') return null
   if (owner) return [owner.commandLine(command, promptFlag(owner, user), ...skip.flags)]
   // The suggested `init` wouldn't carry over the family's role or profile.
   const hasIdentity = family?.settings.members.some(({ profile, roleArn }) => profile || roleArn)

@@ -5,7 +5,7 @@ import type { RegionName } from '../../common/ids.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
-import { type Generation, unlessExpired } from '../../state/document.js'
+import { countsAsStopped, type Generation, unlessExpired } from '../../state/document.js'
 import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
 import {
   historyOf,
@@ -39,13 +39,7 @@ export function nextSteps(situation: Situation, need: Need): Hint[] {
   const silent = unansweredRegions(allRegions)
   if (silent.length === family.settings.regions.length)
     return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
-  if (!family.settings.ofAdmins)
-    return [...failoverHints(family, mayBeLost(situation)), ...stepsFor(situation, need)]
-  if (need === 'nothing' || need === 'new-hsms') return []
-  return [
-    "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",
-    family.commandLine('rotate admin'),
-  ]
+  return [...failoverHints(family, mayBeLost(situation)), ...stepsFor(situation, need)]
 }
 
 /** Returns the hints for Regions that may be lost, or none if the family has no other Region. */
@@ -125,8 +119,8 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
  */
 function mayBeLost(situation: Situation): RegionName[] {
   const { allRegions } = situation
-  const isAnyStopped = readableRegions(allRegions).some(
-    ({ state }) => state.document.changing?.stopped,
+  const isAnyStopped = readableRegions(allRegions).some(({ state }) =>
+    countsAsStopped(state.document),
   )
   return isAnyStopped ? awayRegions(situation) : unansweredRegions(allRegions)
 }
@@ -146,7 +140,7 @@ function stopsWorkingRegion(
 ): boolean {
   const running = readableRegions(allRegions).filter(
     ({ clusters, state }) =>
-      clusters.some(({ hsms }) => hsms.length > 0) && !state.document.changing?.stopped,
+      clusters.some(({ hsms }) => hsms.length > 0) && !countsAsStopped(state.document),
   )
   if (generation === undefined) return running.length > 0 && !settings.alternate
   const next = loginsOf(settings, generation)

@@ -1,4 +1,4 @@
-import { formatCluster } from '../../clusters/cluster.js'
+import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
 import { type Hint, LockstepError, type Message, orError } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { type Operator, rerunHints } from '../../common/operator.js'
@@ -10,7 +10,7 @@ import { asksForPassphrase } from '../../family/settings.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
 import { describeMissingOrLocked } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
-import { setRefused, wasRefused } from '../../state/document.js'
+import { addRefusal, forgetRefusal, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { readValidState } from '../region.js'
 import { includesLogin } from '../slots.js'
@@ -20,7 +20,14 @@ import {
   type ClusterWithState,
   readAdminState,
 } from './admin-state.js'
-import { logIn, recordRefusal, refusalMarker, refusedError } from './login.js'
+import {
+  clearRefusal,
+  logIn,
+  recordRefusal,
+  refusalMarker,
+  refusalScopeOf,
+  refusedError,
+} from './login.js'
 
 /** What an admin's login needs to know about a cluster. The cluster needn't belong to a family. */
 interface AdminLoginCluster extends ClusterWithState {
@@ -103,7 +110,7 @@ export class AdminGuard {
   async logInAs(session: HsmSession, cluster: AdminLoginCluster, login: Login): Promise<void> {
     const refusing = await logInEach(this.family.operator, session, cluster.targets, login)
     if (refusing === null) return
-    await recordRefusal(cluster, login, true)
+    await recordRefusal(cluster, login, [refusing])
     throw refusedError(refusing, login)
   }
 
@@ -121,22 +128,20 @@ export class AdminGuard {
   ): Promise<boolean> {
     const { clusterId } = cluster
     const refused = this.family.adminPasswords.refusedOn(clusterId)
-    const isRemembered = wasRefused(adminState.document, clusterId, login)
+    const isRemembered = isRefusedAnywhere(adminState, cluster, login)
     if (includesLogin(refused, login) || (isRemembered && !this.retry && !login.isTyped))
       return false
 
     const refusing = await logInEach(this.family.operator, session, targets, login)
     if (refusing) {
       refused.push(login)
-      if (!isRemembered)
-        await adminState.amend((draft) => setRefused(draft, clusterId, login, true))
+      await amendRefusal(adminState, cluster, login, refusing)
       // The earlier targets accepted this admin. Log out, or the next admin can't log in there.
       if (refusing !== targets[0]) await session.logout()
     } else if (targets.length === cluster.targets.length) {
-      if (isRemembered)
-        await adminState.amend((draft) => setRefused(draft, clusterId, login, false))
+      await amendRefusal(adminState, cluster, login, null)
       // Also clear any refusal that a run without `admin-state` left in the family's own state.
-      await recordAdminRefusal(this.family, cluster, false)
+      await recordAdminLogin(this.family, cluster, null)
     }
     return refusing === null
   }
@@ -163,10 +168,10 @@ export async function sendAdminLogins(
   const refusing = await logInEach(operator, session, targets, login)
   if (refusing) {
     family?.adminPasswords.refusedOn(cluster.clusterId).push(login)
-    if (!isTyped) await recordAdminRefusal(family, cluster, true)
+    if (!isTyped) await recordAdminLogin(family, cluster, refusing)
     throw adminRefusedError(loginScope, cluster, isTyped, refusedError(refusing, login).text)
   }
-  if (targets.length === cluster.targets.length) await recordAdminRefusal(family, cluster, false)
+  if (targets.length === cluster.targets.length) await recordAdminLogin(family, cluster, null)
 }
 
 /**
@@ -185,8 +190,18 @@ async function logInEach(
 }
 
 /** Tells whether the state remembers that a cluster has refused its admin's stored password. */
-export function isAdminRefused({ state, clusterId, admin }: AdminLoginCluster): boolean {
-  return state !== null && wasRefused(state.document, clusterId, refusalMarker(admin))
+export function isAdminRefused(cluster: AdminLoginCluster): boolean {
+  const { state, admin } = cluster
+  return state !== null && isRefusedAnywhere(state, cluster, refusalMarker(admin))
+}
+
+/** One HSM's refusal keeps an admin's password from being tried on the others too. */
+function isRefusedAnywhere(
+  { document }: StoredState,
+  { clusterId, targets }: AdminLoginCluster,
+  login: Login,
+): boolean {
+  return wasRefused(document, { clusterId, hsmIds: hsmIdsOf(targets) }, login)
 }
 
 /** Returns the message for a cluster that refused an earlier login of its admin. */
@@ -246,21 +261,22 @@ function noAdminError(family: OpenFamily, cluster: AdminLoginCluster): LockstepE
  * Records in the state whether a cluster refuses its admin. Also updates the states of the other
  * families that share the admin. Otherwise each family would try the wrong password once, and those
  * failed logins together could lock the admin.
+ * @param refusing the target that has refused, or null if the whole cluster has accepted the admin
  */
-async function recordAdminRefusal(
+async function recordAdminLogin(
   family: OpenFamily | null,
   cluster: AdminLoginCluster,
-  isRefused: boolean,
+  refusing: Target | null,
 ): Promise<void> {
-  if (!isRefused && !isAdminRefused(cluster)) return
-  const { clusterId, region, admin } = cluster
-  const marker = refusalMarker(admin)
-  await recordRefusal(cluster, marker, isRefused)
+  const marker = refusalMarker(cluster.admin)
+  const { state, clusterId } = cluster
+  if (refusing) await recordRefusal(cluster, marker, [refusing])
+  else if (state && wasRefused(state.document, { clusterId }, marker))
+    await clearRefusal(cluster, marker)
+  else return
 
   async function tell(other: OpenFamily): Promise<void> {
-    const state = await readValidState(other, region)
-    if (wasRefused(state.document, clusterId, marker) !== isRefused)
-      await state.amend((draft) => setRefused(draft, clusterId, marker, isRefused))
+    await amendRefusal(await readValidState(other, cluster.region), cluster, marker, refusing)
   }
   // Skip families whose state needs a passphrase, since nobody expects a prompt for another family.
   // Ignore errors too, since this run may have no access to another family's state.
@@ -268,4 +284,19 @@ async function recordAdminRefusal(
     ({ settings }) => !asksForPassphrase(settings),
   )
   await Promise.all(others.map((other) => orError(tell(other))))
+}
+
+/**
+ * Records or clears a refusal in a state whose lease another run may have. Writes nothing if the
+ * state agrees already.
+ */
+async function amendRefusal(
+  state: StoredState,
+  { clusterId }: AdminLoginCluster,
+  login: Login,
+  refusing: Target | null,
+): Promise<void> {
+  const scope = refusing ? refusalScopeOf(clusterId, [refusing]) : { clusterId }
+  if (wasRefused(state.document, scope, login) === (refusing !== null)) return
+  await state.amend((draft) => (refusing ? addRefusal : forgetRefusal)(draft, scope, login))
 }

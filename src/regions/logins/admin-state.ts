@@ -54,7 +54,7 @@ export async function readAdminState(
   cluster: ClusterWithState,
 ): Promise<StoredState | null> {
   if (family.admins === null) return null
-  if (family.settings.ofAdmins) return cluster.state
+  if (family.settings.stateName === 'admin-state') return cluster.state
   try {
     const state = await readState(family.admins, cluster.region)
     await state.requireWritable()

@@ -7,12 +7,12 @@ import type { OpenFamily } from '../../family/family.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { locationOf, type Target } from '../../hsm/target.js'
-import { setRefused, wasRefusedBy } from '../../state/document.js'
+import { wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesLogin } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
 import { AdminGuard } from './admin-guard.js'
-import { logIn, recordRefusal, refusedError } from './login.js'
+import { clearRefusal, logIn, recordRefusal, refusedError } from './login.js'
 
 /**
  * A cluster with the state that records its refusals. Without a state, nothing prevents repeated
@@ -78,17 +78,23 @@ export class LoginGuard {
 
     const isAllowed = this.retry || includesLogin(this.typed, login)
     const toTry = cluster.targets.filter(
-      (target) => isAllowed || !state || !wasRefusedBy(state.document, locationOf(target), login),
+      (target) => isAllowed || !state || !wasRefused(state.document, locationOf(target), login),
     )
     const accepted: Target[] = []
     const refused: Target[] = []
-    for (const target of toTry) {
-      if (await this.verifyLogin(cluster, target, login)) accepted.push(target)
-      else refused.push(target)
+    for (const [index, target] of toTry.entries()) {
+      if (await this.#logInAndOut(cluster, target, login)) {
+        accepted.push(target)
+      } else {
+        refused.push(target)
+        // The remaining HSMs will probably refuse too. Include them, and take those out afterward
+        // that haven't, so that a large cluster doesn't use up the versions of the state's secret.
+        await recordRefusal(cluster, login, toTry.slice(index))
+      }
     }
     const result = { works: accepted.length === cluster.targets.length, accepted, refused }
-    if (result.works) await recordRefusal(cluster, login, false)
-    else await recordAcceptingTargets(cluster, login, accepted)
+    if (result.works) await clearRefusal(cluster, login)
+    else if (accepted.length > 0) await clearRefusal(cluster, login, accepted)
     if (toTry.length > 0) this.#results.push({ clusterId, login, result })
     return result
   }
@@ -98,12 +104,17 @@ export class LoginGuard {
    * earlier refusals, so use it only for a password that was just set or accepted.
    */
   async verifyLogin(cluster: GuardedCluster, target: Target, login: Login): Promise<boolean> {
+    const isAccepted = await this.#logInAndOut(cluster, target, login)
+    if (!isAccepted) await recordRefusal(cluster, login, [target])
+    return isAccepted
+  }
+
+  async #logInAndOut(cluster: GuardedCluster, target: Target, login: Login): Promise<boolean> {
     const session = await this.sessions.get('user', cluster.targets)
     const isAccepted = await logIn(this.family.operator, session, target, login)
     // Don't wait for the logout here, because applications may be stopped and waiting. Only a write
     // needs to wait, in `awaitLogout`. If the logout fails, the whole session fails too.
     if (isAccepted) this.#logouts.set(cluster.clusterId, orError(session.logout()))
-    else await recordRefusingTarget(cluster, login, target)
     return isAccepted
   }
 
@@ -129,38 +140,11 @@ export class LoginGuard {
     const session = await this.sessions.get('user', cluster.targets)
     if (!session.listKeys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
     if (!(await logIn(this.family.operator, session, target, login))) {
-      await recordRefusingTarget(cluster, login, target)
+      await recordRefusal(cluster, login, [target])
       throw refusedError(target, login)
     }
     const keys = await session.listKeys(target)
     await session.logout()
     return keys
   }
-}
-
-/** Writes a target's refusal to the state, where it counts for the whole cluster. */
-async function recordRefusingTarget(
-  { state, clusterId }: GuardedCluster,
-  login: Login,
-  target: Target,
-): Promise<void> {
-  if (state === null || wasRefusedBy(state.document, locationOf(target), login)) return
-  await state.update((draft) => setRefused(draft, clusterId, login, true))
-}
-
-/**
- * Records that these targets accepted a password that the rest of their cluster refused. Without
- * this record, a repair after a check couldn't tell the one bad HSM from the good HSMs, and would
- * have to stop the applications on all of them.
- */
-async function recordAcceptingTargets(
-  { state, clusterId }: GuardedCluster,
-  login: Login,
-  accepted: readonly Target[],
-): Promise<void> {
-  const locations = accepted.map(locationOf)
-  if (state === null || !locations.some((where) => wasRefusedBy(state.document, where, login)))
-    return
-  const hsmIds = locations.flatMap((where) => where.hsmIds)
-  await state.update((draft) => setRefused(draft, clusterId, login, true, hsmIds))
 }

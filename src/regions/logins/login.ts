@@ -1,5 +1,5 @@
 // The building blocks of `LoginGuard` and `AdminGuard`: sending a login, and recording a refusal.
-import { formatCluster } from '../../clusters/cluster.js'
+import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
 import { LockstepError, Message, Quotation, throwIfInterrupted } from '../../common/errors.js'
 import { formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
@@ -8,8 +8,14 @@ import type { Login } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 import { asksForPassphrase, type FamilySettings, type Member } from '../../family/settings.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
-import { formatLocation, formatTarget, locationOf, type Target } from '../../hsm/target.js'
-import { setRefused, wasRefused } from '../../state/document.js'
+import {
+  formatLocation,
+  formatTarget,
+  isCluster,
+  locationOf,
+  type Target,
+} from '../../hsm/target.js'
+import { addRefusal, forgetRefusal, type RefusalScope, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 
 /**
@@ -80,15 +86,38 @@ export function noKeysError(user: string, cluster: Member): LockstepError {
   ])
 }
 
-/**
- * Records or clears a cluster's refusal of a password. Writes nothing if the state already agrees,
- * or if there is no state.
- */
+/** A cluster, with the state that records its refusals, if there is one. */
+interface RecordingCluster {
+  readonly clusterId: ClusterId
+  readonly state: StoredState | null
+}
+
+/** Returns what a refusal by these targets of one cluster counts for. */
+export function refusalScopeOf(clusterId: ClusterId, targets: readonly Target[]): RefusalScope {
+  return targets.some(isCluster) ? { clusterId } : { clusterId, hsmIds: hsmIdsOf(targets) }
+}
+
+/** Records that these targets refuse a password. Writes nothing if the state says so already. */
 export async function recordRefusal(
-  { state, clusterId }: { state: StoredState | null; clusterId: ClusterId },
+  { state, clusterId }: RecordingCluster,
   login: Login,
-  isRefused: boolean,
+  targets: readonly Target[],
 ): Promise<void> {
-  if (state === null || wasRefused(state.document, clusterId, login) === isRefused) return
-  await state.update((draft) => setRefused(draft, clusterId, login, isRefused))
+  if (state === null) return
+  if (targets.every((target) => wasRefused(state.document, locationOf(target), login))) return
+  await state.update((draft) => addRefusal(draft, refusalScopeOf(clusterId, targets), login))
+}
+
+/**
+ * Clears a cluster's refusal of a password. Writes nothing if the state has none.
+ * @param targets clears it only for these
+ */
+export async function clearRefusal(
+  { state, clusterId }: RecordingCluster,
+  login: Login,
+  targets?: readonly Target[],
+): Promise<void> {
+  const scope = { clusterId, hsmIds: targets && hsmIdsOf(targets) }
+  if (state === null || !wasRefused(state.document, scope, login)) return
+  await state.update((draft) => forgetRefusal(draft, scope, login))
 }

@@ -55,7 +55,7 @@ export async function readSecret({ secret, slot, format }: NamedSecret): Promise
 /** Lists the secrets that a Region's passwords are published to, without reading them. */
 export function secretsOf(family: OpenFamily, region: RegionName): NamedSecret[] {
   const { settings, aws } = family
-  if (settings.ofAdmins)
+  if (settings.publishesTo === 'admin-password')
     return adminSecretsOf(family, region).map((found) => ({ ...found, slot: [settings.users[0]] }))
   const pattern = secretIn(settings, region)
   if (pattern === undefined) return []

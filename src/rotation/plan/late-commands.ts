@@ -3,10 +3,11 @@
 // until when that is possible, and which generation the command would set.
 import { isoTime } from '../../common/clock.js'
 import type { Login } from '../../common/password.js'
-import type { FamilySettings } from '../../family/settings.js'
+import type { OpenFamily } from '../../family/family.js'
 import { includesLogins, loginsOf } from '../../regions/slots.js'
 import { type RegionState, unlessExpired } from '../../state/document.js'
 import { generationById } from '../../state/history.js'
+import type { ChangeRules } from '../change-rules.js'
 
 /**
  * Added to the response timeout. It covers the age of a lease's confirmation (5 s), a stale read
@@ -53,11 +54,12 @@ export function inFlightOnTaking(
  * this run sets nothing there.
  */
 export function safeFrom(
-  settings: FamilySettings,
+  { family, rules }: { readonly family: OpenFamily; readonly rules: ChangeRules },
   state: RegionState,
   logins: readonly Login[],
 ): number {
   if (state.inFlight === null || logins.length === 0) return 0
-  const late = loginsOf(settings, generationById(state, state.inFlight.generation))
-  return late.length > 0 && includesLogins(logins, late) ? 0 : Date.parse(state.inFlight.until)
+  const late = loginsOf(family.settings, generationById(state, state.inFlight.generation))
+  const isHarmless = late.length > 0 && includesLogins(logins, late) && !rules.awaitsAllLateCommands
+  return isHarmless ? 0 : Date.parse(state.inFlight.until)
 }

@@ -11,10 +11,16 @@ import { formatTarget } from '../../hsm/target.js'
 import { historyOf, readableRegions, servedLogins } from '../../regions/region.js'
 import { includesLogins, loginsOf } from '../../regions/slots.js'
 import { unlessExpired } from '../../state/document.js'
-import { awaitsJob, generationWith, isUnfinished, wantedGeneration } from '../../state/history.js'
+import {
+  generationById,
+  isUnfinished,
+  unfinishedKind,
+  wantedGeneration,
+} from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { isStopped } from '../region-condition.js'
-import { inFlightOnTaking, safeFrom } from './late-commands.js'
+import { storedHistory } from '../situation.js'
+import { safeFrom } from './late-commands.js'
 import {
   expectedStages,
   outdatedSecrets,
@@ -27,10 +33,10 @@ import { bakeTimeOf, namesOf } from './stages.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
-  const { family, request, regions, obstacle } = plan
+  const { family, kind, request, regions, obstacle } = plan
   const { settings, clock } = family
   const [first] = readableRegions(plan.allRegions)
-  const logins = [plan, ...regions].flatMap(({ expected }) => expected)
+  const logins = [...plan.expected.byRegion.values()].flatMap((one) => loginsOf(settings, one))
   const users = logins.length > 0 ? logins.map(({ user }) => user) : settings.users
   const holders = regions.flatMap(
     ({ region }) => unlessExpired(region.state.document.lease, clock.now())?.holder ?? [],
@@ -38,22 +44,20 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   const stages = obstacle ? [] : expectedStages(plan)
   return {
     family: settings.name,
-    action: request.action,
-    ofAdmins: settings.ofAdmins ?? false,
+    kind: kind.name,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     utility: plan.sessions.client.utility,
     users: [...new Set(users.map(formatUser))],
     password: describePassword(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
-    isFailback: request.isFailback ?? false,
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
-    bakeTimeMs: bakeTimeOf(settings, request),
+    bakeTimeMs: bakeTimeOf(settings, kind.rules),
     pauseBefore: request.pauseBefore ?? null,
-    restart: request.restart ?? false,
+    restartsAll: kind.rules.stops === 'all',
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
     takesOver: [...new Set(holders)].map((holder) => foreignText(holder)),
     obstacle,
@@ -70,11 +74,11 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   return stops.length > 0 && down.length > 0 ? { stops, down } : null
 }
 
-function describePassword({ request, allRegions, expected }: Plan): PlanSummary['password'] {
-  if (request.action === 'rotate') return 'new'
-  if (request.action === 'failover') return 'served'
-  const generation = generationWith(historyOf(readableRegions(allRegions)), expected)
-  return generation && expected.length > 0 ? { createdAt: generation.createdAt } : 'current'
+function describePassword({ kind, allRegions, expected }: Plan): PlanSummary['password'] {
+  if (kind.rules.password !== 'stored') return kind.rules.password
+  const [chosen] = expected.byRegion.values()
+  const stored = generationById(historyOf(readableRegions(allRegions)), chosen?.id)
+  return stored ? { createdAt: stored.createdAt } : 'current'
 }
 
 /** Returns the kind of the unfinished change that this plan finishes, or null if there is none. */
@@ -86,7 +90,7 @@ function unfinishedChangeKind(
     const wanted = loginsOf(family.settings, wantedGeneration(state.document))
     return isUnfinished(state.document) && includesLogins(wanted, expected)
   })
-  return finished?.region.state.document.decisions.at(-1)?.kind ?? null
+  return finished ? unfinishedKind(finished.region.state.document) : null
 }
 
 function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
@@ -127,7 +131,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
   const hasQuorum = listings.some(({ requiredSigners }) =>
     requiredSigners.some(({ kind }) => kind === 'quorum'),
   )
-  if (hasQuorum || !plan.rules.copiesUsers) return [setPassword]
+  if (hasQuorum || !plan.kind.Writer.copiesUsers) return [setPassword]
   if (!isFirst) return [copyUser]
   return listings.length > 1 ? [setPassword, copyUser] : [setPassword]
 }
@@ -135,59 +139,31 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 /** @param changed the Regions of all stages */
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
-    ...notesOnRepetition(plan),
-    ...notesOnJob(plan),
+    ...plan.kind.notes(plan, plan.standIns),
     ...notesOnWait(plan),
-    ...plan.rules.notesOnRollback(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
     ...notesOnSigners(changed),
   ]
 }
 
-/** Warns of a resume that has nothing to resume, or a rollback that was already done. */
-function notesOnRepetition({ request, allRegions }: Plan): string[] {
-  const regions = readableRegions(allRegions)
-  if (regions.some(({ state }) => isUnfinished(state.document))) return []
-  if (request.isResume) return ['There is no unfinished change to resume, so this is a repair.']
-  if (request.action === 'rollback' && historyOf(regions).decisions.at(-1)?.kind === 'rollback')
-    return [
-      'You have already rolled back. This sets the same password again, and goes no further back.',
-    ]
-  return []
-}
-
-/** Explains why a failover takes over although no other run has a lease. */
-function notesOnJob({ request, regions }: Plan): string[] {
-  const wouldResume = regions.some(({ region }) => awaitsJob(region.state.document))
-  if (request.action !== 'failover' || !wouldResume) return []
-  return [
-    "A scheduled rotation is unfinished. From now on, no job resumes it, so it can't stop a Region that has your traffic.",
-  ]
-}
-
-function notesOnWait({ family, request, rules, regions, sessions }: Plan): string[] {
-  const { settings, clock } = family
-  const now = clock.now()
-  const wanted = loginsOf(
-    settings,
-    wantedGeneration(historyOf(regions.map(({ region }) => region))),
-  )
+function notesOnWait(plan: Plan): string[] {
+  const { family, request, regions } = plan
+  const { rules } = plan.kind
+  const now = family.clock.now()
+  const wanted = loginsOf(family.settings, wantedGeneration(storedHistory(plan)))
   const waits = regions.map(({ region, expected }) => {
-    const { document } = region.state
-    const inFlight = inFlightOnTaking(document, now, sessions.client.responseTimeoutMs)
-    const taken = { ...document, inFlight }
+    const taken = { ...region.state.document, inFlight: plan.inFlight.get(region.name) ?? null }
     return {
       region: region.name,
-      ms: safeFrom(settings, taken, expected) - now,
-      resumeMs: safeFrom(settings, taken, wanted) - now,
+      ms: safeFrom({ family, rules }, taken, expected) - now,
+      resumeMs: safeFrom({ family, rules }, taken, wanted) - now,
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)
   if (where.length === 0) return []
   const duration = formatDuration(Math.max(...waits.map(({ ms }) => ms)))
   const note = `lockstep first waits ${duration}, because a command of an earlier run may still reach ${formatList(where)}.`
-  const canResume =
-    !rules.finishesByRepeating && regions.some(({ region }) => region.state.document.changing)
+  const canResume = regions.some(({ region }) => region.state.document.changing)
   if (!canResume || waits.some(({ resumeMs }) => resumeMs > 0)) return [note]
   const resume = family.commandLine('rotate resume', ...request.skip.flags)
   return [`${note} "${resume}" would finish that run's change without waiting.`]

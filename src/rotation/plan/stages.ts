@@ -4,6 +4,7 @@ import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { servedLogins } from '../../regions/region.js'
 import type { ChangeRequest } from '../change.js'
+import type { ChangeRules } from '../change-rules.js'
 import { type ListedRegion, refusesAnywhere } from '../region-condition.js'
 
 /**
@@ -13,7 +14,7 @@ import { type ListedRegion, refusesAnywhere } from '../region-condition.js'
  */
 export function stagesOf<T extends ListedRegion>(
   settings: FamilySettings,
-  { action }: ChangeRequest,
+  rules: ChangeRules,
   regions: readonly T[],
 ): T[][] {
   function conditionOf(listed: T): 'stopped' | 'troubled' | 'working' {
@@ -24,7 +25,7 @@ export function stagesOf<T extends ListedRegion>(
   }
 
   if (regions.length === 0) return []
-  if (action === 'failover' || !isStaged(settings)) return [[...regions]]
+  if (!rules.isStaged || !hasStages(settings)) return [[...regions]]
   const usual = usualStages(settings, regions)
   return [
     regions.filter((one) => conditionOf(one) === 'stopped'),
@@ -60,7 +61,7 @@ export function namesOf(stage: readonly Pick<ListedRegion, 'region'>[]): RegionN
  * Tells whether the Regions change one stage at a time. Without `secret`, all Regions may get their
  * password from one place, so they change together unless `stages` is set.
  */
-export function isStaged({ secret, stages }: FamilySettings): boolean {
+export function hasStages({ secret, stages }: FamilySettings): boolean {
   return secret !== undefined || stages !== undefined
 }
 
@@ -81,10 +82,7 @@ function usualStages<T extends ListedRegion>(
   ]
 }
 
-/**
- * Returns how many milliseconds a change waits after each stage. Rollbacks and failovers are
- * urgent, so they don't wait.
- */
-export function bakeTimeOf(settings: FamilySettings, { action }: ChangeRequest): number {
-  return action === 'rollback' || action === 'failover' ? 0 : settings.bakeTimeMs
+/** Returns how many milliseconds a change waits after each stage. */
+export function bakeTimeOf(settings: FamilySettings, rules: ChangeRules): number {
+  return rules.bakes ? settings.bakeTimeMs : 0
 }

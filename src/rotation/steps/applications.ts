@@ -5,11 +5,11 @@ import type { HookName } from '../../family/settings.js'
 import { namesOf } from '../plan/stages.js'
 import { isStopped, wasStopped } from '../region-condition.js'
 import { logInAgain } from './contact.js'
-import type { RegionGoal } from './decide.js'
+import type { RegionGoal } from './goal.js'
 import { noteKeyless } from './keys.js'
 import { publish } from './publish.js'
 import { recordRestart } from './records.js'
-import { inEachRegion, inStep, isChanged, type Stage } from './run.js'
+import { inEachRegion, inStep, isChanged, type StageRun } from './run.js'
 
 /**
  * Runs `before-change` in turn for those of these Regions that are marked as stopped.
@@ -17,21 +17,21 @@ import { inEachRegion, inStep, isChanged, type Stage } from './run.js'
  * @throws {LockstepError} at the first Region for which it fails
  */
 export async function stopApplications(
-  stage: Stage,
+  stage: StageRun,
   goals: readonly RegionGoal[],
 ): Promise<boolean> {
-  const { family, request } = stage
+  const { family, rules } = stage
   const toStop = family.settings.hooks['before-change'] ? goals.filter(isStopped) : []
   for (const goal of toStop) {
     const error = await orError(runHook(stage, 'before-change', goal))
     if (error === undefined) continue
     // Ctrl-C reaches the hook too, and then nothing is wrong with the hook.
     if (error.code === 'HOOK_FAILED') throwIfInterrupted(family.operator.signal)
-    // The hook may need the lost Region, for example to move the traffic there. That must not keep
-    // a failover from starting applications that are stopped already.
-    const isNeedless = request.action === 'failover' && wasStopped(goal)
+    // The hook may need a lost Region, for example to move the traffic there. That must not keep
+    // applications from starting that are stopped already.
+    const isNeedless = rules.onlyRestoresService && wasStopped(goal)
     if (!isNeedless || error.code !== 'HOOK_FAILED') throw error
-    const message = `${error.text.headline}. The applications there were stopped already, so the failover goes on.`
+    const message = `${error.text.headline}. The applications there were stopped already, so lockstep goes on.`
     family.operator.report({ type: 'warning', message })
   }
   return toStop.length > 0
@@ -42,7 +42,7 @@ export async function stopApplications(
  * applications, and logs in again. It doesn't throw, but adds each Region's error to `failures`.
  * @param toPublish the Regions whose secrets may need a write
  */
-export async function startApplications(stage: Stage, toPublish = stage.goals): Promise<void> {
+export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
   const { goals, rules, progress } = stage
   await inEachRegion(stage, toPublish, { step: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
@@ -63,7 +63,7 @@ export async function startApplications(stage: Stage, toPublish = stage.goals): 
   })
 }
 
-async function restart(stage: Stage, goal: RegionGoal): Promise<void> {
+async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { family, progress } = stage
   const region = goal.region.name
   // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
@@ -80,7 +80,7 @@ async function restart(stage: Stage, goal: RegionGoal): Promise<void> {
   await recordRestart(stage, goal)
 }
 
-async function runHook(stage: Stage, name: HookName, goal: RegionGoal): Promise<void> {
+async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promise<void> {
   const { family, leases } = stage
   if (family.settings.hooks[name] === undefined) return
   const region = goal.region.name

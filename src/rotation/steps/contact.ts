@@ -7,8 +7,8 @@ import { HsmFailure } from '../../hsm/hsm-client.js'
 import { servedLogins } from '../../regions/region.js'
 import { namesOf } from '../plan/stages.js'
 import { isStopped, refusesAnywhere } from '../region-condition.js'
-import type { RegionGoal } from './decide.js'
-import { inStep, type Run, type Stage } from './run.js'
+import type { RegionGoal } from './goal.js'
+import { inStep, type Run, type StageRun } from './run.js'
 import { listActiveClusters } from './set.js'
 import { waitFor } from './waits.js'
 
@@ -53,7 +53,7 @@ export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]
  * while this run has the leases, so the run itself looks every minute for a locked user, in the
  * Regions of this stage and of the earlier ones.
  */
-export function bake(stage: Stage, limitMs: number): Promise<void> {
+export function bake(stage: StageRun, limitMs: number): Promise<void> {
   const { family, goals, sessions, leases, progress } = stage
   const end = family.clock.now() + limitMs
   async function watch(): Promise<boolean> {
@@ -73,7 +73,7 @@ export function bake(stage: Stage, limitMs: number): Promise<void> {
 }
 
 /** Logs in again, but lets a Region pass that doesn't answer just now. */
-async function requireUnlocked(stage: Stage, goal: RegionGoal): Promise<void> {
+async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
   // A run that has taken over may have set another password, and the login would count as failed.
   const unconfirmed = await orError(stage.leases.confirm([goal.region.name]))
   if (unconfirmed?.code === 'IN_USE') throw unconfirmed
@@ -87,7 +87,7 @@ async function requireUnlocked(stage: Stage, goal: RegionGoal): Promise<void> {
  * against the stage's Regions, and against the Region that it names, which with `syncUser` may be
  * that of the source.
  */
-export function noteFailure({ goals, leases, progress }: Stage, error: unknown): void {
+export function noteFailure({ goals, leases, progress }: StageRun, error: unknown): void {
   if (!(error instanceof LockstepError)) return
   if (!hasCode(error, ...NO_ANSWER) && !leases.expectsLateWrite) return
   const named = error instanceof HsmFailure ? [error.where.region] : []

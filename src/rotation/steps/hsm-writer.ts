@@ -22,9 +22,10 @@ import { refusedError } from '../../regions/logins/login.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogin } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
-import { type RegionState, setUserRecord, userRecord, wasRefusedBy } from '../../state/document.js'
+import { type RegionState, setUserRecord, userRecord } from '../../state/document.js'
 import { wasVerified } from '../../state/history.js'
-import type { RegionGoal } from './decide.js'
+import { wasRefused } from '../../state/refusals.js'
+import type { RegionGoal } from './goal.js'
 import type { Leases } from './leases.js'
 import { waitFor } from './waits.js'
 
@@ -51,6 +52,9 @@ type Failure = Exclude<CommandResult, { kind: 'done' }>
 
 /** Sets passwords on HSMs, and verifies each by a login. The methods throw `LockstepError`. */
 export class HsmWriter {
+  /** Whether this writer copies a user from a verified HSM, if the utility can. */
+  static readonly copiesUsers: boolean = true
+
   readonly #verifiedAt = new Map<HsmId, number>()
   readonly #approvedBy = new Map<TargetId, string[]>()
   readonly #sent = new Set<string>()
@@ -150,7 +154,7 @@ export class HsmWriter {
     for (const target of cluster.targets) {
       for (const login of this.goalOf(cluster).logins) {
         // An undo leaves a target alone that got no write, even if it has refused this password.
-        const isRefused = wasRefusedBy(cluster.state.document, locationOf(target), login)
+        const isRefused = wasRefused(cluster.state.document, locationOf(target), login)
         if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, login)
         if (await this.guard.verifyLogin(cluster, target, login)) continue
         this.#forgetVerified(cluster)
@@ -217,7 +221,7 @@ export class HsmWriter {
   async #hasAlready(subject: Omit<Write, 'session'>): Promise<boolean> {
     const { cluster, target, login } = subject
     if (!this.goalOf(cluster).needsOnlyLogin(target, login)) return false
-    if (wasRefusedBy(cluster.state.document, locationOf(target), login)) return false
+    if (wasRefused(cluster.state.document, locationOf(target), login)) return false
     return this.#verify(subject, 'verified')
   }
 
@@ -303,7 +307,7 @@ export class HsmWriter {
    */
   #isLikelyThere({ cluster, target, login }: Write): boolean {
     const { served, before } = this.goalOf(cluster)
-    if (wasRefusedBy(cluster.state.document, locationOf(target), login)) return false
+    if (wasRefused(cluster.state.document, locationOf(target), login)) return false
     return includesLogin(served, login) || wasVerified(before, cluster.clusterId, login)
   }
 

@@ -11,8 +11,8 @@ import type { TokenKey } from '../../hsm/hsm-client.js'
 import { noKeysError } from '../../regions/logins/login.js'
 import { loginsOf } from '../../regions/slots.js'
 import { generationById } from '../../state/history.js'
-import type { RegionGoal } from './decide.js'
-import type { Stage } from './run.js'
+import type { RegionGoal } from './goal.js'
+import type { StageRun } from './run.js'
 
 const SHOWN_COMMANDS = 10
 
@@ -22,7 +22,7 @@ const SHOWN_COMMANDS = 10
  * can't block it.
  * @throws {LockstepError} `KEYS_MISSING`
  */
-export async function requireSameKeys(stage: Stage): Promise<void> {
+export async function requireSameKeys(stage: StageRun): Promise<void> {
   const { family, history, goals } = stage
   const last = history.decisions.at(-1)
   if (!family.settings.alternate || last?.kind === 'rollback') return
@@ -37,7 +37,7 @@ export async function requireSameKeys(stage: Stage): Promise<void> {
  * key at all. The run goes on.
  */
 export async function noteKeyless(
-  { family, writer, progress }: Stage,
+  { family, writer, progress }: StageRun,
   { region, clusters, logins }: RegionGoal,
 ): Promise<void> {
   if (!family.settings.alternate) return
@@ -51,7 +51,7 @@ export async function noteKeyless(
 }
 
 async function compareKeys(
-  { guard, writer }: Stage,
+  { guard, writer }: StageRun,
   goal: RegionGoal,
   served: Login | undefined,
 ): Promise<void> {

@@ -4,15 +4,16 @@ import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { ServedSecret } from '../../regions/secrets/served-secret.js'
 import { includesLogins, loginFor } from '../../regions/slots.js'
-import type { RegionGoal } from './decide.js'
-import type { Stage } from './run.js'
+import type { RegionGoal } from './goal.js'
+import { changingTo } from './records.js'
+import type { StageRun } from './run.js'
 import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000
 const POLL_MS = 500
 
 /** Writes the passwords that were set in a Region to its applications' secrets. */
-export async function publish(stage: Stage, goal: RegionGoal): Promise<void> {
+export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { region, generation, logins, served } = goal
   // Another tool may have edited a secret's other keys since the run began.
   await waitForAll(region.secrets.map((secret) => secret.refresh()))
@@ -23,14 +24,14 @@ export async function publish(stage: Stage, goal: RegionGoal): Promise<void> {
   // run restart the applications. Admins have no applications to restart.
   await region.state.update((draft) => {
     draft.serving = generation.id
-    draft.changing = { generation: generation.id, stopped: stage.rules.hasApplications }
+    draft.changing = changingTo(goal, { stopped: stage.rules.hasApplications })
   })
   stage.progress.running.delete(region.name)
   await waitForAll(outdated.map((secret) => publishSecret(stage, secret, logins)))
 }
 
 async function publishSecret(
-  { family, leases }: Stage,
+  { family, leases }: StageRun,
   served: ServedSecret,
   logins: readonly Login[],
 ): Promise<void> {

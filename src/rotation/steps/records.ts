@@ -6,7 +6,7 @@ import { hsmIdsOf } from '../../clusters/cluster.js'
 import { isoTime } from '../../common/clock.js'
 import { type LockstepError, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { type RegionState, setRefused, setUserRecord } from '../../state/document.js'
+import { type Changing, type RegionState, setUserRecord } from '../../state/document.js'
 import {
   generationWith,
   hasLogin,
@@ -16,8 +16,9 @@ import {
   pruneHistory,
   wantedGeneration,
 } from '../../state/history.js'
-import type { RegionGoal } from './decide.js'
-import type { Run, Stage } from './run.js'
+import { forgetRefusal } from '../../state/refusals.js'
+import type { RegionGoal } from './goal.js'
+import type { Run, StageRun } from './run.js'
 
 /**
  * Writes the decision to the Regions of the later stages, which makes them pending. Otherwise they
@@ -35,7 +36,7 @@ export async function recordDecision(run: Run): Promise<void> {
  * Writes the decision and `changing` to the stage's states, and marks the passwords that will be
  * set as unknown.
  */
-export function recordBegin(stage: Stage): Promise<void> {
+export function recordBegin(stage: StageRun): Promise<void> {
   return updateEach(stage.goals, (draft, goal) => beginChange(draft, stage, goal))
 }
 
@@ -43,8 +44,8 @@ export function recordBegin(stage: Stage): Promise<void> {
  * Records that these Regions' applications, which were left running at first, are about to stop.
  */
 export function recordStop(goals: readonly RegionGoal[]): Promise<void> {
-  return updateEach(goals, (draft, { generation }) => {
-    draft.changing = { generation: generation.id, stopped: true }
+  return updateEach(goals, (draft, goal) => {
+    draft.changing = changingTo(goal, { stopped: true })
   })
 }
 
@@ -52,16 +53,16 @@ export function recordStop(goals: readonly RegionGoal[]): Promise<void> {
  * Records that `after-change` has run, and which clusters were verified. The Region then no longer
  * counts as stopped, so a failover leaves it alone.
  */
-export function recordRestart(stage: Stage, goal: RegionGoal): Promise<void> {
+export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
   return goal.region.state.update((draft) => {
     markVerified(draft, stage, goal)
     draft.serving = goal.generation.id
-    draft.changing = { generation: goal.generation.id, stopped: false }
+    draft.changing = changingTo(goal, { stopped: false })
   })
 }
 
 /** Writes what was seen in these Regions, and ends the change there. */
-export function recordEnd(stage: Stage, goals: readonly RegionGoal[]): Promise<void> {
+export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
   return updateEach(goals, (draft, goal) => {
     markVerified(draft, stage, goal)
     draft.serving = goal.generation.id
@@ -97,6 +98,11 @@ export function recordRelease(
   })
 }
 
+/** Returns the state's `changing` for a Region that is on its way to a goal. */
+export function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
+  return { kind: goal.changingKind, generation: goal.generation.id, stopped }
+}
+
 async function updateEach(
   goals: readonly RegionGoal[],
   change: (draft: RegionState, goal: RegionGoal) => void,
@@ -115,7 +121,7 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   storeDecision(draft, run, goal)
   if (goal.served.every((login) => hasLogin(firstAdopted, login)))
     draft.serving ??= firstAdopted?.id ?? null
-  draft.changing = { generation: goal.generation.id, stopped: goal.stops }
+  draft.changing = changingTo(goal, { stopped: goal.stops })
   // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
   // return to a user whose applications are still logged in, and so block a write.
   for (const { clusterId, login } of goal.accepted) {
@@ -125,7 +131,7 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   writer.markUnknown(draft, goal)
 }
 
-function markVerified(draft: RegionState, { writer, history }: Stage, goal: RegionGoal): void {
+function markVerified(draft: RegionState, { writer, history }: StageRun, goal: RegionGoal): void {
   const generation = goal.generation.id
   // Forget all refusals only if the wanted generation was set. After an undo, the new password's
   // refusals must stay, or each further run could add a failed login.
@@ -133,7 +139,7 @@ function markVerified(draft: RegionState, { writer, history }: Stage, goal: Regi
   for (const { clusterId, targets, isWhole } of goal.clusters) {
     const verifiedAt = writer.verifiedAt(targets)
     if (verifiedAt === null) continue
-    for (const login of goal.logins) setRefused(draft, clusterId, login, false)
+    for (const login of goal.logins) forgetRefusal(draft, { clusterId }, login)
     // A skipped HSM may have any password, so its cluster stays unknown.
     if (!isWhole) continue
     for (const { user } of goal.logins) {

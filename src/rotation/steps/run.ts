@@ -3,21 +3,24 @@ import type { RegionName } from '../../common/ids.js'
 import type { StepScope } from '../../common/operator.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogins } from '../../regions/slots.js'
+import type { ChangeRules } from '../change-rules.js'
 import type { Plan } from '../plan/plan.js'
 import { namesOf } from '../plan/stages.js'
 import { isStopped, type ListedRegion } from '../region-condition.js'
-import type { DecidedChange, RegionGoal } from './decide.js'
+import type { DecidedChange } from './decide.js'
+import type { RegionGoal } from './goal.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
 
 /**
- * A change that is under way, with everything that its steps share. It lacks the plan's `expected`
- * and `current` passwords, which may be stand-ins: a step takes its passwords from its goals.
+ * A change that is under way, with everything that its steps share. It lacks the plan's
+ * passwords, which may be stand-ins: a step takes its passwords from its goals.
  */
 export interface Run
-  extends Pick<Plan, 'family' | 'request' | 'rules' | 'sessions'>,
+  extends Pick<Plan, 'family' | 'request' | 'sessions'>,
     Pick<DecidedChange, 'history' | 'firstAdopted'> {
-  /** All Regions of the plan, also those that a failover or failback leaves alone. */
+  readonly rules: ChangeRules
+  /** All Regions of the plan, also those that the change leaves alone. */
   readonly regions: readonly ListedRegion[]
   readonly leases: Leases
   readonly guard: LoginGuard
@@ -30,7 +33,7 @@ export interface Run
 /** What has happened in a run so far. */
 interface RunProgress {
   /** For each Region, the stage or undo that has begun there most recently. */
-  readonly begun: Map<RegionName, Stage>
+  readonly begun: Map<RegionName, StageRun>
   /** The goals whose stages have ended. */
   readonly ended: RegionGoal[]
   /**
@@ -50,7 +53,7 @@ interface RunProgress {
 }
 
 /** A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own. */
-export interface Stage extends Run {
+export interface StageRun extends Run {
   readonly goals: readonly RegionGoal[]
   /** The Regions that have dropped out while applications were being started, and why. */
   readonly failures: Map<RegionGoal, LockstepError>
@@ -76,7 +79,7 @@ export function newProgress(
 }
 
 /** Returns a run's next stage, and notes that it has begun. */
-export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.writer): Stage {
+export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.writer): StageRun {
   const stage = { ...run, goals, writer, failures: new Map() }
   for (const { region } of goals) run.progress.begun.set(region.name, stage)
   return stage
@@ -100,7 +103,7 @@ export async function inStep<T>(
  * @param scope how to report the step, or null not to report it
  */
 export async function inEachRegion(
-  stage: Stage,
+  stage: StageRun,
   goals: readonly RegionGoal[],
   scope: StepScope | null,
   work: (goal: RegionGoal) => Promise<void>,

@@ -7,11 +7,11 @@ import {
   changeableClusters,
 } from '../../regions/targets.js'
 import { namesOf } from '../plan/stages.js'
-import type { RegionGoal } from './decide.js'
-import { inStep, type Run, type Stage } from './run.js'
+import type { RegionGoal } from './goal.js'
+import { inStep, type Run, type StageRun } from './run.js'
 
 /** Asks AWS again which HSMs a stage has, and returns the clusters on which to set the password. */
-type Relist = (stage: Stage) => Promise<readonly ActiveClusterWithState[]>
+type Relist = (stage: StageRun) => Promise<readonly ActiveClusterWithState[]>
 
 /**
  * Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. If a command
@@ -19,7 +19,7 @@ type Relist = (stage: Stage) => Promise<readonly ActiveClusterWithState[]>
  * undo, which must wait until the first write can't arrive anymore.
  */
 export function setPasswords(
-  stage: Stage,
+  stage: StageRun,
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
@@ -43,7 +43,7 @@ function hasLostConnection(error: LockstepError): boolean {
 }
 
 async function setUntilVerified(
-  stage: Stage,
+  stage: StageRun,
   clusters: readonly ActiveClusterWithState[],
   relist: Relist,
 ): Promise<void> {
@@ -62,7 +62,7 @@ async function setUntilVerified(
  * run goes on without it.
  */
 export async function reconnect(
-  stage: Stage,
+  stage: StageRun,
   relist: Relist = refreshClusters,
 ): Promise<readonly ActiveClusterWithState[]> {
   const { goals, leases, sessions, writer, progress } = stage
@@ -81,7 +81,7 @@ export async function reconnect(
  * Asks AWS again which HSMs the stage's Regions have, and updates and returns the goals' `clusters`.
  * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM, or AWS's error
  */
-export async function refreshClusters(stage: Stage): Promise<ActiveClusterWithState[]> {
+export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWithState[]> {
   const { family, request, sessions, goals } = stage
   await waitForAll(
     goals.map(async (goal) => {

@@ -12,10 +12,10 @@ import { safeFrom } from '../plan/late-commands.js'
 import { namesOf } from '../plan/stages.js'
 import { isStopped, wasStopped } from '../region-condition.js'
 import { startApplications } from './applications.js'
-import type { RegionGoal } from './decide.js'
+import type { RegionGoal } from './goal.js'
 import { HsmWriter } from './hsm-writer.js'
 import { recordBegin, recordEnd } from './records.js'
-import { beginStage, type Stage } from './run.js'
+import { beginStage, type StageRun } from './run.js'
 import { listActiveClusters, setPasswords } from './set.js'
 import { awaitLateWrites } from './waits.js'
 
@@ -24,7 +24,7 @@ import { awaitLateWrites } from './waits.js'
  * @throws {LockstepError} `failure` unless every Region of the stage works again, or `IN_USE` if
  * another run takes over during the undo
  */
-export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise<void> {
+export async function undoOrThrow(stage: StageRun, failure: LockstepError): Promise<void> {
   const { goals, errors } = await prepareUndo(stage)
   const { code, text: message } = failure
   if (goals.length > 0) stage.family.operator.report({ type: 'undo-started', code, message })
@@ -50,7 +50,7 @@ export async function undoOrThrow(stage: Stage, failure: LockstepError): Promise
  * the errors of the Regions that are left out because their leases couldn't be confirmed.
  */
 async function prepareUndo(
-  stage: Stage,
+  stage: StageRun,
 ): Promise<{ goals: RegionGoal[]; errors: LockstepError[] }> {
   const { family, leases } = stage
   const allowed = stage.goals.flatMap((goal) => undoGoalOf(stage, goal) ?? [])
@@ -70,13 +70,13 @@ async function prepareUndo(
 
   // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
   function readyAt({ region, logins }: RegionGoal): number {
-    return safeFrom(family.settings, region.state.document, logins)
+    return safeFrom(stage, region.state.document, logins)
   }
   return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
 }
 
 /** Tells whether this run or an earlier one may have sent a write to a Region. */
-function mayBeWritten({ writer }: Stage, goal: RegionGoal): boolean {
+function mayBeWritten({ writer }: StageRun, goal: RegionGoal): boolean {
   const targets = [
     ...goal.listings.map(({ target }) => target),
     ...goal.clusters.flatMap((cluster) => cluster.targets),
@@ -88,7 +88,7 @@ function mayBeWritten({ writer }: Stage, goal: RegionGoal): boolean {
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
-function undoGoalOf({ family, history, writer }: Stage, goal: RegionGoal): RegionGoal | null {
+function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): RegionGoal | null {
   const { document } = goal.region.state
   const generation = wasStopped(goal)
     ? fallbackGeneration(document)
@@ -122,10 +122,10 @@ function undoGoalOf({ family, history, writer }: Stage, goal: RegionGoal): Regio
  * Sets the old password again wherever it may have been replaced, and starts the applications. If
  * the login afterward fails, they keep running, but the Region's change stays unfinished.
  */
-async function undo(failed: Stage, goal: RegionGoal): Promise<void> {
+async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
   const { family, sessions, guard, leases, progress } = failed
   // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
-  await awaitLateWrites(family, [goal])
+  await awaitLateWrites(failed, [goal])
 
   const writer = new HsmWriter(family, [goal], sessions, guard, leases)
   writer.stopCopying()

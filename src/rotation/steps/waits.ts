@@ -3,6 +3,7 @@ import { throwIfInterrupted } from '../../common/errors.js'
 import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Region } from '../../regions/region.js'
+import type { ChangeRules } from '../change-rules.js'
 import { safeFrom } from '../plan/late-commands.js'
 
 /** The `what` of the wait for commands that got no answer, or that a killed run may have sent. */
@@ -43,12 +44,11 @@ export async function waitFor(
 
 /** Waits until no earlier command can replace these passwords anymore. */
 export async function awaitLateWrites(
-  family: OpenFamily,
+  run: { readonly family: OpenFamily; readonly rules: ChangeRules },
   toSet: readonly { region: Region; logins: readonly Login[] }[],
 ): Promise<void> {
-  const times = toSet.map(({ region, logins }) =>
-    safeFrom(family.settings, region.state.document, logins),
-  )
+  const { family } = run
+  const times = toSet.map(({ region, logins }) => safeFrom(run, region.state.document, logins))
   await waitFor(family, {
     what: LATE_COMMANDS,
     limitMs: Math.max(0, ...times) - family.clock.now(),

@@ -1,5 +1,5 @@
 import type { FamilyCheck } from '../../check/check-family.js'
-import { type Finding, readinessOf } from '../../check/findings.js'
+import { readinessOf } from '../../check/findings.js'
 import { formatMinute } from '../../common/text.js'
 import {
   type Content,
@@ -24,6 +24,7 @@ import {
   READINESS,
   reasonOf,
   SEVERITIES,
+  type ShownFinding,
   verdictOnRegion,
   workingRegions,
   worstLast,
@@ -98,7 +99,7 @@ ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join
 }
 
 /** Lists findings with what to do about them. */
-export function findingList(findings: readonly Finding[]): Content {
+export function findingList(findings: readonly ShownFinding[]): Content {
   if (findings.length === 0) return markup`<p>The check found nothing wrong.</p>`
   const items = groupFindings(findings).map(({ severity, code, headlines, message, next }) => {
     const paragraphs = [

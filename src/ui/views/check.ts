@@ -90,8 +90,15 @@ export function renderFindings(findings: readonly Finding[]): Line[] {
   ])
 }
 
+/** What is shown of a finding. One from a stored record may have a code of a later release. */
+export type ShownFinding = Pick<Finding, 'severity' | 'message' | 'next'> & {
+  readonly code: string
+}
+
 /** Groups findings that differ only in their Region and their headline. */
-export function groupFindings(findings: readonly Finding[]): (Finding & { headlines: string[] })[] {
+export function groupFindings(
+  findings: readonly ShownFinding[],
+): (ShownFinding & { headlines: string[] })[] {
   const groups = groupBy(findings, ({ severity, code, message, next }) =>
     JSON.stringify([severity, code, message.details, next]),
   )

@@ -1,22 +1,22 @@
-// The HTML page for auditors that `dr failover` and `dr failback` write to `--out`.
+// The HTML page for auditors that a recorded command, such as `dr failover`, writes to `--out`.
 import { Message } from '../../common/errors.js'
+import { groupBy } from '../../common/maps.js'
 import { formatJson } from '../../common/printable.js'
 import {
-  firstLine,
   formatDuration,
   formatList,
   formatMinute,
   formatSecond,
   shortenList,
 } from '../../common/text.js'
-import {
-  type DrillRecord,
-  type FamilyRecord,
-  type FamilySummary,
-  type MeasuredRegion,
-  type RunRecord,
-  runsOfDrill,
-} from '../../dr/record.js'
+import { runsOfDrill } from '../../dr/record.js'
+import type {
+  DrillRecord,
+  FamilyRecord,
+  FamilySummary,
+  MeasuredRegion,
+  RunRecord,
+} from '../../dr/record-schema.js'
 import {
   type Content,
   type Fact,
@@ -34,15 +34,11 @@ import {
 import type { Verdict } from '../style.js'
 import { findingList } from './check-page.js'
 
-/** The prefix of the timeline step that records a confirmed plan. `remarkOn` searches for it. */
-export const PLAN_CONFIRMED = 'Plan confirmed'
-
-const COMMANDS = ['failover', 'failback'] as const
-
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
   partial: { tone: 'warning', text: "isn't complete" },
   declined: { tone: 'warning', text: "wasn't carried out" },
+  planned: { tone: 'warning', text: "wasn't carried out" },
   paused: { tone: 'failed', text: 'paused at an error' },
   failed: { tone: 'failed', text: 'failed' },
 }
@@ -82,31 +78,34 @@ export function renderDrillPage(record: DrillRecord): string {
   )
 }
 
-/** Extracts the JSON that `renderDrillPage` embedded in a page, or undefined if there is none. */
-export function extractRecordJson(page: string): string | undefined {
-  return /<script type="application\/json">(.*?)<\/script>/s.exec(page)?.[1]
-}
-
 function summaryArticle(record: DrillRecord): Content {
   const { summary } = record
-  const results = summary.flatMap((one) =>
-    COMMANDS.flatMap((command) => {
-      const outcome = one[command]
-      return outcome === null ? [] : { ...OUTCOMES[outcome], command, family: one.family }
-    }),
-  )
-  const open = results.find(({ tone }) => tone !== 'ok')
-  const commands = formatList(COMMANDS.filter((command) => summary.every((one) => one[command])))
-  const headline = open
-    ? heading(open.tone, `The last ${open.command} of ${open.family} ${open.text}`)
-    : heading('ok', `The ${commands || 'recovery'} of ${namesOf(summary)} succeeded`)
   const runs = runsOfDrill(record)
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
   )
-  return markup`<article><header>${headline}\n${factsOf(runs)}</header>
+  return markup`<article><header>${headlineOf(runs)}\n${factsOf(runs)}</header>
 ${summary.map((family) => summarySection(family, runs))}${commandsSection(record)}
 ${section('sign-off', 'Sign-off', factList(signatures))}${legend(TERMS)}</article>\n`
+}
+
+/** Says that a drill has succeeded only if each family's last run of every command has. */
+function headlineOf(runs: readonly RunRecord[]): Content {
+  const results = runs.flatMap(({ command, families }) =>
+    families.map((one) => ({ ...one, command })),
+  )
+  const last = [...new Map(results.map((one) => [`${one.family} ${one.command}`, one])).values()]
+  const open = last.find(({ outcome }) => outcome !== 'done')
+  if (open) {
+    const { tone, text } = OUTCOMES[open.outcome]
+    return heading(tone, `The last ${open.command} of ${open.family} ${text}`)
+  }
+  const familyCount = new Set(last.map(({ family }) => family)).size
+  const forAll = [...groupBy(last, ({ command }) => command)].filter(
+    ([, its]) => its.length === familyCount,
+  )
+  const commands = formatList(forAll.map(([command]) => command))
+  return heading('ok', `The ${commands || 'recovery'} of ${namesOf(last)} succeeded`)
 }
 
 /** Lists every run of the record, so that the summary page doesn't hide an earlier failure. */
@@ -126,15 +125,14 @@ function commandsSection(record: DrillRecord): Content {
 
 /** Returns a run's remark: its confirmed plan if it succeeded, or else why it didn't. */
 function remarkOn({ outcome, error, families, steps }: RunRecord): string {
-  if (outcome === 'done')
-    return steps.find(({ text }) => text.startsWith(PLAN_CONFIRMED))?.text ?? ''
+  if (outcome === 'done') return steps.find(({ type }) => type === 'plan-confirmed')?.text ?? ''
   const findings = families.flatMap((family) => family.findings)
   const causes = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
   const regions = families.flatMap((family) => family.regions)
   if (causes.length === 0 && regions.length > 0 && regions.every(({ hsms }) => hsms === 0))
     return 'only cold Regions were left'
   return shortenList(
-    causes.map(({ message }) => Message.fromJSON(String(message)).headline),
+    causes.map(({ message }) => Message.fromJSON(message).headline),
     '; ',
     2,
   )
@@ -217,14 +215,14 @@ function familyResult({ family, outcome, error, regions, findings }: FamilyRecor
   const { tone, text } = OUTCOMES[outcome]
   return [
     markup`<h3>${label(tone, `${family}: ${text}`)}</h3>`,
-    error !== null && markup`<p>${firstLine(error.message)} (${error.code})</p>`,
+    error !== null && markup`<p>${Message.fromJSON(error.message).headline} (${error.code})</p>`,
     regionTable('Region', regions),
     // An auditor has no use for the commands that fix a finding.
     findings.length > 0 &&
       findingList(
         findings.map((finding) => ({
           ...finding,
-          message: Message.fromJSON(String(finding.message)),
+          message: Message.fromJSON(finding.message),
           next: [],
         })),
       ),

@@ -1,18 +1,12 @@
 // The plan that the operator sees before confirming a change, and that `--dry-run` prints.
 
-import { summarizeUsers } from '../../common/hsm-user.js'
-import {
-  counted,
-  formatDuration,
-  formatList,
-  formatMinute,
-  shortenList,
-} from '../../common/text.js'
+import { formatDuration, formatList, formatMinute, shortenList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/change.js'
 import { indented, type Line } from '../lines.js'
 import { joinText, paint, type Text } from '../style.js'
 import { columns, type Row } from '../table.js'
+import { headlineOf } from './plan-wording.js'
 
 type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState'>
 
@@ -26,9 +20,11 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   const head = ['STAGE', 'REGION', 'HSMS', 'COMMAND', 'APPLICATIONS'].map((title) =>
     paint('detail', title),
   )
-  const facts = plan.stages.length > 0 || isIdleFailback(plan) ? consequencesOf(plan, settings) : []
+  // A failback that expects to change nothing may still have to, if a login fails.
+  const mayChange = plan.stages.length > 0 || (plan.kind === 'failback' && plan.obstacle === null)
+  const facts = mayChange ? consequencesOf(plan, settings) : []
   const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
-  const state = (plan.ofAdmins && settings.adminState) || settings.state
+  const state = (plan.kind === 'admins' && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
   const account = [...simulator, ...accounts]
   return [
@@ -49,41 +45,6 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   ]
 }
 
-/** Returns the question that follows a plan. */
-export function questionOf({ action, takesOver, stages, restart, finishes }: PlanSummary): string {
-  if (takesOver.length > 0)
-    return 'Another run was interrupted, or is still going. Take over from it?'
-  if (stages.length === 0) return 'Continue?'
-  if (restart) return 'Restart the applications?'
-  if (action === 'rollback') return 'Roll back?'
-  if (action === 'rotate') return 'Change the password?'
-  return finishes ? 'Finish the change?' : 'Set the password?'
-}
-
-/** Names a plan's action in one line. */
-export function headlineOf(plan: PlanSummary): string {
-  const { action, stages, finishes, restart } = plan
-  if (plan.obstacle !== null) return "Can't change anything yet"
-  if (isIdleFailback(plan)) return 'Fail back, and change no password unless a login fails'
-  if (stages.length === 0) return 'Take over from any other run or job, and change no password'
-  const users = summarizeUsers(plan.users)
-  const hsms = counted(stages.flat().flatMap(hsmsOf).length, 'HSM')
-  const where = `${namesOf(stages.flat())} (${hsms})`
-  if (action === 'rotate') return `Change the password of ${users} on ${hsms}`
-  if (action === 'rollback') return `Roll ${users} back to the previous password on ${hsms}`
-  if (plan.isFailback) return `Fail back, and set the latest password of ${users} in ${where}`
-  if (finishes === 'rollback') return `Finish the interrupted rollback in ${where}`
-  if (finishes) return `Finish the interrupted password change in ${where}`
-  if (restart) return `Rehearse the hooks: restart the applications of ${users}`
-  if (action === 'failover') return `Set the applications' password again in ${where}`
-  if (plan.password === 'current') return `Repair ${users}: set the current password on ${hsms}`
-  return `Repair ${users}: set its latest password on ${hsms}`
-}
-
-function isIdleFailback({ isFailback, stages, obstacle }: PlanSummary): boolean {
-  return isFailback && stages.length === 0 && obstacle === null
-}
-
 function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {
   return joinText([
     paint('warning', 'Warning:'),
@@ -93,7 +54,7 @@ function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {
 
 function describeOtherRun(holder: string, plan: PlanSummary, { hooks }: Settings): string {
   const sentences = [`${holder}.`]
-  if (plan.isFailback) sentences.push('It may be the run that the outage interrupted.')
+  if (plan.kind === 'failback') sentences.push('It may be the run that the outage interrupted.')
   if (hooks['before-change'])
     sentences.push('If its before-change hook is still running, that can stop applications again.')
   return sentences.join(' ')
@@ -119,7 +80,7 @@ function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }:
   if (stops && isDowntimeUnknown(plan)) return 'stop if needed'
   if (stops && hooks['before-change']) return 'stop, then restart'
   if (stops && clusters.length > 0) return 'must be stopped'
-  if ((plan.restart || publishes.length > 0) && hooks['after-change']) return 'restart'
+  if ((plan.restartsAll || publishes.length > 0) && hooks['after-change']) return 'restart'
   return clusters.length > 0 ? 'keep running' : '-'
 }
 
@@ -128,14 +89,14 @@ function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }:
  * `--current-password` only after the plan is confirmed, so it doesn't know which Regions already
  * use that password.
  */
-function isDowntimeUnknown({ action, password, restart }: PlanSummary): boolean {
-  return action === 'repair' && password === 'current' && !restart
+function isDowntimeUnknown({ password, restartsAll }: PlanSummary): boolean {
+  return password === 'current' && !restartsAll
 }
 
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): Row[] {
   if (obstacle !== null) return [[paint('failed', region), obstacle.text.headline]]
   // A failover skips the lost Regions and those that already work, which needs no remark.
-  if (state === 'skipped' && plan.action === 'failover') return []
+  if (state === 'skipped' && plan.kind === 'failover') return []
   if (state === 'skipped')
     return [['Skipped', `${region} isn't contacted, and keeps the password that it has`]]
   if (state === 'cold')
@@ -172,11 +133,12 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
 }
 
 function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
-  const { action, ofAdmins, pauseBefore } = plan
-  if (ofAdmins) return "none for applications. Don't log in as either admin until it has ended."
+  const { kind, pauseBefore } = plan
+  if (kind === 'admins')
+    return "none for applications. Don't log in as either admin until it has ended."
   const stages = stoppingStages(plan)
   const [first, second] = stages
-  if (first === undefined && plan.restart)
+  if (first === undefined && plan.restartsAll)
     return 'only as long as your after-change hook takes to restart the applications'
   if (first === undefined) return "none, unless an HSM refuses the applications' password"
   if (isDowntimeUnknown(plan))
@@ -186,7 +148,7 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
     return 'one stage at a time. The other Regions keep working meanwhile.'
   }
   const demand = `you must stop the applications in ${namesOf(stages.flat())} first`
-  if (action !== 'rotate' || second === undefined || pauseBefore !== null) return demand
+  if (kind !== 'rotate' || second === undefined || pauseBefore !== null) return demand
   return `${demand}. To stop them one stage at a time, add --pause-before ${second[0]?.region}, or let a before-change hook stop them.`
 }
 

@@ -144,7 +144,10 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
       const lines = [...regions, ...why, verdictOnChange(result).text, ...advice]
       return { outcome, code: (error ?? result.issues[0])?.code ?? null, lines }
     }
-    default:
+    case 'not-due':
+    case 'unscheduled':
+    case 'planned':
+    case 'declined':
       return null
   }
 }
@@ -164,5 +167,5 @@ function adviceOn({ regions, next }: Status): readonly Hint[] {
 function describeIdle(result: FamilyResult): string[] {
   if (result.outcome === 'not-due') return ['not due', result.reason]
   if (result.outcome === 'unscheduled') return ['unscheduled', 'its settings have no "every"']
-  return ['planned', 'nothing has changed']
+  return [result.outcome, 'nothing has changed']
 }

@@ -28,10 +28,11 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
   unknown: 'unknown',
 }
 
+/** The state records when a change was decided, but not whether an earlier one got to its end. */
 const DECISIONS = {
   adopt: 'stored the existing password',
-  rotate: 'rotated',
-  rollback: 'rolled back',
+  rotate: 'began a rotation',
+  rollback: 'began a rollback',
 }
 
 /**
@@ -124,7 +125,10 @@ export function remarksOn(status: Status): Detail[] {
   )
   const remarks = [...groupBy(lines, String).values()].map(([first]) => first)
   if (wanted === null) return remarks
-  const due = dueAt === null ? '' : ` The next rotation is due on ${formatDay(dueAt)}.`
+  const due =
+    dueAt === null || status.state !== 'current'
+      ? ''
+      : ` The next rotation is due on ${formatDay(dueAt)}.`
   remarks.push(`The ${nameOf(wanted, status)} was stored on ${formatDay(wanted.createdAt)}.${due}`)
   // Regions often have the same remark, so print each remark once, with all its Regions.
   for (const remark of new Set(regions.flatMap((region) => remarksOnRegion(region, status)))) {
@@ -140,8 +144,13 @@ export function nextSteps({ regions, next }: Status): Hint[] {
 }
 
 /** Returns a row of the history: when a decision was made, what it was, by whom, and why. */
-export function describeDecision({ at, kind, by, reason }: DecisionStatus): string[] {
-  return [at === null ? 'earlier' : formatMinute(at), DECISIONS[kind], by, reason ?? '']
+export function describeDecision(decision: DecisionStatus): string[] {
+  const { at, kind, by, reason, isGiven, isUnfinished } = decision
+  let what = DECISIONS[kind]
+  if (kind === 'rotate' && isGiven !== null)
+    what += ` to a ${isGiven ? 'given' : 'generated'} password`
+  if (isUnfinished) what += ' (unfinished)'
+  return [at === null ? 'earlier' : formatMinute(at), what, by, reason ?? '']
 }
 
 function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {

@@ -8,7 +8,7 @@ import type { Target } from '../../hsm/target.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
-import { type ClusterTargets, HsmWriter } from '../steps/hsm-writer.js'
+import { type ClusterTargets, HsmWriter } from './hsm-writer.js'
 
 /**
  * The writer for `rotate admin`, in which two admins set each other's password. An admin never sets
@@ -16,8 +16,10 @@ import { type ClusterTargets, HsmWriter } from '../steps/hsm-writer.js'
  * state always knows one admin's working password, wherever the run stops.
  */
 export class AdminWriter extends HsmWriter {
+  static override readonly copiesUsers = false
+
   override async logInAdmins(): Promise<void> {
-    // `decideAdmins` has tried the logins, and each admin logs in when its turn comes.
+    // The run has tried the logins already, and each admin logs in when its turn comes.
   }
 
   override markUnknown(): void {

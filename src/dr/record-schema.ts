@@ -1,0 +1,135 @@
+// The record of a disaster recovery drill, as `--json` prints it and `--out` stores it. "Drill" covers
+// a real outage too. The record contains no password. Times are UTC, ISO 8601.
+
+import * as z from 'zod'
+import { formatAbove } from '../common/json.js'
+
+/**
+ * The format that this release writes. Once it's released, any change to the schema must raise this
+ * number, and `parseRecord` must go on reading the earlier formats. See docs/upgrading.md. Commands,
+ * codes and types of steps are any text, so that a new one needs no new format.
+ */
+export const RECORD_FORMAT = 1
+
+const time = z.iso.datetime()
+const outcome = z.enum(['done', 'partial', 'paused', 'failed', 'declined', 'planned'])
+
+const errorSchema = z.strictObject({
+  code: z.string(),
+  message: z.string(),
+  hints: z.array(z.string()),
+})
+
+const findingSchema = z.strictObject({
+  code: z.string(),
+  severity: z.enum(['error', 'unknown', 'note']),
+  region: z.string().nullable(),
+  message: z.string(),
+  next: z.array(z.string()),
+})
+
+/** A `RecoveredRegion`, with its durations. */
+const regionSchema = z.strictObject({
+  region: z.string(),
+  works: z.boolean().nullable(),
+  hsms: z.number().nullable(),
+  keys: z.number().nullable(),
+  workedAt: time.nullable(),
+  /** From the start of the command until `workedAt`: the HSMs' part of the recovery time (RTO). */
+  secondsUntilWorking: z.number().nullable(),
+  backupAt: time.nullable(),
+  /** From `backupAt` until the start of the command: a cold Region's recovery point (RPO). */
+  backupAgeSeconds: z.number().nullable(),
+})
+
+const familySchema = z.strictObject({
+  family: z.string(),
+  outcome,
+  error: errorSchema.nullable(),
+  /** Empty if the command didn't check the Regions. */
+  regions: z.array(regionSchema),
+  findings: z.array(findingSchema),
+})
+
+const stepSchema = z.strictObject({
+  at: time,
+  /** Null for a step that concerns all families. */
+  family: z.string().nullable(),
+  /** The type of an event, or of another step, such as `plan-confirmed`. */
+  type: z.string(),
+  text: z.string(),
+})
+
+const runSchema = z.strictObject({
+  /** `outcome` and `error` are those of the family that fared worst. */
+  outcome,
+  error: errorSchema.nullable(),
+  /** The ARNs with which the command signed in, and their accounts. Empty if STS didn't answer. */
+  by: z.array(z.string()),
+  accounts: z.array(z.string()),
+  simulated: z.boolean(),
+  /** Such as `failover` or `failback`. */
+  command: z.string(),
+  reason: z.string().nullable(),
+  lost: z.array(z.string()),
+  skipped: z.array(z.string()),
+  dryRun: z.boolean(),
+  host: z.string(),
+  startedAt: time,
+  endedAt: time,
+  steps: z.array(stepSchema),
+  families: z.array(familySchema).min(1),
+})
+
+const summarySchema = z.strictObject({
+  family: z.string(),
+  /** The outcomes of the last failover and the last failback. Null if there was none. */
+  failover: outcome.nullable(),
+  failback: outcome.nullable(),
+  /**
+   * The Regions of the drill's failovers or, if there were none, of its failbacks. Durations are
+   * measured from the start of the first of those runs.
+   */
+  regions: z.array(regionSchema.extend({ wasCold: z.boolean() })),
+})
+
+/** The record as it's stored. docs/formats/ has the same as a JSON schema. */
+export const recordSchema = z.strictObject({
+  format: z.literal(RECORD_FORMAT),
+  ...runSchema.shape,
+  /** A summary for each family, over the runs that `runsOfDrill` selects. */
+  summary: z.array(summarySchema),
+  /** The runs that were already in the file, oldest first. */
+  earlier: z.array(runSchema),
+})
+
+/**
+ * The latest run, and the runs that were already in the file. A drill can take several runs, since a
+ * cold Region needs a second failover once it has started.
+ */
+export type DrillRecord = z.output<typeof recordSchema>
+
+/** One run of a command. */
+export type RunRecord = z.output<typeof runSchema>
+
+/** One line of a run's timeline. */
+export type RecordedStep = z.output<typeof stepSchema>
+
+/** One family's result in one run. */
+export type FamilyRecord = z.output<typeof familySchema>
+
+/** One Region's result in one run. */
+export type MeasuredRegion = z.output<typeof regionSchema>
+
+/** A family's results over a whole drill. */
+export type FamilySummary = z.output<typeof summarySchema>
+
+/**
+ * Validates a stored record.
+ * @returns the record, or what is wrong with it, in words that follow the file's name
+ */
+export function parseRecord(json: object): DrillRecord | string {
+  if (formatAbove(RECORD_FORMAT, json) !== null)
+    return "is the record of a newer lockstep, which this one can't add to"
+  return recordSchema.safeParse(json).data ?? 'is a damaged record'
+}

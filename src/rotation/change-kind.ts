@@ -1,0 +1,65 @@
+// What a kind of change, such as a rotation or a failover, has to decide. Each kind is one file in
+// kinds/. The plan and `converge` ask the kind, and never which kind it is.
+
+import type { Hint } from '../common/errors.js'
+import type { Status } from '../regions/status.js'
+import type { Pause, UnusableRegion } from './advice.js'
+import type { KindName } from './change.js'
+import type { ChangeRules } from './change-rules.js'
+import type { ListedRegion } from './region-condition.js'
+import type {
+  Choice,
+  ConfirmedLogin,
+  GivenPasswords,
+  LoginSituation,
+  PasswordSources,
+  Situation,
+} from './situation.js'
+import type { HsmWriter } from './steps/hsm-writer.js'
+
+/**
+ * A kind of change. Everything is required, so that a new kind has to answer each question. The
+ * methods are listed in the order in which a run calls them.
+ */
+export interface ChangeKind {
+  readonly name: KindName
+  readonly rules: ChangeRules
+  /** Sets the passwords on the HSMs. */
+  readonly Writer: typeof HsmWriter
+
+  /**
+   * Returns where to read the passwords that a person gives. They're read once the plan is confirmed.
+   * @throws {LockstepError} `USAGE`
+   */
+  sources(situation: Situation): PasswordSources
+
+  /** Throws if the change must not be made. The plan asks, and so does the run, with the leases. */
+  requireReady(situation: Situation, given: GivenPasswords): void
+
+  /**
+   * Tries current passwords that the state lacks, and returns those that may be stored.
+   * @throws {LockstepError} if the change can't be made without one that was refused
+   */
+  confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<ConfirmedLogin[]>
+
+  /**
+   * Chooses the passwords to set, without any I/O. The plan calls it with stand-ins and nothing
+   * `confirmed`, and the run with the real passwords. It must not throw: that is for `requireReady`.
+   */
+  choose(situation: Situation, given: GivenPasswords, confirmed: readonly ConfirmedLogin[]): Choice
+
+  /**
+   * Tells whether a Region gets no write and no hook, although `choose` has a generation for it. The
+   * plan asks, and the run asks again once it has tried the applications' passwords.
+   */
+  leavesAlone(situation: Situation, listed: ListedRegion): boolean
+
+  /** Returns whole sentences for the plan, about what a person might not expect. */
+  notes(situation: Situation, standIns: GivenPasswords): string[]
+
+  /** Returns the hints for a Region that doesn't answer, or whose cluster can't be changed. */
+  waysPast(situation: Situation, unusable: UnusableRegion): Hint[]
+
+  /** Returns the hints that end the run's last screen. `pause` is null unless the run has paused. */
+  nextSteps(situation: Situation, status: Status, pause: Pause | null): readonly Hint[]
+}

@@ -1,0 +1,37 @@
+/** The questions about a kind of change that have a fixed answer. */
+export interface ChangeRules {
+  /**
+   * What the plan calls the password: a `new` one, one that is `stored` or given as the current one,
+   * or the one that each Region has `served` to its applications.
+   */
+  readonly password: 'new' | 'stored' | 'served'
+  /**
+   * Whether applications use these passwords. If so, they may have to be stopped, and they can lock
+   * their user by logging in with an old password.
+   */
+  readonly hasApplications: boolean
+  /** Whether the Regions change one stage at a time, if the family's settings allow that. */
+  readonly isStaged: boolean
+  /** Whether it waits for `bake-time` after each stage. */
+  readonly bakes: boolean
+  /**
+   * The Regions whose applications it may stop: `all` that it changes, `any` whose password it
+   * replaces, or only those that a login has shown to be `broken`, of which the plan needn't warn.
+   */
+  readonly stops: 'all' | 'any' | 'broken'
+  /**
+   * Whether its only aim is that applications run, with whichever password. If so, a stage that was
+   * undone has succeeded, and a broken hook doesn't keep it from starting stopped applications.
+   */
+  readonly onlyRestoresService: boolean
+  /** Whether it takes another run's leases without `--take-over` or a question. */
+  readonly takesLeases: boolean
+  /** Whether `--take-over` lets it replace a damaged state. */
+  readonly replacesDamagedState: boolean
+  /** Whether it needs `--take-over` to begin while an earlier change is unfinished. */
+  readonly refusesUnfinished: boolean
+  /** Whether it waits even for an earlier run's commands that would set the same passwords. */
+  readonly awaitsAllLateCommands: boolean
+  /** Whether the state keeps every old password, instead of dropping the oldest. */
+  readonly keepsAllGenerations: boolean
+}

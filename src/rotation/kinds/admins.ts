@@ -1,0 +1,160 @@
+// `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
+// It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
+
+import { type Hint, Message } from '../../common/errors.js'
+import { generatePassword, type Login } from '../../common/password.js'
+import { Skip } from '../../common/skip.js'
+import { formatList } from '../../common/text.js'
+import type { OpenFamily } from '../../family/family.js'
+import type { Member } from '../../family/settings.js'
+import { firstAdminLogin, requireAdmins } from '../../regions/logins/admin-state.js'
+import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
+import { emptySlots, loginsOf } from '../../regions/slots.js'
+import type { Status } from '../../regions/status.js'
+import type { Generation } from '../../state/document.js'
+import { isKnown, mergeHistories, newGeneration, wantedGeneration } from '../../state/history.js'
+import { checkHints, type Pause } from '../advice.js'
+import type { ChangeRequest, ChangeResult } from '../change.js'
+import type { ChangeKind } from '../change-kind.js'
+import type { ListedRegion } from '../region-condition.js'
+import { runChange } from '../run-change.js'
+import {
+  type Choice,
+  type ConfirmedLogin,
+  type GivenPasswords,
+  type LoginSituation,
+  NO_SOURCES,
+  type Situation,
+  storedHistory,
+  wantedEverywhere,
+  withOwnDecision,
+} from '../situation.js'
+import { AdminWriter } from '../steps/admin-writer.js'
+
+const ADMINS: ChangeKind = {
+  name: 'admins',
+  rules: {
+    password: 'new',
+    hasApplications: false,
+    // Every Region must store the admins' existing passwords before the first password changes.
+    isStaged: false,
+    bakes: false,
+    stops: 'any',
+    onlyRestoresService: false,
+    takesLeases: false,
+    replacesDamagedState: true,
+    // Running it again finishes it.
+    refusesUnfinished: false,
+    // A late command could change the very admin whose old password this run relies on.
+    awaitsAllLateCommands: true,
+    // A cluster that is restored from a backup needs the admin's password of that day.
+    keepsAllGenerations: true,
+  },
+  Writer: AdminWriter,
+  sources: () => NO_SOURCES,
+  requireReady() {},
+  confirmCurrent,
+  choose,
+  leavesAlone: () => false,
+  notes: (situation) =>
+    unfinishedGeneration(situation)
+      ? ['This finishes an earlier run, with the passwords that it has generated.']
+      : ['There is no rollback. If it stops, run it again.'],
+  // It can't skip anything.
+  waysPast: () => [],
+  nextSteps,
+}
+
+/**
+ * Changes the admins' passwords on every cluster. The result has the admins' status.
+ * @throws {LockstepError} `SETTINGS_INVALID` without `second-admin` and `admin-state`, and
+ * otherwise as `runChange` does
+ */
+export async function rotateAdmins(
+  family: OpenFamily,
+  request: Omit<ChangeRequest, 'skip'>,
+): Promise<ChangeResult> {
+  const result = await runChange(requireAdmins(family), ADMINS, { ...request, skip: Skip.NOTHING })
+  const outdated = unpublishedSources(family.settings)
+  if (result.outcome === 'done' && outdated.length > 0) {
+    const command = family.commandLine('password get', '--admin', '--to', 'file:admin-password')
+    family.operator.report({
+      type: 'warning',
+      message: new Message(
+        `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin. To get the new one:`,
+        command,
+      ),
+    })
+  }
+  return result
+}
+
+/** Finds an admin who can log in on each cluster. So a mistyped password is never stored. */
+async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedLogin[]> {
+  const { members } = situation.family.settings
+  const confirmed: ConfirmedLogin[] = []
+  for (const listed of situation.regions) {
+    const { name, secrets } = listed.region
+    for (const member of members.filter(({ region }) => region === name)) {
+      const { user, password } = await findLogin(situation, listed, member)
+      confirmed.push({ user, password, clusterId: member.clusterId })
+    }
+    // Keep the passwords in the admin's secrets too, because this run will overwrite them. A person
+    // may have set one of them, and a cluster that is restored from a backup may need it.
+    confirmed.push(...secrets.flatMap(({ login }) => login ?? []))
+  }
+  return confirmed
+}
+
+/**
+ * Returns an admin's login that works on a cluster. A cold cluster has no HSM to try it on. Its
+ * login is returned untried, so that it's stored before `admin-password` changes.
+ */
+async function findLogin(
+  { family, sessions, guard }: LoginSituation,
+  { region, clusters }: ListedRegion,
+  member: Member,
+): Promise<Login> {
+  const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
+  if (cluster === undefined) return firstAdminLogin(family, member, region.state)
+  const session = await sessions.get('admin', cluster.targets)
+  const login = await guard.admins.logIn(session, cluster)
+  await session.prepareWrites?.(cluster.targets[0])
+  await session.logout()
+  return login
+}
+
+function choose(situation: Situation, _: GivenPasswords, confirmed: readonly Login[]): Choice {
+  const { settings, clock } = situation.family
+  const generated = settings.users.map((user) => ({ user, password: generatePassword() }))
+  const next = unfinishedGeneration(situation) ?? newGeneration(generated, 'generated', clock.now())
+
+  let history = storedHistory(situation)
+  for (const login of confirmed) {
+    if (isKnown(history, login)) continue
+    const adopted = newGeneration([login], 'given', Date.parse(next.createdAt))
+    // Only the very first password gets a decision, so that `password get --at` finds it.
+    history =
+      history.decisions.length === 0
+        ? withOwnDecision(situation, history, adopted, { kind: 'adopt' })
+        : mergeHistories([history, { generations: [adopted], decisions: [] }])
+  }
+  return wantedEverywhere(situation, withOwnDecision(situation, history, next, { kind: 'rotate' }))
+}
+
+/** Returns the generation of an interrupted run, if any, which this run then finishes. */
+function unfinishedGeneration(situation: Situation): Generation | undefined {
+  const { settings } = situation.family
+  const wanted = wantedGeneration(storedHistory(situation))
+  const isUnfinished = situation.regions.some(({ region }) => region.state.document.changing)
+  const hasBoth = emptySlots(settings, loginsOf(settings, wanted)).length === 0
+  return isUnfinished && hasBoth ? wanted : undefined
+}
+
+function nextSteps(situation: Situation, { state }: Status, pause: Pause | null): Hint[] {
+  if (state === 'current') return pause ? checkHints(situation) : []
+  return [
+    "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",
+    situation.family.commandLine('rotate admin'),
+  ]
+}

@@ -1,0 +1,96 @@
+// The change that `dr failback` makes: a repair of the Regions that have returned, and of those that
+// are cold or down. Any other Region may have all the traffic, and is left alone even if it's behind.
+
+import { LockstepError, Message } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { formatList } from '../../common/text.js'
+import { servedLogins } from '../../regions/region.js'
+import { isUpToDate } from '../../regions/status.js'
+import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
+import { repeatHints, skipOrFailOver } from '../advice.js'
+import type { ChangeKind } from '../change-kind.js'
+import { hasStages, namesOf } from '../plan/stages.js'
+import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import { type Situation, storedHistory } from '../situation.js'
+import { repair } from './repair.js'
+
+/** @param to the Regions that have returned */
+export function failback(to: readonly RegionName[]): ChangeKind {
+  const plain = repair()
+  const again = { verb: 'fail back', command: 'dr failback', flags: to.map((one) => `--to ${one}`) }
+  return {
+    ...plain,
+    name: 'failback',
+    requireReady(situation, given) {
+      plain.requireReady(situation, given)
+      requireNoSplit(situation, to)
+    },
+    leavesAlone: (situation, listed) => isLeftAlone(situation, listed, to),
+    waysPast(situation, unusable) {
+      const { name, isSilent, withoutHsms } = unusable
+      if (!isSilent || !to.includes(name)) return skipOrFailOver(situation, unusable)
+      const wait = `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`
+      return [...withoutHsms, wait]
+    },
+    // `rotate resume` would also stop the Regions that have the traffic.
+    nextSteps: (situation, { next }, pause) =>
+      pause ? repeatHints(situation, pause, again) : next,
+  }
+}
+
+/**
+ * What a scheduled job does while a Region is skipped: like a failback to no Region, it repairs only
+ * those that are cold or down.
+ */
+export function repairWhereDown(): ChangeKind {
+  return { ...repair(), leavesAlone: (situation, listed) => isLeftAlone(situation, listed, []) }
+}
+
+/** A Region that has returned, or is cold, is left alone only if it needs nothing. */
+function isLeftAlone(
+  situation: Situation,
+  listed: ListedRegion,
+  to: readonly RegionName[],
+): boolean {
+  const { family } = situation
+  const { region, clusters } = listed
+  const served = servedLogins(family.settings, region)
+  if (isDown(listed, served)) return false
+  if (clusters.length > 0 && !to.includes(region.name)) return true
+  return isUpToDate(family, region, storedHistory(situation)) && !refusesAnywhere(listed, served)
+}
+
+/**
+ * Throws if some Regions would be left on another password than the rest, in a family whose Regions
+ * may all get their password from one place.
+ */
+function requireNoSplit(situation: Situation, to: readonly RegionName[]): void {
+  const { family, regions } = situation
+  if (hasStages(family.settings)) return
+  const history = storedHistory(situation)
+  const wanted = wantedGeneration(history)?.id ?? null
+  const behind = regions.filter(
+    (one) => isLeftAlone(situation, one, to) && one.region.state.document.serving !== wanted,
+  )
+  if (behind.length === 0) return
+  const names = formatList(namesOf(behind))
+  const previous = rollbackToSuggest(history)
+  const canRollBack =
+    previous && behind.every(({ region }) => region.state.document.serving === previous.id)
+  const rollback = [
+    `To keep ${names} running, go back to the previous password:`,
+    family.commandLine('rotate rollback'),
+  ]
+  throw new LockstepError(
+    'UNFINISHED_CHANGE',
+    new Message(
+      `a failback would leave ${names} on another password than the rest`,
+      `${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
+    ),
+    [
+      ...(canRollBack ? rollback : []),
+      `At a time when the applications in ${names} may stop, finish the change everywhere:`,
+      family.commandLine('rotate resume'),
+    ],
+  )
+}

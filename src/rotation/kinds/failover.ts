@@ -1,0 +1,102 @@
+// The change that `dr failover` makes, if it needs one: it gets the Regions running again that are
+// stopped or refuse their password, each with a password from its own state. It decides nothing.
+
+import type { Hint } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { loginsSetByHand, type Region, servedLogins } from '../../regions/region.js'
+import { emptySlots, loginsOf } from '../../regions/slots.js'
+import type { Generation } from '../../state/document.js'
+import {
+  awaitsJob,
+  fallbackGeneration,
+  generationById,
+  wantedGeneration,
+} from '../../state/history.js'
+import { skipHints, stepsOfStatus, type UnusableRegion } from '../advice.js'
+import type { ChangeKind } from '../change-kind.js'
+import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
+import { HsmWriter } from '../steps/hsm-writer.js'
+
+export function failover(): ChangeKind {
+  return {
+    name: 'failover',
+    rules: {
+      password: 'served',
+      hasApplications: true,
+      // Its Regions are down already, so none has to wait for another.
+      isStaged: false,
+      bakes: false,
+      stops: 'broken',
+      onlyRestoresService: true,
+      takesLeases: true,
+      // It stores passwords only in the Regions where it sets them, so the state would stay empty.
+      replacesDamagedState: false,
+      refusesUnfinished: false,
+      awaitsAllLateCommands: false,
+      keepsAllGenerations: false,
+    },
+    Writer: HsmWriter,
+    sources: () => NO_SOURCES,
+    requireReady() {},
+    confirmCurrent: async () => [],
+    choose,
+    // `--retry` may show that a Region works after all.
+    leavesAlone: (situation, listed) => !needsFailover(situation, listed),
+    notes: notesOnJob,
+    waysPast,
+    nextSteps: stepsOfStatus,
+  }
+}
+
+function choose(situation: Situation): Choice {
+  const byRegion = new Map<RegionName, Generation>()
+  for (const { region } of situation.regions.filter((one) => needsFailover(situation, one))) {
+    const generation = generationFor(situation, region)
+    if (generation) byRegion.set(region.name, generation)
+  }
+  return { history: storedHistory(situation), byRegion, adopted: undefined }
+}
+
+/**
+ * Tells whether a Region is stopped, or refuses its applications' password. A Region whose secret has
+ * a password that lockstep didn't set is left alone.
+ */
+function needsFailover({ family: { settings } }: Situation, listed: ListedRegion): boolean {
+  const { region } = listed
+  if (loginsSetByHand(settings, region, region.state.document).length > 0) return false
+  return isStopped(listed) || refusesAnywhere(listed, servedLogins(settings, region))
+}
+
+/**
+ * Returns the generation to set in a Region, or undefined if there is none or it lacks a user's
+ * password. It comes from the Region's own state, so that write access to an application's secret
+ * isn't enough to choose the HSMs' password.
+ */
+function generationFor({ family, inFlight }: Situation, region: Region): Generation | undefined {
+  const { settings } = family
+  const state = region.state.document
+  const { changing } = state
+  // Finish an interrupted change if its commands may still arrive, because going back would mean
+  // waiting for them. That needs a secret, or applications might never get the new password.
+  const finishes =
+    changing?.stopped &&
+    settings.secret !== undefined &&
+    inFlight.get(region.name)?.generation === changing.generation
+  const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
+  const generation = own ?? wantedGeneration(state)
+  return emptySlots(settings, loginsOf(settings, generation)).length === 0 ? generation : undefined
+}
+
+/** Explains why a failover takes over although no other run has a lease. */
+function notesOnJob({ regions }: Situation): string[] {
+  if (!regions.some(({ region }) => awaitsJob(region.state.document))) return []
+  return [
+    "A scheduled rotation is unfinished. From now on, no job resumes it, so it can't stop a Region that has your traffic.",
+  ]
+}
+
+/** A failover stops no Region that works, so it's always safe to skip one. */
+function waysPast(situation: Situation, { name, withoutHsms, others }: UnusableRegion): Hint[] {
+  return [...withoutHsms, ...(others === 'none' ? [] : skipHints(situation, name))]
+}

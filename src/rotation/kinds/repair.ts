@@ -1,0 +1,160 @@
+// A repair, `repair` or `rotate resume`: sets the wanted password again in every Region. It decides
+// nothing, unless it adopts a current password, which means that it stores it as the wanted one.
+
+import { LockstepError } from '../../common/errors.js'
+import { formatUser } from '../../common/hsm-user.js'
+import type { Login } from '../../common/password.js'
+import type { UserPasswordFlag } from '../../family/given-passwords.js'
+import { adoptionHints, overwriteHints } from '../../regions/advice/choose-password.js'
+import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../../regions/slots.js'
+import {
+  generationWith,
+  isKnown,
+  isUnfinished,
+  newGeneration,
+  wantedGeneration,
+} from '../../state/history.js'
+import { repeatHints, skipOrFailOver, stepsOfStatus } from '../advice.js'
+import type { ChangeKind } from '../change-kind.js'
+import {
+  currentRefusedError,
+  currentSources,
+  isAcceptedAnywhere,
+  requireNotSetByHand,
+  servedAnywhere,
+  wasTyped,
+} from '../current-passwords.js'
+import {
+  type Choice,
+  type GivenPasswords,
+  type LoginSituation,
+  nothingToSet,
+  type Situation,
+  storedHistory,
+  wantedEverywhere,
+  withOwnDecision,
+} from '../situation.js'
+import { HsmWriter } from '../steps/hsm-writer.js'
+
+export interface RepairOptions {
+  readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
+}
+
+export function repair({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {
+  return {
+    name: 'repair',
+    rules: {
+      password: 'stored',
+      hasApplications: true,
+      isStaged: true,
+      bakes: true,
+      stops: 'any',
+      onlyRestoresService: false,
+      takesLeases: false,
+      replacesDamagedState: true,
+      refusesUnfinished: false,
+      awaitsAllLateCommands: false,
+      keepsAllGenerations: false,
+    },
+    Writer: HsmWriter,
+    sources: (situation) => ({ current: currentSources(situation, currentPasswords), next: [] }),
+    requireReady,
+    confirmCurrent,
+    choose,
+    leavesAlone: () => false,
+    notes: () => [],
+    waysPast: skipOrFailOver,
+    nextSteps: stepsOfStatus,
+  }
+}
+
+/** `rotate resume`: a repair that says so if there is nothing to resume. */
+export function resumption(): ChangeKind {
+  return {
+    ...repair(),
+    notes: ({ regions }) =>
+      regions.some(({ region }) => isUnfinished(region.state.document))
+        ? []
+        : ['There is no unfinished change to resume, so this is a repair.'],
+  }
+}
+
+/** `repair --restart`: a repair that runs the hooks in every Region, also where the password works. */
+export function rehearsal(options: RepairOptions = {}): ChangeKind {
+  const plain = repair(options)
+  const again = { verb: 'rehearse', command: 'repair', flags: ['--restart'] }
+  return {
+    ...plain,
+    rules: { ...plain.rules, stops: 'all' },
+    requireReady(situation, given) {
+      requireAfterChange(situation)
+      plain.requireReady(situation, given)
+    },
+    // `rotate resume` wouldn't run the hooks in the remaining Regions.
+    nextSteps: (situation, { next }, pause) =>
+      pause ? repeatHints(situation, pause, again) : next,
+  }
+}
+
+/** Returns the passwords to set: those that a person gave, or else the wanted or the served ones. */
+function loginsToSet(situation: Situation, given: GivenPasswords): Login[] {
+  const { settings } = situation.family
+  const wanted = loginsOf(settings, wantedGeneration(storedHistory(situation)))
+  return oneForEachSlot(settings, [...given.current, ...wanted, ...servedAnywhere(situation)])
+}
+
+function requireReady(situation: Situation, given: GivenPasswords): void {
+  const { family } = situation
+  const logins = loginsToSet(situation, given)
+  const [user] = emptySlots(family.settings, logins).flat()
+  if (user !== undefined) {
+    throw new LockstepError(
+      'PASSWORD_UNKNOWN',
+      `lockstep doesn't know the password of ${formatUser(user)} yet`,
+      adoptionHints(family, user),
+    )
+  }
+  requireNotSetByHand(situation, given, 'repair', logins)
+}
+
+function requireAfterChange({ family: { settings } }: Situation): void {
+  if (settings.hooks['after-change'] !== undefined) return
+  throw new LockstepError('USAGE', `--restart needs after-change, which ${settings.name} lacks`, [
+    'docs/applications.md has hooks for the usual kinds of application.',
+  ])
+}
+
+/**
+ * A repair adopts a password only if two of these three agree on it: a person, a secret and an HSM.
+ * That way neither a typo nor a write to the secret can choose the HSMs' password.
+ */
+async function confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<Login[]> {
+  const { family, request, regions } = situation
+  const history = storedHistory(situation)
+  const served = servedAnywhere(situation)
+  const clusters = regions.flatMap((listed) => listed.clusters)
+  const unknown = loginsToSet(situation, given).filter((login) => !isKnown(history, login))
+  for (const login of unknown) {
+    if (includesLogin(given.current, login) && includesLogin(served, login)) continue
+    if (await isAcceptedAnywhere(situation, given, clusters, login)) continue
+    const message = `every cluster has refused the current password of ${formatUser(login.user)}`
+    // Typing a secret's password would confirm it without a login. If the person has just typed this
+    // one, only setting it as a new password is left.
+    const otherWay = wasTyped(given, login)
+      ? overwriteHints(family, login.user, request.skip)
+      : adoptionHints(family, login.user)
+    throw currentRefusedError(situation, given, { login, message, otherWay })
+  }
+  return unknown
+}
+
+function choose(situation: Situation, given: GivenPasswords): Choice {
+  const logins = loginsToSet(situation, given)
+  if (logins.length === 0) return nothingToSet(situation)
+  const history = storedHistory(situation)
+  const stored = generationWith(history, logins)
+  const generation = stored ?? newGeneration(logins, 'given', situation.family.clock.now())
+  // This adds no decision if the generation is the wanted one already.
+  const decided = withOwnDecision(situation, history, generation, { kind: 'adopt' })
+  return wantedEverywhere(situation, decided, stored ? undefined : generation)
+}

@@ -1,0 +1,80 @@
+// A rollback, `rotate rollback`: sets the password from before the last rotation in every Region.
+
+import { LockstepError } from '../../common/errors.js'
+import { emptySlots, loginsOf } from '../../regions/slots.js'
+import { isUnfinished, rollbackTarget } from '../../state/history.js'
+import { skipOrFailOver, stepsOfStatus } from '../advice.js'
+import type { ChangeKind } from '../change-kind.js'
+import { requireNotSetByHand } from '../current-passwords.js'
+import {
+  type Choice,
+  type GivenPasswords,
+  NO_SOURCES,
+  nothingToSet,
+  type Situation,
+  storedHistory,
+  wantedEverywhere,
+  withOwnDecision,
+} from '../situation.js'
+import { HsmWriter } from '../steps/hsm-writer.js'
+
+export function rollback(): ChangeKind {
+  return {
+    name: 'rollback',
+    rules: {
+      password: 'stored',
+      hasApplications: true,
+      isStaged: true,
+      // A rollback is urgent.
+      bakes: false,
+      stops: 'any',
+      onlyRestoresService: false,
+      takesLeases: false,
+      replacesDamagedState: true,
+      refusesUnfinished: false,
+      awaitsAllLateCommands: false,
+      keepsAllGenerations: false,
+    },
+    Writer: HsmWriter,
+    sources: () => NO_SOURCES,
+    requireReady,
+    confirmCurrent: async () => [],
+    choose,
+    leavesAlone: () => false,
+    notes: notesOnRepetition,
+    waysPast: skipOrFailOver,
+    nextSteps: stepsOfStatus,
+  }
+}
+
+function requireReady(situation: Situation, given: GivenPasswords): void {
+  const { family } = situation
+  const logins = loginsOf(family.settings, rollbackTarget(storedHistory(situation)))
+  if (emptySlots(family.settings, logins).length > 0) {
+    throw new LockstepError(
+      'PASSWORD_UNKNOWN',
+      `${family.settings.name} has no earlier password to roll back to`,
+      [
+        'If you know the earlier password, set it as the new password:',
+        family.commandLine('rotate start', '--new-password', 'prompt', '--take-over'),
+      ],
+    )
+  }
+  requireNotSetByHand(situation, given, 'rollback', logins)
+}
+
+function choose(situation: Situation): Choice {
+  const history = storedHistory(situation)
+  const target = rollbackTarget(history)
+  if (target === undefined) return nothingToSet(situation)
+  const decided = withOwnDecision(situation, history, target, { kind: 'rollback' })
+  return wantedEverywhere(situation, decided)
+}
+
+function notesOnRepetition(situation: Situation): string[] {
+  const isUnderWay = situation.regions.some(({ region }) => isUnfinished(region.state.document))
+  if (isUnderWay || storedHistory(situation).decisions.at(-1)?.kind !== 'rollback') return []
+  return [
+    'You have already rolled back. This sets the same password again, and goes no further back.',
+  ]
+}

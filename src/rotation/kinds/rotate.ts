@@ -1,0 +1,199 @@
+// A rotation, `rotate start`: sets a new password in every Region. If the state lacks the current
+// password, the rotation first stores that, so that it can be rolled back.
+
+import { formatCluster } from '../../clusters/cluster.js'
+import { LockstepError, Message } from '../../common/errors.js'
+import { formatUser, type HsmUserRef, sameUser } from '../../common/hsm-user.js'
+import { generatePassword, type Login } from '../../common/password.js'
+import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.js'
+import { PROMPT } from '../../family/password-source.js'
+import type { FamilySettings } from '../../family/settings.js'
+import { adoptionHints } from '../../regions/advice/choose-password.js'
+import { servedLogins } from '../../regions/region.js'
+import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
+import { isKnown, newGeneration } from '../../state/history.js'
+import { skipOrFailOver, stepsOfStatus } from '../advice.js'
+import type { ChangeKind } from '../change-kind.js'
+import {
+  currentRefusedError,
+  currentSources,
+  generationInUse,
+  isAcceptedAnywhere,
+  loginsInUse,
+} from '../current-passwords.js'
+import {
+  type Choice,
+  type GivenPasswords,
+  type LoginSituation,
+  type PasswordSources,
+  type Situation,
+  storedHistory,
+  wantedEverywhere,
+  withOwnDecision,
+} from '../situation.js'
+import { HsmWriter } from '../steps/hsm-writer.js'
+
+export interface RotationOptions {
+  readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
+  /** The sources of `--new-password`. A user who isn't listed gets a generated password. */
+  readonly newPasswords?: readonly UserPasswordFlag[] | undefined
+}
+
+export function rotation(options: RotationOptions = {}): ChangeKind {
+  return {
+    name: 'rotate',
+    rules: {
+      password: 'new',
+      hasApplications: true,
+      isStaged: true,
+      bakes: true,
+      stops: 'any',
+      onlyRestoresService: false,
+      takesLeases: false,
+      replacesDamagedState: true,
+      // Otherwise, retrying a failed `rotate start` would generate yet another password.
+      refusesUnfinished: true,
+      awaitsAllLateCommands: false,
+      keepsAllGenerations: false,
+    },
+    Writer: HsmWriter,
+    sources: (situation) => sourcesOf(situation, options),
+    requireReady: requireOneServedUser,
+    confirmCurrent,
+    choose,
+    leavesAlone: () => false,
+    notes: (situation, standIns) =>
+      notesOnRollback(situation, standIns, sourcesOf(situation, options)),
+    waysPast: skipOrFailOver,
+    nextSteps: stepsOfStatus,
+  }
+}
+
+function sourcesOf(
+  situation: Situation,
+  { currentPasswords = [], newPasswords = [] }: RotationOptions,
+): PasswordSources {
+  const { settings } = situation.family
+  const current = currentSources(situation, currentPasswords)
+  const inUse = loginsInUse(situation, [])
+  if (situation.request.asksForCurrent) {
+    for (const [user] of emptySlots(settings, [...current, ...inUse]))
+      current.push({ user, source: PROMPT, mayBeEmpty: true })
+  }
+  const users = usersToSet(settings, [...current, ...inUse])
+  return { current, next: matchUsers('--new-password', newPasswords, users) }
+}
+
+/** Returns all users or, with `alternate`, the one that applications don't have now. */
+function usersToSet(
+  { users, alternate }: FamilySettings,
+  [current]: readonly Pick<Login, 'user'>[],
+): readonly HsmUserRef[] {
+  if (!alternate) return users
+  return users.filter((user) => !current || !sameUser(user, current.user)).slice(0, 1)
+}
+
+/**
+ * With `alternate`, throws unless all Regions' applications have the same user. The new password is
+ * for the other user, which no application may be using.
+ */
+function requireOneServedUser({ family, request, regions }: Situation): void {
+  if (!family.settings.alternate) return
+  const served = regions.flatMap(({ region }) =>
+    servedLogins(family.settings, region).map(({ user }) => ({ user, region: region.name })),
+  )
+  const [first] = served
+  const other = served.find(({ user }) => first && !sameUser(user, first.user))
+  if (first === undefined || other === undefined) return
+  throw new LockstepError(
+    'UNFINISHED_CHANGE',
+    new Message(
+      "the Regions' applications have different users",
+      `${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
+    ),
+    ['First give all Regions the same user:', family.repairCommand(request.skip)],
+  )
+}
+
+async function confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<Login[]> {
+  const { family, request } = situation
+  const history = storedHistory(situation)
+  const current = loginsInUse(situation, given.current)
+  const unknown = current.filter((login) => !isKnown(history, login))
+  const canAdopt = unknown.length > 0 && emptySlots(family.settings, current).length === 0
+  if (canAdopt && (await sourceAccepts(situation, given, unknown))) return current
+  if (request.attempt && history.decisions.length === 0) {
+    throw new LockstepError(
+      'PASSWORD_UNKNOWN',
+      "the current password is refused, so a job's first rotation couldn't be rolled back",
+      adoptionHints(family, family.settings.users[0]),
+    )
+  }
+  return []
+}
+
+/**
+ * Tells whether the first cluster with HSMs, normally the source, accepts these current passwords.
+ * If it refuses a password from a secret, the rotation goes on with a warning. If it refuses one
+ * that a person gave, this throws.
+ */
+async function sourceAccepts(
+  situation: LoginSituation,
+  given: GivenPasswords,
+  logins: readonly Login[],
+): Promise<boolean> {
+  const [source] = situation.regions.flatMap(({ clusters }) => clusters)
+  if (source === undefined) return false
+  for (const login of logins) {
+    if (await isAcceptedAnywhere(situation, given, [source], login)) continue
+    const message = `${formatCluster(source)} refused the current password of ${formatUser(login.user)}`
+    if (includesLogin(given.current, login)) {
+      const otherWay = [
+        'A rotation also works if you give no current password, but then you may have no rollback.',
+      ]
+      throw currentRefusedError(situation, given, { login, message, otherWay })
+    }
+    const warning = `${message}, so you can't roll back to it.`
+    situation.family.operator.report({ type: 'warning', message: warning })
+    return false
+  }
+  return true
+}
+
+function choose(situation: Situation, given: GivenPasswords, confirmed: readonly Login[]): Choice {
+  const { settings, clock } = situation.family
+  const current = loginsInUse(situation, given.current)
+  let history = storedHistory(situation)
+
+  // A current password that is unknown and wasn't confirmed may have replaced the stored one after a
+  // leak. Then there is no rollback, which would restore the leaked password.
+  const isStored = current.every((login) => isKnown(history, login))
+  const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
+  const previous = isStored ? generationInUse(situation) : adopted
+  if (adopted) history = withOwnDecision(situation, history, adopted, { kind: 'adopt' })
+
+  const users = usersToSet(settings, current)
+  const own = given.next.filter((login) => users.some((user) => sameUser(user, login.user)))
+  const generated = users.map((user) => ({ user, password: generatePassword() }))
+  const logins = oneForEachSlot(settings, [...own, ...generated])
+  const next = newGeneration(logins, own.length > 0 ? 'given' : 'generated', clock.now())
+  history = withOwnDecision(situation, history, next, { kind: 'rotate', previous: previous?.id })
+  return wantedEverywhere(situation, history, adopted)
+}
+
+function notesOnRollback(
+  situation: Situation,
+  standIns: GivenPasswords,
+  sources: PasswordSources,
+): string[] {
+  const current = loginsInUse(situation, standIns.current)
+  if (emptySlots(situation.family.settings, current).length > 0)
+    return [
+      "You won't be able to roll back, because lockstep doesn't know the current password. To give it, add --current-password.",
+    ]
+  if (sources.current.some(({ mayBeEmpty }) => mayBeEmpty))
+    return ["lockstep will ask for the current password. Without it, you can't roll back."]
+  const history = storedHistory(situation)
+  if (current.every((login) => isKnown(history, login))) return []
+  return ['lockstep tests the current password, and keeps it so that you can roll back.']
+}

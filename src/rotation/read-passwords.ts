@@ -1,0 +1,92 @@
+// Reads the passwords that a change needs from a person or a source. That happens before the leases
+// are taken, so that a person who walks away from a prompt blocks no other run.
+
+import { LockstepError, Message } from '../common/errors.js'
+import { formatUser } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { MistypedPassword } from '../common/second-try.js'
+import type { Secret } from '../common/secret.js'
+import { readLogins } from '../family/given-passwords.js'
+import { promptFlag } from '../regions/advice/choose-password.js'
+import { readAdminPasswords } from '../regions/logins/admin-state.js'
+import { loginsOf } from '../regions/slots.js'
+import { servedAnywhere } from './current-passwords.js'
+import { expectedStages, type Plan } from './plan/plan.js'
+import { type GivenPasswords, storedHistory } from './situation.js'
+
+/**
+ * Reads the admins' passwords and the users' given ones, prompting if needed.
+ * @param known the passwords that needn't be read again
+ * @throws {LockstepError} `PASSWORD_UNUSABLE`, or the error of a source
+ */
+export async function readPasswords(
+  plan: Plan,
+  known: Partial<GivenPasswords> = {},
+): Promise<GivenPasswords> {
+  const { family, regions, sources } = plan
+  const region = regions[0]?.region.name
+  const adminPasswords: Secret[] = []
+  const changed = expectedStages(plan).flat()
+  for (const { cluster, adminState } of changed.flatMap(({ listings }) => listings))
+    adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
+  const current = known.current ?? (await readLogins(family, sources.current, 'current', region))
+  const next = known.next ?? (await readLogins(family, sources.next, 'new', region))
+
+  requireNoAdminPassword([...current, ...next], adminPasswords)
+  requireUnused(plan, { current, next })
+  return { current, next }
+}
+
+/** Asks again for the mistyped password: the users' current one, or else the admin's. */
+export async function askAgain(
+  plan: Plan,
+  { current, next }: GivenPasswords,
+  typo: MistypedPassword,
+): Promise<GivenPasswords> {
+  // The admin may still be logged in on some clusters.
+  await plan.sessions.close()
+  if (typo.code === 'LOGIN_REFUSED') return readPasswords(plan, { next })
+  plan.family.adminPasswords.forget()
+  const tried = current.map((login) => ({ ...login, isTyped: false }))
+  return readPasswords(plan, { current: tried, next })
+}
+
+/**
+ * The prompts follow each other, so it's easy to type the admin's password for a user. The state
+ * would then keep that password, even if it's refused.
+ */
+function requireNoAdminPassword(given: readonly Login[], adminPasswords: readonly Secret[]): void {
+  const mistaken = given.find(({ password }) => adminPasswords.some((one) => one.equals(password)))
+  if (mistaken === undefined) return
+  throw new LockstepError(
+    'PASSWORD_UNUSABLE',
+    `you gave the admin's password for ${formatUser(mistaken.user)}`,
+    [
+      "lockstep doesn't store an admin's password with a user's. If the two really have the same password, rotate without giving the current one.",
+    ],
+  )
+}
+
+/**
+ * Throws if a new password is one that any of the family's users has, or has had. The history would
+ * show a rotation that changed nothing, or brought back a password that may have leaked.
+ */
+function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
+  const { family, request } = plan
+  const stored = storedHistory(plan).generations.flatMap((one) => loginsOf(family.settings, one))
+  const used = [...current, ...servedAnywhere(plan), ...stored]
+  const reused = next.find(({ password }) => used.some((login) => login.password.equals(password)))
+  if (reused === undefined) return
+  throw new LockstepError(
+    'PASSWORD_UNUSABLE',
+    new Message(
+      `the new password of ${formatUser(reused.user)} isn't new`,
+      `A user of ${family.settings.name} has it now, or has had it before.`,
+    ),
+    [
+      'Give another one, or leave out --new-password to get a generated one.',
+      "If you really want that password on every HSM, which doesn't count as a rotation:",
+      family.repairCommand(request.skip, promptFlag(family, reused.user)),
+    ],
+  )
+}

@@ -1,0 +1,98 @@
+// What a kind of change goes by, and what it chooses.
+
+import type { ClusterId, RegionName } from '../common/ids.js'
+import type { Login } from '../common/password.js'
+import type { Skip } from '../common/skip.js'
+import type { OpenFamily } from '../family/family.js'
+import type { GivenLogin, UserSource } from '../family/given-passwords.js'
+import type { SessionPool } from '../hsm/session-pool.js'
+import type { LoginGuard } from '../regions/logins/login-guard.js'
+import { historyOf } from '../regions/region.js'
+import type { Decision, Generation, RegionState } from '../state/document.js'
+import { type History, wantedGeneration, withDecision } from '../state/history.js'
+import type { ChangeRequest } from './change.js'
+import type { ListedRegion } from './region-condition.js'
+
+/** What a kind of change has to go by. */
+export interface Situation {
+  readonly family: OpenFamily
+  readonly request: ChangeRequest & { readonly skip: Skip }
+  /** The Regions that take part. Their `listings` are empty until the plan has examined them. */
+  readonly regions: readonly ListedRegion[]
+  /** Each Region's `inFlight` as the plan expects it to be once the lease is taken. */
+  readonly inFlight: ReadonlyMap<RegionName, RegionState['inFlight']>
+  /** The ARN with which the command has signed in. Empty until the plan has asked AWS. */
+  readonly caller: string
+}
+
+/** The situation of a run that has the leases, and may log in. */
+export interface LoginSituation extends Situation {
+  readonly sessions: SessionPool
+  readonly guard: LoginGuard
+}
+
+/** Where the passwords of `--current-password` and `--new-password` come from. */
+export interface PasswordSources {
+  readonly current: readonly UserSource[]
+  readonly next: readonly UserSource[]
+}
+
+/**
+ * The passwords of `--current-password` and `--new-password`. A plan is made before any prompt, so it
+ * has random passwords (stand-ins) in their place, which are never set or stored.
+ */
+export interface GivenPasswords {
+  readonly current: readonly GivenLogin[]
+  readonly next: readonly Login[]
+}
+
+/** A current password that may be stored. */
+export interface ConfirmedLogin extends Login {
+  /** Set if the state should record that this whole cluster has the password. */
+  readonly clusterId?: ClusterId
+}
+
+/** What a change sets, and what it adds to the history. */
+export interface Choice {
+  /** The merged history of all Regions, with this change's generations and decisions added. */
+  readonly history: History
+  /** The generation to set in each Region. A Region without one isn't examined or changed. */
+  readonly byRegion: ReadonlyMap<RegionName, Generation>
+  /** The generation that this change has made from the applications' current passwords, if any. */
+  readonly adopted: Generation | undefined
+}
+
+/** The `sources` of a change for which a person gives no user's password. */
+export const NO_SOURCES: PasswordSources = { current: [], next: [] }
+
+/** Returns the merged history of the Regions, as it's stored. */
+export function storedHistory({ regions }: Situation): History {
+  return historyOf(regions.map(({ region }) => region))
+}
+
+/** Adds a decision of this run's caller to a history. See `withDecision`. */
+export function withOwnDecision(
+  { family, request, caller }: Situation,
+  history: History,
+  generation: Generation,
+  decision: Pick<Decision, 'kind' | 'previous'>,
+): History {
+  const reason = decision.kind === 'adopt' ? undefined : request.reason
+  return withDecision(history, generation, { ...decision, by: caller, reason }, family.clock.now())
+}
+
+/** Returns the choice that gives every Region the generation of a history's last decision. */
+export function wantedEverywhere(
+  { regions }: Situation,
+  history: History,
+  adopted?: Generation,
+): Choice {
+  const wanted = wantedGeneration(history)
+  const byRegion = new Map(wanted && regions.map(({ region }) => [region.name, wanted]))
+  return { history, byRegion, adopted }
+}
+
+/** Returns the choice of a change that has no password to set, and that `requireReady` refuses. */
+export function nothingToSet(situation: Situation): Choice {
+  return { history: storedHistory(situation), byRegion: new Map(), adopted: undefined }
+}

@@ -1,0 +1,176 @@
+import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { isoTime } from '../common/clock.js'
+import { EXIT, LockstepError, Message, orError } from '../common/errors.js'
+import { readText, writeFileAtomically } from '../common/files.js'
+import type { RegionName } from '../common/ids.js'
+import { cached } from '../common/maps.js'
+import { formatJson } from '../common/printable.js'
+import type { Skip } from '../common/skip.js'
+import {
+  addRun,
+  type Caller,
+  identifyCaller,
+  type RecordedResult,
+  recordRun,
+} from '../dr/record.js'
+import { type DrillRecord, parseRecord, type RecordedStep } from '../dr/record-schema.js'
+import type { Families, FamilyOutcome } from '../family/families.js'
+import { renderError } from './errors.js'
+import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
+import { Progress } from './progress.js'
+import type { TerminalOperator } from './terminal-operator.js'
+import { renderDrillPage } from './views/drill-page.js'
+import { headlineOf } from './views/plan-wording.js'
+
+/** The flags of a recorded command. It has `recordFlags`, and may lack the others. */
+interface RecordedFlags {
+  readonly out: string | undefined
+  readonly reason: string | undefined
+  readonly json?: boolean | undefined
+  readonly 'dry-run'?: boolean
+  readonly lost?: readonly RegionName[]
+}
+
+/** What the record says about the command that is running. */
+interface RecordedCommand {
+  /** What the record calls it, such as `failover`. */
+  readonly name: string
+  readonly flags: RecordedFlags
+  readonly skip: Skip
+}
+
+const FORMATS = ['html', 'json'] as const
+
+/**
+ * Records a command's run for auditors, and adds it to the file of `--out`. A command opens a recorder
+ * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
+ */
+export class Recorder {
+  readonly #steps: RecordedStep[] = []
+  #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
+
+  /**
+   * Checks the file of `--out`, so that a mistake shows before anything changes.
+   * @throws {LockstepError} `USAGE`, `FILE_UNUSABLE`
+   */
+  static async open(operator: TerminalOperator, command: RecordedCommand): Promise<Recorder> {
+    const { out } = command.flags
+    if (out === undefined) return new Recorder(operator, command, null)
+    formatOfFile(out, FORMATS)
+    await requireOutputPath(out)
+    return new Recorder(operator, command, await readRecord(out))
+  }
+
+  private constructor(
+    private readonly operator: TerminalOperator,
+    private readonly command: RecordedCommand,
+    private readonly earlier: DrillRecord | null,
+  ) {}
+
+  /** Starts to record who works on these families, their plans and their events. */
+  follow(families: Families): void {
+    const { out, json } = this.command.flags
+    // Finding out who ran the command needs a call to STS. A private network may have no route to
+    // STS, so make that call only if the record will be written or printed.
+    if (out || json) this.#callers = families.readEach(identifyCaller)
+    this.#followPlans()
+    this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
+  }
+
+  /** Adds a line to the record's timeline. */
+  addStep(step: Omit<RecordedStep, 'at'>): void {
+    this.#steps.push({ at: isoTime(Date.now()), ...step })
+  }
+
+  /**
+   * Returns the record with this run, and writes it to `--out`, even if some families have failed.
+   * Call it once the command has set its exit code.
+   */
+  async finish(ends: readonly FamilyOutcome<RecordedResult>[]): Promise<DrillRecord> {
+    const { name, flags, skip } = this.command
+    const facts = {
+      command: name,
+      reason: flags.reason ?? null,
+      lost: [...(flags.lost ?? [])],
+      skipped: skip.names,
+      dryRun: flags['dry-run'] ?? false,
+      host: hostname(),
+      startedAt: isoTime(performance.timeOrigin),
+      endedAt: isoTime(Date.now()),
+      steps: this.#steps,
+    }
+    const run = recordRun(facts, await this.#callers, ends)
+    if (flags.out === undefined) return addRun(null, run)
+    // Read the file again, because another command may have added its run in the meantime.
+    const record = addRun(await readRecord(flags.out).catch(() => this.earlier), run)
+    await this.#write(flags.out, record)
+    return record
+  }
+
+  #followPlans(): void {
+    this.operator.on('plan', (plan, isConfirmed) => {
+      const { family } = plan
+      const headline = headlineOf(plan)
+      if (!isConfirmed) {
+        this.addStep({ family, type: 'plan-shown', text: `Plan shown: ${headline}` })
+        return
+      }
+      this.addStep({ family, type: 'plan-confirmed', text: `Plan confirmed: ${headline}` })
+      for (const holder of plan.takesOver)
+        this.addStep({
+          family,
+          type: 'take-over',
+          text: `Taking over from another run (${holder})`,
+        })
+    })
+  }
+
+  /**
+   * Adds the run's events to the timeline, worded as in the log of `--verbose`.
+   * @param onlyFamily the family of events that name none, as in a run with a single family
+   */
+  #followEvents(onlyFamily: string | undefined): void {
+    const progresses = new Map<string | null, Progress>()
+    this.operator.on('event', (event) => {
+      const { type } = event
+      const family = event.family ?? onlyFamily ?? null
+      const progress = cached(progresses, family, () => new Progress())
+      progress.apply(event)
+      // These events would add nothing: the start of the next step shows that a step has ended, and
+      // the login behind each `verified` has an event of its own.
+      if (type === 'step-ended' || type === 'verified') return
+      const message = 'message' in event ? String(Message.from(event.message)) : null
+      const text = progress.describeEvent(event, true) ?? message
+      if (text !== null) this.addStep({ family, type, text })
+    })
+  }
+
+  async #write(path: string, record: DrillRecord): Promise<void> {
+    const isPage = formatOfFile(path, FORMATS) === 'html'
+    const text = isPage ? renderDrillPage(record) : formatJson(record)
+    const error = await orError(writeFileAtomically(path, text))
+    if (error === undefined) {
+      this.operator.note(`Wrote ${path}`)
+      return
+    }
+    // The command has already run. Throwing would give the exit code for "nothing has changed", so
+    // only print the error.
+    this.operator.note(...renderError(error))
+    process.exitCode ||= EXIT.doneWithIssues
+  }
+}
+
+/**
+ * Reads the record that this run will be added to. Returns null if the file is missing or empty.
+ * @throws {LockstepError} `FILE_UNUSABLE` if the file has any other content, which may be audit
+ *   evidence that must not be overwritten
+ */
+async function readRecord(path: string): Promise<DrillRecord | null> {
+  const text = existsSync(path) ? await readText(path) : ''
+  if (text === '') return null
+  const json = recordIn(text)
+  const parsed = json === null ? "exists, and isn't the record of a drill" : parseRecord(json)
+  if (typeof parsed !== 'string') return parsed
+  throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, ['In --out, name another file.'])
+}

@@ -1,0 +1,96 @@
+// What a plan calls each kind of change, in its headline and in the question that follows it.
+
+import { summarizeUsers } from '../../common/hsm-user.js'
+import { counted, formatList } from '../../common/text.js'
+import type { KindName, PlanSummary } from '../../rotation/change.js'
+
+interface Wording {
+  readonly headline: string
+  readonly question: string
+}
+
+/** The parts of which a headline is made. */
+interface Parts {
+  /** Such as `CU:app_crypto`. */
+  readonly users: string
+  /** Such as `5 HSMs`. */
+  readonly hsms: string
+  /** Such as `eu-west-1 (2 HSMs)`. */
+  readonly where: string
+}
+
+const WORDINGS: Record<KindName, (plan: PlanSummary, parts: Parts) => Wording> = {
+  rotate: rotationWording,
+  admins: rotationWording,
+  repair: repairWording,
+  rollback: (_, { users, hsms }) => ({
+    headline: `Roll ${users} back to the previous password on ${hsms}`,
+    question: 'Roll back?',
+  }),
+  failover: failoverWording,
+  failback: failbackWording,
+}
+
+/** Says in one line what a plan would do. */
+export function headlineOf(plan: PlanSummary): string {
+  return plan.obstacle === null ? wordingOf(plan).headline : "Can't change anything yet"
+}
+
+/** Returns the question that follows a plan. */
+export function questionOf(plan: PlanSummary): string {
+  if (plan.takesOver.length > 0)
+    return 'Another run was interrupted, or is still going. Take over from it?'
+  return plan.stages.length === 0 ? 'Continue?' : wordingOf(plan).question
+}
+
+function wordingOf(plan: PlanSummary): Wording {
+  const regions = plan.stages.flat()
+  const hsmIds = regions.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hsmIds)
+  const hsms = counted(hsmIds.length, 'HSM')
+  const where = `${formatList(regions.map(({ region }) => region))} (${hsms})`
+  return WORDINGS[plan.kind](plan, { users: summarizeUsers(plan.users), hsms, where })
+}
+
+function rotationWording(_: PlanSummary, { users, hsms }: Parts): Wording {
+  return {
+    headline: `Change the password of ${users} on ${hsms}`,
+    question: 'Change the password?',
+  }
+}
+
+function repairWording(plan: PlanSummary, parts: Parts): Wording {
+  const { users, hsms } = parts
+  if (plan.restartsAll) {
+    const headline =
+      finishing(plan, parts) ?? `Rehearse the hooks: restart the applications of ${users}`
+    return { headline, question: 'Restart the applications?' }
+  }
+  const password = plan.password === 'current' ? 'the current password' : 'its latest password'
+  return setting(plan, finishing(plan, parts) ?? `Repair ${users}: set ${password} on ${hsms}`)
+}
+
+function failoverWording(plan: PlanSummary, parts: Parts): Wording {
+  if (plan.stages.length === 0)
+    return setting(plan, 'Take over from any other run or job, and change no password')
+  return setting(
+    plan,
+    finishing(plan, parts) ?? `Set the applications' password again in ${parts.where}`,
+  )
+}
+
+function failbackWording(plan: PlanSummary, { users, where }: Parts): Wording {
+  if (plan.stages.length === 0)
+    return setting(plan, 'Fail back, and change no password unless a login fails')
+  return setting(plan, `Fail back, and set the latest password of ${users} in ${where}`)
+}
+
+/** Returns the headline of a plan that finishes an interrupted change, or null for any other. */
+function finishing({ finishes }: PlanSummary, { where }: Parts): string | null {
+  if (finishes === null) return null
+  return `Finish the interrupted ${finishes === 'rollback' ? 'rollback' : 'password change'} in ${where}`
+}
+
+/** Completes the wording of a change that sets a password which lockstep has already. */
+function setting({ finishes }: PlanSummary, headline: string): Wording {
+  return { headline, question: finishes ? 'Finish the change?' : 'Set the password?' }
+}

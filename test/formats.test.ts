@@ -1,0 +1,151 @@
+// What lockstep stores must stay readable. See docs/upgrading.md.
+import { readdirSync, readFileSync } from 'node:fs'
+import { describe, expect, test } from '@jest/globals'
+import * as z from 'zod'
+import { Secret } from '../src/common/secret.js'
+import { sha256Hex } from '../src/common/sha256.js'
+import { addRun } from '../src/dr/record.js'
+import {
+  type DrillRecord,
+  parseRecord,
+  RECORD_FORMAT,
+  recordSchema,
+} from '../src/dr/record-schema.js'
+import { rotateAdmins } from '../src/rotation/kinds/admins.js'
+import { STATE_FORMAT, stateSchema } from '../src/state/document.js'
+import { recordIn } from '../src/ui/output-files.js'
+import { renderDrillPage } from '../src/ui/views/drill-page.js'
+import { errorOf } from './helpers/errors.js'
+import { projectPath } from './helpers/project.js'
+import { ADMIN_STATE, AP, EU, STATE, US, USER } from './world/layout.js'
+import { failOverOne } from './world/recovery.js'
+import { rotated, World } from './world/world.js'
+
+const FIXTURES = readdirSync(projectPath('fixtures/formats'))
+
+test.each([
+  ['state', STATE_FORMAT, stateSchema],
+  ['record', RECORD_FORMAT, recordSchema],
+] as const)("the %s's schema is that of format %d, and each format has an example", (name, format, schema) => {
+  const published = readFileSync(projectPath(`docs/formats/${name}-${format}.schema.json`), 'utf8')
+  expect(z.toJSONSchema(schema, { io: 'input' })).toEqual(JSON.parse(published))
+  for (let each = 1; each <= format; each++) expect(FIXTURES).toContain(`${name}-${each}.json`)
+})
+
+describe('a state', () => {
+  test.each(
+    FIXTURES.filter((file) => file.startsWith('state-')),
+  )('like %s is resumed', async (file) => {
+    const world = new World({
+      clusters: [{ region: US, hsms: 2 }],
+      secrets: 'none',
+      users: ['app_crypto'],
+    })
+    world.cloud.write(US, STATE, fixture(file))
+    expect((await world.change('resume')).outcome).toBe('done')
+    expect(world.hsms.accept('app_crypto', new Secret('TEST-second-2'))).toBe(true)
+  })
+
+  test.each([
+    'repair',
+    'rotate',
+    'rollback',
+    'failover',
+  ] as const)('of a newer format says to upgrade, and "%s --take-over" leaves it alone', async (name) => {
+    const world = await rotated()
+    const newer = writeNewer(world, STATE)
+    const { code, hints } = await errorOf(world.change(name, { takeOver: true }))
+    expect([code, hints[0]]).toEqual(['STATE_UNUSABLE', expect.stringContaining('Upgrade')])
+    expect(hints.join()).toMatch(/put-secret-value .*'\{\}'/)
+    expect(hints.join()).not.toContain('--take-over')
+    expect([world.cloud.read(EU, STATE), world.calls.hsmWrites]).toEqual([newer, []])
+  })
+
+  test("of a newer format isn't replaced by the admins' rotation, or a run that was under way", async () => {
+    const world = await rotated({ secondAdmin: true })
+    let newer = ''
+    world.calls.at({ name: 'setPassword', region: US }, () => {
+      newer = writeNewer(world, STATE)
+    })
+    await errorOf(world.change('rotate'))
+    writeNewer(world, ADMIN_STATE)
+    const request = { confirm: world.confirm, takeOver: true }
+    await errorOf(world.run((family) => rotateAdmins(family, request)))
+    expect([STATE, ADMIN_STATE].map((name) => world.cloud.read(EU, name))).toEqual([newer, newer])
+  })
+
+  test("of a newer format doesn't keep a failover from repairing another Region", async () => {
+    const world = await rotated()
+    writeNewer(world, STATE)
+    world.hsms.lock(USER, US)
+    await world.run((family) => failOverOne(family, { lost: [AP], confirm: world.confirm }))
+    expect(world.works(US)).toBe(true)
+  })
+
+  test('with a forged format is repaired once it has been emptied', async () => {
+    const world = await rotated()
+    writeNewer(world, STATE)
+    world.cloud.write(EU, STATE, '{}')
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect(world.state(EU)?.decisions).toEqual(world.state(US)?.decisions)
+  })
+})
+
+describe('a record', () => {
+  test.each(
+    FIXTURES.filter((file) => file.startsWith('record-')),
+  )('like %s can be added to', (file) => {
+    const record = readRecord(fixture(file))
+    const [failover] = record.earlier
+    const page = renderDrillPage(addRun(record, failover ?? record))
+    expect(readRecord(page).earlier).toHaveLength(record.earlier.length + 1)
+  })
+
+  test('that is damaged anywhere is either refused, or can still be added to and shown', () => {
+    const text = fixture(`record-${RECORD_FORMAT}.json`)
+    const intact = readRecord(text)
+    const values = [...text.matchAll(/(?<=": )("[^\n]*"|[\w.]+|\[\])(?=,?\n)/g)]
+    const results = values.flatMap(({ index, 0: value }) =>
+      ['1', '"x"', 'null', '{}'].map((other) =>
+        parseRecord(JSON.parse(text.slice(0, index) + other + text.slice(index + value.length))),
+      ),
+    )
+    const accepted = results.filter((result) => typeof result !== 'string')
+    expect(accepted.length).toBeLessThan(results.length / 2)
+    for (const record of accepted)
+      readRecord(renderDrillPage(addRun(record, intact.earlier[0] ?? intact)))
+  })
+
+  test('of a newer format is recognized, and not added to', () => {
+    expect(parseRecord(recordIn('{"format":2}') ?? {})).toContain('newer lockstep')
+  })
+
+  test("doesn't call a drill a success if a command of a later release has failed", () => {
+    const record = readRecord(fixture(`record-${RECORD_FORMAT}.json`))
+    const [run = record] = record.earlier
+    const families = run.families.map((family) => ({ ...family, outcome: 'paused' as const }))
+    const page = renderDrillPage(addRun(record, { ...run, command: 'repair', families }))
+    expect(/<h1>.*?<\/h1>/.exec(page)?.[0]).toContain('The last repair of payments paused')
+  })
+})
+
+function fixture(file: string): string {
+  return readFileSync(projectPath('fixtures/formats', file), 'utf8')
+}
+
+function readRecord(text: string): DrillRecord {
+  const record = parseRecord(recordIn(text) ?? {})
+  if (typeof record === 'string') throw new Error(`the file ${record}`)
+  return record
+}
+
+/** Writes a state in eu-west-1 as a later release might, and returns its text. */
+function writeNewer(world: World, name: string): string {
+  const text = JSON.stringify({ format: STATE_FORMAT + 1, passwords: [] })
+  const { ARN } = world.cloud.send(EU, 'DescribeSecret', { SecretId: name }) as { ARN: string }
+  const read = () =>
+    world.cloud.send(EU, 'GetSecretValue', { SecretId: name }) as { VersionId: string }
+  const ClientRequestToken = sha256Hex(world.cloud.read(EU, name) === null ? ARN : read().VersionId)
+  world.cloud.send(EU, 'PutSecretValue', { SecretId: name, SecretString: text, ClientRequestToken })
+  return text
+}

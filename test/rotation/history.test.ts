@@ -1,0 +1,102 @@
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { Secret } from '../../src/common/secret.js'
+import { readStatus } from '../../src/regions/status.js'
+import { describeDecision } from '../../src/ui/views/status.js'
+import { errorOf } from '../helpers/errors.js'
+import type { ChangeOptions } from '../world/changes.js'
+import { EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
+
+const OTHER = new Secret('another-password')
+const DAY = 24 * 60 * 60_000
+
+describe('--new-password is refused without a login', () => {
+  test('if a secret has it', () => expectRefusal(new World(), FIRST_PASSWORD))
+
+  test('if the state has it from before the last rotation', async () => {
+    await expectRefusal(await rotated(), FIRST_PASSWORD)
+  })
+
+  test('if --current-password has it', () => {
+    const world = new World({ secrets: 'none' })
+    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
+    return expectRefusal(world, FIRST_PASSWORD, { currentPasswords })
+  })
+
+  test("if it's another user's", async () => {
+    const world = await rotated({ users: [USER, 'second'] })
+    await expectRefusal(world, world.served(US)[1]?.password ?? OTHER)
+  })
+})
+
+test('the history says whether a password was generated or given', async () => {
+  const world = await rotated()
+  await world.change('rotate', withNew(world, OTHER))
+  expect(await historyOf(world)).toEqual([
+    'stored the existing password',
+    'began a rotation to a generated password',
+    'began a rotation to a given password',
+  ])
+})
+
+test.each([
+  'rotate',
+  'rollback',
+] as const)('the history calls a "%s" unfinished until it has ended everywhere', async (name) => {
+  const world = await rotated({ hooks: true })
+  await world.change(name, { pauseBefore: EU })
+  expect((await historyOf(world)).at(-1)).toContain('unfinished')
+  for (const next of ['resume', 'repair'] as const) {
+    world.calls.at({ name: 'after-change', region: EU }, 'deny')
+    await world.change(next, { restart: true })
+    expect(world.state(EU)?.changing?.kind).toBe(name)
+  }
+  await world.change('resume')
+  expect((await historyOf(world)).join()).not.toContain('unfinished')
+})
+
+test("an unfinished repair doesn't make the last rotation unfinished", async () => {
+  const world = await rotated({ hooks: true })
+  world.calls.at({ name: 'after-change', region: US }, 'deny')
+  await world.change('repair', { restart: true })
+  expect(world.state(US)?.changing?.kind).toBe('repair')
+  expect((await historyOf(world)).join()).not.toContain('unfinished')
+})
+
+test("a check counts the password's age from the last rotation that has reached every Region", async () => {
+  const world = await rotated({ settings: { everyMs: 90 * DAY } })
+  const { password } = await world.run(checkFamily)
+  await world.time.pass(DAY)
+  await world.change('rotate', { pauseBefore: EU })
+  expect((await world.run(checkFamily)).password).toEqual(password)
+  await world.change('resume')
+  expect((await world.run(checkFamily)).password).not.toEqual(password)
+})
+
+test('a dry run changes nothing, whatever the answer to its plan is', async () => {
+  const world = new World()
+  const { outcome, plan } = await world.change('rotate', { dryRun: true })
+  expect([outcome, plan, world.state(US)]).toEqual(['planned', world.plans[0], null])
+})
+
+function withNew(world: World, password: Secret): Partial<ChangeOptions> {
+  return { newPasswords: [{ user: USER, source: world.sourceOf(password) }] }
+}
+
+async function expectRefusal(
+  world: World,
+  password: Secret,
+  options: Partial<ChangeOptions> = {},
+): Promise<void> {
+  const before = world.state(US)
+  const { code } = await errorOf(
+    world.change('rotate', { ...options, ...withNew(world, password) }),
+  )
+  expect([code, world.calls.matching({ name: 'login' })]).toEqual(['PASSWORD_UNUSABLE', []])
+  expect(world.state(US) === before).toBe(true)
+}
+
+async function historyOf(world: World): Promise<unknown[]> {
+  return (await world.run(readStatus)).history.map((decision) => describeDecision(decision)[1])
+}

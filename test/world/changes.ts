@@ -1,0 +1,35 @@
+import type { RegionName } from '../../src/common/ids.js'
+import type { OpenFamily } from '../../src/family/family.js'
+import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
+import { failback } from '../../src/rotation/kinds/failback.js'
+import { failover } from '../../src/rotation/kinds/failover.js'
+import { rehearsal, repair, resumption } from '../../src/rotation/kinds/repair.js'
+import { rollback } from '../../src/rotation/kinds/rollback.js'
+import { type RotationOptions, rotation } from '../../src/rotation/kinds/rotate.js'
+import { runChange } from '../../src/rotation/run-change.js'
+
+/** A request, with the flags that only some commands have. */
+export interface ChangeOptions extends ChangeRequest, RotationOptions {
+  readonly restart?: boolean | undefined
+  readonly to?: readonly RegionName[]
+}
+
+const KINDS = {
+  rotate: rotation,
+  repair: (options: ChangeOptions) => (options.restart ? rehearsal(options) : repair(options)),
+  resume: resumption,
+  rollback,
+  failover,
+  failback: ({ to = [] }: ChangeOptions) => failback(to),
+}
+
+export type ChangeName = keyof typeof KINDS
+
+/** Calls `runChange` as the command of that name does. */
+export function change(
+  family: OpenFamily,
+  name: ChangeName,
+  options: ChangeOptions,
+): Promise<ChangeResult> {
+  return runChange(family, KINDS[name](options), options)
+}
