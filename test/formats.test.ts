@@ -70,7 +70,8 @@ describe('a state', () => {
     await errorOf(world.change('rotate'))
     writeNewer(world, ADMIN_STATE)
     const request = { confirm: world.confirm, takeOver: true }
-    await errorOf(world.run((family) => rotateAdmins(family, request)))
+    const { hints } = await errorOf(world.run((family) => rotateAdmins(family, request)))
+    expect(hints.join()).not.toContain('put-secret-value')
     expect([STATE, ADMIN_STATE].map((name) => world.cloud.read(EU, name))).toEqual([newer, newer])
   })
 

@@ -1,5 +1,13 @@
+import { AwsSecret } from '../aws/secret.js'
 import type { Cluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
+import {
+  type Hint,
+  hasCode,
+  LockstepError,
+  Message,
+  orError,
+  withoutErrors,
+} from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -8,7 +16,7 @@ import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
 import { generationById, type History, isKnown, mergeHistories } from '../state/history.js'
-import { StoredState } from '../state/stored-state.js'
+import { NewerFormat, StoredState } from '../state/stored-state.js'
 import { readSecrets, type ServedSecret } from './secrets/served-secret.js'
 import { includesLogin, loginsOf } from './slots.js'
 
@@ -59,7 +67,26 @@ async function readRegion(family: OpenFamily, name: RegionName): Promise<Region>
 /** Reads a Region's state. Doesn't throw if the state is damaged: check that with `damageError`. */
 export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
   const backend = family.stateOf(region)
-  return new StoredState(region, backend, family.clock, await backend.read())
+  try {
+    return new StoredState(region, backend, family.clock, await backend.read())
+  } catch (error) {
+    throw error instanceof NewerFormat ? error.withHints(...forgeryHints(family, region)) : error
+  }
+}
+
+/** Returns the hints for a format that no release has, which any writer of the secret can put there. */
+function forgeryHints(family: OpenFamily, region: RegionName): Hint[] {
+  const { state, stateName } = family.settings
+  if (state.kind !== 'secretsmanager') return []
+  if (stateName === 'admin-state')
+    return [
+      `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/upgrading.md says how to restore it.`,
+    ]
+  const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
+  return [
+    "If no release has that format, the number is forged. Only then, empty the state, which erases this Region's stored passwords and history, and repair afterward:",
+    secret.commandLine('put-secret-value', { value: '{}' }),
+  ]
 }
 
 /** Reads a Region's state, and throws `STATE_UNUSABLE` if it's damaged. */

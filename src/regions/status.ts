@@ -87,8 +87,11 @@ export interface DecisionStatus {
    * longer kept.
    */
   readonly isGiven: boolean | null
-  /** Whether this is the last decision, and its rotation or rollback has yet to end in some Region. */
-  readonly isUnfinished: boolean
+  /**
+   * Whether the decision has been carried out in every Region. Null if that isn't known: for any but
+   * the last decision, and if a Region wasn't read.
+   */
+  readonly isFinished: boolean | null
 }
 
 /** What one Region's state and secrets say, compared with the family's last decision. */
@@ -191,18 +194,31 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
         ? isoTime(Date.parse(passwordSince) + settings.everyMs)
         : null,
     regions,
-    history: describeHistory(history, readableRegions(allRegions)),
+    history: describeHistory(history, hasReachedAll(settings, allRegions, wanted)),
     next: nextSteps({ family, allRegions, skip }, needOf(state, regions, wanted?.id, skip)),
   }
 }
 
-function describeHistory(history: History, regions: readonly Region[]): DecisionStatus[] {
-  const isUnderWay = regions.some(({ state }) => unfinishedKind(state.document) !== 'repair')
+/** Tells whether the last decision has been carried out everywhere. A later repair doesn't count. */
+function hasReachedAll(
+  settings: FamilySettings,
+  allRegions: RegionsByName,
+  wanted: Generation | undefined,
+): boolean | null {
+  const valid = readableRegions(allRegions).filter(({ state }) => state.damage === null)
+  const hasEnded = valid.every(
+    ({ state: { document } }) =>
+      document.serving === wanted?.id && unfinishedKind(document) === 'repair',
+  )
+  return hasEnded && valid.length < settings.regions.length ? null : hasEnded
+}
+
+function describeHistory(history: History, isLastFinished: boolean | null): DecisionStatus[] {
   const generations = new Map(history.generations.map((one) => [one.id, one]))
   return history.decisions.map((decision) => {
     const { at, kind, generation, by, reason = null } = decision
     const { createdAt = null, isGiven = null } = generations.get(generation) ?? {}
-    const isUnfinished = isUnderWay && decision === history.decisions.at(-1)
+    const isFinished = decision === history.decisions.at(-1) ? isLastFinished : null
     return {
       at: at === BEFORE_ALL ? createdAt : at,
       kind,
@@ -210,7 +226,7 @@ function describeHistory(history: History, regions: readonly Region[]): Decision
       by: foreignText(by),
       reason: reason && foreignText(reason),
       isGiven,
-      isUnfinished,
+      isFinished,
     }
   })
 }

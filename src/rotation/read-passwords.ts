@@ -7,9 +7,7 @@ import type { Login } from '../common/password.js'
 import type { MistypedPassword } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
 import { readLogins } from '../family/given-passwords.js'
-import { promptFlag } from '../regions/advice/choose-password.js'
 import { readAdminPasswords } from '../regions/logins/admin-state.js'
-import { loginsOf } from '../regions/slots.js'
 import { servedAnywhere } from './current-passwords.js'
 import { expectedStages, type Plan } from './plan/plan.js'
 import { type GivenPasswords, storedHistory } from './situation.js'
@@ -72,21 +70,18 @@ function requireNoAdminPassword(given: readonly Login[], adminPasswords: readonl
  * show a rotation that changed nothing, or brought back a password that may have leaked.
  */
 function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
-  const { family, request } = plan
-  const stored = storedHistory(plan).generations.flatMap((one) => loginsOf(family.settings, one))
-  const used = [...current, ...servedAnywhere(plan), ...stored]
-  const reused = next.find(({ password }) => used.some((login) => login.password.equals(password)))
+  const stored = storedHistory(plan).generations.flatMap(({ passwords }) =>
+    Object.values(passwords),
+  )
+  const used = [...stored, ...[...current, ...servedAnywhere(plan)].map(({ password }) => password)]
+  const reused = next.find(({ password }) => used.some((one) => one.equals(password)))
   if (reused === undefined) return
   throw new LockstepError(
     'PASSWORD_UNUSABLE',
     new Message(
       `the new password of ${formatUser(reused.user)} isn't new`,
-      `A user of ${family.settings.name} has it now, or has had it before.`,
+      `A user of ${plan.family.settings.name} has it now, or has had it before.`,
     ),
-    [
-      'Give another one, or leave out --new-password to get a generated one.',
-      "If you really want that password on every HSM, which doesn't count as a rotation:",
-      family.repairCommand(request.skip, promptFlag(family, reused.user)),
-    ],
+    ['Give another one, or leave out --new-password to get a generated one.'],
   )
 }

@@ -1,4 +1,3 @@
-import type { CommandLine } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 
 /** One version of a stored text. */
@@ -29,6 +28,4 @@ export interface StateBackend {
   write(after: Version, text: Secret): Promise<Version>
   /** Tests, as far as that is possible without a change, that `write` is allowed. */
   requireWritable(current: Version): Promise<void>
-  /** Returns a command with which a person can empty the state, if strangers could have forged it. */
-  commandToEmpty?(): CommandLine
 }

@@ -24,23 +24,30 @@ export function concernsAny({ hsms }: Refusal, hsmIds: readonly HsmId[] | undefi
   return hsms === undefined || hsmIds === undefined || hsms.some((one) => hsmIds.includes(one))
 }
 
-/** Remembers that these HSMs have refused a password, besides any that did so before. */
+/**
+ * Remembers that these HSMs have refused a password. If others have done so before, it now counts
+ * for the whole cluster. A new HSM may inherit the count of failed logins, so one try on each of a
+ * series of new HSMs could lock the user.
+ */
 export function addRefusal(draft: RegionState, scope: RefusalScope, login: Login): void {
-  const { hsms: earlier } = findRefusal(draft, scope, login) ?? { hsms: [] }
-  const hsms = earlier && scope.hsmIds && [...new Set([...earlier, ...scope.hsmIds])]
-  replaceRefusal(draft, scope, login, [{ password: login.password, hsms }])
+  const isFirst = findRefusal(draft, scope, login) === undefined
+  setRefusal(draft, isFirst ? scope : { clusterId: scope.clusterId }, login)
 }
 
-/**
- * Forgets that these HSMs have refused a password. A refusal by a cluster as a whole is forgotten
- * only for the cluster as a whole.
- */
-export function forgetRefusal(draft: RegionState, scope: RefusalScope, login: Login): void {
-  const refusal = findRefusal(draft, scope, login)
-  if (refusal === undefined) return
-  const { hsmIds } = scope
-  const hsms = hsmIds ? refusal.hsms?.filter((one) => !hsmIds.includes(one)) : []
-  replaceRefusal(draft, scope, login, hsms?.length === 0 ? [] : [{ ...refusal, hsms }])
+/** Remembers that exactly these HSMs refuse a password. */
+export function setRefusal(draft: RegionState, scope: RefusalScope, login: Login): void {
+  const { clusterId, hsmIds } = scope
+  forgetRefusal(draft, clusterId, login)
+  const { refused } = userRecord(draft, clusterId, login.user)
+  const refusal = { password: login.password, hsms: hsmIds && [...hsmIds] }
+  setUserRecord(draft, clusterId, login.user, { refused: [...refused, refusal] })
+}
+
+/** Forgets that any of a cluster's HSMs has refused a password. */
+export function forgetRefusal(draft: RegionState, clusterId: ClusterId, login: Login): void {
+  const { refused } = userRecord(draft, clusterId, login.user)
+  const others = refused.filter(({ password }) => !password.equals(login.password))
+  setUserRecord(draft, clusterId, login.user, { refused: others })
 }
 
 function findRefusal(
@@ -49,15 +56,4 @@ function findRefusal(
   { user, password }: Login,
 ): Refusal | undefined {
   return userRecord(state, clusterId, user).refused.find((one) => one.password.equals(password))
-}
-
-function replaceRefusal(
-  draft: RegionState,
-  { clusterId }: RefusalScope,
-  { user, password }: Login,
-  replacement: readonly Refusal[],
-): void {
-  const { refused } = userRecord(draft, clusterId, user)
-  const others = refused.filter((one) => !one.password.equals(password))
-  setUserRecord(draft, clusterId, user, { refused: [...others, ...replacement] })
 }

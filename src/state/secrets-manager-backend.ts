@@ -1,6 +1,6 @@
 import type { AwsSecret } from '../aws/secret.js'
 import type { Clock } from '../common/clock.js'
-import { type CommandLine, LockstepError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { sha256Hex } from '../common/sha256.js'
 import type { StateBackend, Version } from './backend.js'
@@ -40,10 +40,6 @@ export class SecretsManagerBackend implements StateBackend {
 
   async requireWritable({ id, text }: Version): Promise<void> {
     await this.secret.requireWritable(text && { id, text })
-  }
-
-  commandToEmpty(): CommandLine {
-    return this.secret.commandLine('put-secret-value', { value: '{}' })
   }
 
   #newest(version: Version): Version {

@@ -16,6 +16,9 @@ import {
 /** Thrown if another run has taken a lease that this run had. */
 export class TakenOver extends LockstepError {}
 
+/** Thrown for a state that a later release has written, which must never be replaced. */
+export class NewerFormat extends LockstepError {}
+
 /** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
 export class StoredState {
   /** The parsed state. Empty if the stored one is damaged, which the first update then replaces. */
@@ -26,7 +29,7 @@ export class StoredState {
   holder: string | null = null
   readonly #inTurn = pLimit(1)
 
-  /** @throws {LockstepError} `STATE_UNUSABLE` for a newer format, which must never be replaced */
+  /** @throws {NewerFormat} */
   constructor(
     readonly region: RegionName,
     private readonly backend: StateBackend,
@@ -104,20 +107,13 @@ export class StoredState {
   #parse({ text }: Version): { state: RegionState } | { damage: string } {
     const parsed = parseState(text, this.clock.now())
     if (!('newerFormat' in parsed)) return parsed
-    const empty = this.backend.commandToEmpty?.()
-    const forged =
-      "Only if no release has that format is the number forged. Then empty the state, which erases this Region's stored passwords and history, and repair:"
-    throw new LockstepError(
-      'STATE_UNUSABLE',
-      new Message(
-        `a newer lockstep has written the state in ${this.region}`,
-        `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
-      ),
-      [
-        'Upgrade lockstep on this host, or use a host that has the newer one.',
-        ...(empty ? [forged, empty] : []),
-      ],
+    const message = new Message(
+      `a newer lockstep has written the state in ${this.region}`,
+      `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
     )
+    throw new NewerFormat('STATE_UNUSABLE', message, [
+      'Upgrade lockstep on this host, or use a host that has the newer one.',
+    ])
   }
 
   #requireOwnLease({ text }: Version): RegionState {

@@ -252,11 +252,26 @@ describe('with CMU', () => {
     expect([world.hooks, failedLogins(world), working(world)]).toEqual([[], 1, [US, EU]])
   })
 
-  test('a cluster that loses its password during a repair costs one failed login on each HSM', async () => {
+  test('a cluster that loses its password during a repair costs at most one failed login on each HSM', async () => {
     const world = await rotated({ utility: 'cmu' })
     world.calls.at({ name: 'login', user: ADMIN }, () => world.hsms.setPassword(USER, OTHER, US))
     await world.change('repair')
-    expect([failedLogins(world), working(world)]).toEqual([world.hsms.in(US).length, ALL])
+    expect([failedLogins(world), working(world)]).toEqual([2, ALL])
+  })
+
+  test.each([
+    USER,
+    ADMIN,
+  ])("checks don't lock %s on a series of new HSMs that all refuse", async (user) => {
+    const world = await rotated(withClone({ hsms: 1 }, { utility: 'cmu' }))
+    world.hsms.setPassword(user, OTHER, EU)
+    for (const _ of [1, 2, 3, 4, 5]) {
+      await world.run((family) => checkFamily(family, { adminLogin: true }))
+      const [{ hsmId = '' } = {}] = world.hsms.in(EU)
+      world.hsms.add(B)
+      world.hsms.remove(hsmId)
+    }
+    expect(failedLogins(world)).toBe(2)
   })
 
   test("an HSM's replacement doesn't inherit its refusal of the applications' password", async () => {

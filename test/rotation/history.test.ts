@@ -2,10 +2,11 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { readStatus } from '../../src/regions/status.js'
-import { describeDecision } from '../../src/ui/views/status.js'
+import { historyRows } from '../../src/ui/views/status.js'
 import { errorOf } from '../helpers/errors.js'
+import { skipping } from '../helpers/skip.js'
 import type { ChangeOptions } from '../world/changes.js'
-import { EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
+import { AP, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
@@ -36,8 +37,12 @@ test('the history says whether a password was generated or given', async () => {
   expect(await historyOf(world)).toEqual([
     'stored the existing password',
     'began a rotation to a generated password',
-    'began a rotation to a given password',
+    'rotated to a given password',
   ])
+  await world.change('repair', {
+    currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
+  })
+  expect((await historyOf(world)).at(-1)).toBe('chose an earlier password')
 })
 
 test.each([
@@ -54,6 +59,26 @@ test.each([
   }
   await world.change('resume')
   expect((await historyOf(world)).join()).not.toContain('unfinished')
+})
+
+test("the history doesn't call a rotation done that has skipped a Region, even if that one is silent", async () => {
+  const world = await rotated()
+  await world.change('rotate', { skip: skipping(EU) })
+  expect((await historyOf(world)).at(-1)).toContain('unfinished')
+  world.setLost(EU)
+  expect((await historyOf(world)).at(-1)).toBe('began a rotation to a generated password')
+})
+
+test('without a rollback, the next step brings back a password that a secret still has', async () => {
+  const world = new World({ hooks: true })
+  world.hsms.lock(USER)
+  await world.change('rotate', { pauseBefore: AP })
+  const { hints } = await errorOf(world.change('rollback'))
+  expect(String(hints.at(-1))).toBe('lockstep repair payments --current-password prompt')
+  await world.change('repair', {
+    currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
+  })
+  expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
 })
 
 test("an unfinished repair doesn't make the last rotation unfinished", async () => {
@@ -98,5 +123,5 @@ async function expectRefusal(
 }
 
 async function historyOf(world: World): Promise<unknown[]> {
-  return (await world.run(readStatus)).history.map((decision) => describeDecision(decision)[1])
+  return historyRows(await world.run(readStatus)).map(([, what]) => what)
 }

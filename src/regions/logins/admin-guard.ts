@@ -298,5 +298,7 @@ async function amendRefusal(
 ): Promise<void> {
   const scope = refusing ? refusalScopeOf(clusterId, [refusing]) : { clusterId }
   if (wasRefused(state.document, scope, login) === (refusing !== null)) return
-  await state.amend((draft) => (refusing ? addRefusal : forgetRefusal)(draft, scope, login))
+  await state.amend((draft) =>
+    refusing ? addRefusal(draft, scope, login) : forgetRefusal(draft, clusterId, login),
+  )
 }

@@ -7,12 +7,12 @@ import type { OpenFamily } from '../../family/family.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { locationOf, type Target } from '../../hsm/target.js'
-import { wasRefused } from '../../state/refusals.js'
+import { setRefusal, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesLogin } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
 import { AdminGuard } from './admin-guard.js'
-import { clearRefusal, logIn, recordRefusal, refusedError } from './login.js'
+import { clearRefusal, logIn, recordRefusal, refusalScopeOf, refusedError } from './login.js'
 
 /**
  * A cluster with the state that records its refusals. Without a state, nothing prevents repeated
@@ -94,7 +94,7 @@ export class LoginGuard {
     }
     const result = { works: accepted.length === cluster.targets.length, accepted, refused }
     if (result.works) await clearRefusal(cluster, login)
-    else if (accepted.length > 0) await clearRefusal(cluster, login, accepted)
+    else await narrowRefusal(cluster, login, accepted)
     if (toTry.length > 0) this.#results.push({ clusterId, login, result })
     return result
   }
@@ -147,4 +147,19 @@ export class LoginGuard {
     await session.logout()
     return keys
   }
+}
+
+/**
+ * Takes the targets that have accepted a password out of their cluster's refusal. Otherwise a repair
+ * couldn't tell one bad HSM from the good ones, and would have to stop the applications.
+ */
+async function narrowRefusal(
+  { state, clusterId, targets }: GuardedCluster,
+  login: Login,
+  accepted: readonly Target[],
+): Promise<void> {
+  if (state === null) return
+  if (!accepted.some((target) => wasRefused(state.document, locationOf(target), login))) return
+  const refusing = targets.filter((target) => !accepted.includes(target))
+  await state.update((draft) => setRefusal(draft, refusalScopeOf(clusterId, refusing), login))
 }

@@ -108,16 +108,11 @@ export async function recordRefusal(
   await state.update((draft) => addRefusal(draft, refusalScopeOf(clusterId, targets), login))
 }
 
-/**
- * Clears a cluster's refusal of a password. Writes nothing if the state has none.
- * @param targets clears it only for these
- */
+/** Clears a cluster's refusal of a password. Writes nothing if the state has none. */
 export async function clearRefusal(
   { state, clusterId }: RecordingCluster,
   login: Login,
-  targets?: readonly Target[],
 ): Promise<void> {
-  const scope = { clusterId, hsmIds: targets && hsmIdsOf(targets) }
-  if (state === null || !wasRefused(state.document, scope, login)) return
-  await state.update((draft) => forgetRefusal(draft, scope, login))
+  if (state === null || !wasRefused(state.document, { clusterId }, login)) return
+  await state.update((draft) => forgetRefusal(draft, clusterId, login))
 }

@@ -1,11 +1,12 @@
 // A rollback, `rotate rollback`: sets the password from before the last rotation in every Region.
 
-import { LockstepError } from '../../common/errors.js'
+import { type Hint, LockstepError } from '../../common/errors.js'
+import { promptFlag } from '../../regions/advice/choose-password.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
-import { isUnfinished, rollbackTarget } from '../../state/history.js'
+import { isKnown, isUnfinished, rollbackTarget } from '../../state/history.js'
 import { skipOrFailOver, stepsOfStatus } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
-import { requireNotSetByHand } from '../current-passwords.js'
+import { requireNotSetByHand, servedAnywhere } from '../current-passwords.js'
 import {
   type Choice,
   type GivenPasswords,
@@ -54,13 +55,27 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `${family.settings.name} has no earlier password to roll back to`,
-      [
-        'If you know the earlier password, set it as the new password:',
-        family.commandLine('rotate start', '--new-password', 'prompt', '--take-over'),
-      ],
+      hintsWithoutTarget(situation),
     )
   }
   requireNotSetByHand(situation, given, 'rollback', logins)
+}
+
+/** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
+function hintsWithoutTarget(situation: Situation): Hint[] {
+  const { family } = situation
+  const history = storedHistory(situation)
+  const earlier = servedAnywhere(situation).find((login) => !isKnown(history, login))
+  if (earlier) {
+    return [
+      'If you know the earlier password, type it, and lockstep sets it on every HSM:',
+      family.commandLine('repair', promptFlag(family, earlier.user)),
+    ]
+  }
+  return [
+    'If you know the earlier password, set it as the new password:',
+    family.commandLine('rotate start', '--new-password', 'prompt', '--take-over'),
+  ]
 }
 
 function choose(situation: Situation): Choice {

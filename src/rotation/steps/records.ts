@@ -139,7 +139,7 @@ function markVerified(draft: RegionState, { writer, history }: StageRun, goal: R
   for (const { clusterId, targets, isWhole } of goal.clusters) {
     const verifiedAt = writer.verifiedAt(targets)
     if (verifiedAt === null) continue
-    for (const login of goal.logins) forgetRefusal(draft, { clusterId }, login)
+    for (const login of goal.logins) forgetRefusal(draft, clusterId, login)
     // A skipped HSM may have any password, so its cluster stays unknown.
     if (!isWhole) continue
     for (const { user } of goal.logins) {

@@ -14,14 +14,7 @@ import {
   section,
   table,
 } from '../html.js'
-import {
-  describeDecision,
-  nextSteps,
-  remarksOn,
-  TONES,
-  verdictOn,
-  verdictOnCluster,
-} from './status.js'
+import { historyRows, nextSteps, remarksOn, TONES, verdictOn, verdictOnCluster } from './status.js'
 
 const TERMS: readonly Fact[] = [
   [
@@ -37,6 +30,10 @@ const TERMS: readonly Fact[] = [
   [
     'Last accepted',
     'A login with this password succeeded at that time, when the cluster had these HSMs.',
+  ],
+  [
+    'began',
+    'lockstep records when a change was decided, but only knows of the last one whether it ended.',
   ],
   ['not known', 'The password may have changed, and no login has succeeded since.'],
   [
@@ -71,10 +68,7 @@ function familyArticle(status: Status, readAt: string): Content {
     ['Region', 'State', 'HSMs', 'Last accepted', 'Login (UTC)'],
     regions.flatMap((region) => clusterRows(region, status)),
   )
-  const decisions = table(
-    ['When', 'What', 'By', 'Reason'],
-    history.toReversed().map(describeDecision),
-  )
+  const decisions = table(['When', 'What', 'By', 'Reason'], historyRows(status).toReversed())
   return markup`<article><header>
 ${heading(tone, text)}
 <ul class="remarks">${remarksOn(status).map((remark) => markup`<li>${String(remark)}</li>`)}</ul>

@@ -28,11 +28,10 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
   unknown: 'unknown',
 }
 
-/** The state records when a change was decided, but not whether an earlier one got to its end. */
-const DECISIONS = {
-  adopt: 'stored the existing password',
-  rotate: 'began a rotation',
-  rollback: 'began a rollback',
+/** What the history calls a change that is known to have ended everywhere, and any other. */
+const CHANGES = {
+  rotate: { ended: 'rotated', begun: 'began a rotation' },
+  rollback: { ended: 'rolled back', begun: 'began a rollback' },
 }
 
 /**
@@ -44,7 +43,7 @@ export function renderStatus(
   { verbose = false, verdict = verdictOn(status) } = {},
 ): Line[] {
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
-  const history = verbose ? status.history.map(describeDecision) : []
+  const history = verbose ? historyRows(status) : []
   const next = nextSteps(status)
   return [
     withMark(verdict),
@@ -143,14 +142,28 @@ export function nextSteps({ regions, next }: Status): Hint[] {
   return [...distinctHints(regions.flatMap(({ error }) => error ?? [])), ...next]
 }
 
-/** Returns a row of the history: when a decision was made, what it was, by whom, and why. */
-export function describeDecision(decision: DecisionStatus): string[] {
-  const { at, kind, by, reason, isGiven, isUnfinished } = decision
-  let what = DECISIONS[kind]
-  if (kind === 'rotate' && isGiven !== null)
-    what += ` to a ${isGiven ? 'given' : 'generated'} password`
-  if (isUnfinished) what += ' (unfinished)'
-  return [at === null ? 'earlier' : formatMinute(at), what, by, reason ?? '']
+/** Returns the rows of the history, oldest first: when a decision was made, what, by whom, and why. */
+export function historyRows({ history }: Status): string[][] {
+  const seen = new Set<string>()
+  return history.map((decision) => {
+    const { at, generation, by, reason } = decision
+    const what = describeDecision(decision, seen.has(generation))
+    seen.add(generation)
+    return [at === null ? 'earlier' : formatMinute(at), what, by, reason ?? '']
+  })
+}
+
+/** @param isReturn whether an earlier decision has chosen the same password */
+function describeDecision(
+  { kind, isGiven, isFinished }: DecisionStatus,
+  isReturn: boolean,
+): string {
+  const remark = isFinished === false ? ' (unfinished)' : ''
+  if (kind === 'adopt')
+    return (isReturn ? 'chose an earlier password' : 'stored the existing password') + remark
+  const change = CHANGES[kind][isFinished ? 'ended' : 'begun']
+  if (kind === 'rollback' || isGiven === null) return change + remark
+  return `${change} to a ${isGiven ? 'given' : 'generated'} password${remark}`
 }
 
 function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {
