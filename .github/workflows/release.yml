@@ -75,7 +75,7 @@ jobs:
         run: |
           scripts/pack-release.sh "$RUNNER_TEMP/release"
           cd "$RUNNER_TEMP/release"
-          digest=$(sha256sum -- * | sha256sum)
+          digest=$(find . ! -type d -print0 | sort -z | xargs -0 sha256sum | sha256sum)
           echo "digest=$digest" >> "$GITHUB_OUTPUT"
       - uses: actions/upload-artifact@v7
         with:
@@ -104,7 +104,7 @@ jobs:
         env:
           DIGEST: ${{ needs.pack.outputs.digest }}
         run: |
-          digest=$(sha256sum -- * | sha256sum)
+          digest=$(find . ! -type d -print0 | sort -z | xargs -0 sha256sum | sha256sum)
           test "$digest" = "$DIGEST"
       # This fails if the tag exists. "gh release create" would take it, whatever commit it names.
       - name: Tag the commit that was packed

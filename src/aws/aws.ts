@@ -58,3 +58,11 @@ export function scopeKey({ region, profile, roleArn }: AwsScope): string {
 export function findCaller(aws: Aws, scope: AwsScope): Promise<string> {
   return aws.callerArn(scope).catch(() => 'unknown')
 }
+
+/**
+ * Returns a value for which AWS has a list of names, such as a state or a Region. Any name passes,
+ * since AWS adds new ones, but other text becomes `unknown`, because screens show these values.
+ */
+export function asName<Text extends string | undefined>(text: Text): Text | 'unknown' {
+  return text === undefined || /^[\w.-]{0,64}$/.test(text) ? text : 'unknown'
+}

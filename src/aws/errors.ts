@@ -53,7 +53,7 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
     )
   }
 
-  if (DENIED.test(name)) {
+  if (isDenial(error)) {
     const hint = 'docs/aws-access.md lists the permissions that each command needs.'
     return failure('AWS_DENIED', `AWS denied ${action} in ${region}`, hint)
   }
@@ -142,4 +142,9 @@ function isOutage(error: unknown): boolean {
   const { name, code = '', $metadata } = error as SdkError
   const status = $metadata?.httpStatusCode ?? 0
   return name === 'TimeoutError' || NO_CONNECTION.test(code) || status >= 500
+}
+
+/** Tells whether the SDK's error says that a permission is missing. */
+export function isDenial(error: unknown): boolean {
+  return DENIED.test((error as SdkError).name)
 }

@@ -5,10 +5,14 @@ import {
   type SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
 import { CommandLine, LockstepError } from '../common/errors.js'
+import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 import { shellWord } from '../common/text.js'
-import type { Aws, AwsScope } from './aws.js'
-import { awsError } from './errors.js'
+import { type Aws, type AwsScope, asName } from './aws.js'
+import { awsError, isDenial } from './errors.js'
+
+/** More of AWS's message than an error shows. */
+const MAX_SEARCHED_LENGTH = 2000
 
 /** The parts of a `DescribeSecret` response that lockstep uses. */
 export interface SecretDescription {
@@ -63,10 +67,10 @@ export class AwsSecret {
     const { ARN = '', PrimaryRegion = region, ReplicationStatus = [] } = found
     return {
       arn: ARN,
-      primaryRegion: PrimaryRegion === region ? null : PrimaryRegion,
+      primaryRegion: PrimaryRegion === region ? null : asName(PrimaryRegion),
       replicas: ReplicationStatus.map(({ Region = '', Status = '' }) => ({
-        region: Region,
-        status: Status,
+        region: asName(Region),
+        status: asName(Status),
       })),
       rotationEnabled: found.RotationEnabled === true,
       isEmpty: !Object.values(found.VersionIdsToStages ?? {})
@@ -103,7 +107,11 @@ export class AwsSecret {
   async put({ id, text }: SecretVersion): Promise<boolean> {
     const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
     const answer = await this.#call('PutSecretValue', /^ResourceExists/, (client) =>
-      this.aws.uninterrupted(() => client.send(new PutSecretValueCommand(input))),
+      this.aws
+        .uninterrupted(() => client.send(new PutSecretValueCommand(input)))
+        .catch((error) => {
+          throw withoutText(error, text)
+        }),
     )
     return answer !== null
   }
@@ -168,4 +176,18 @@ export class AwsSecret {
       throw awsError(error, `${action} of ${this.name}`, this.scope)
     }
   }
+}
+
+/**
+ * Masks every piece of a secret's text in the error of the request that carried it. AWS may quote the
+ * request, and the text may have passwords that lockstep doesn't know, such as another admin's.
+ */
+function withoutText(error: Error, text: Secret): Error {
+  // A denial doesn't quote the request, but names the caller's ARN, which a state has too.
+  if (error instanceof LockstepError || isDenial(error)) return error
+  const redactor = new Redactor()
+  for (const form of encodingsOf(text.reveal())) redactor.add(form)
+  const value = redactor.redact(error.message.slice(0, MAX_SEARCHED_LENGTH))
+  // The message of an aborted request can't be assigned to.
+  return Object.defineProperty(error, 'message', { value })
 }

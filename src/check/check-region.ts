@@ -5,7 +5,6 @@ import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { foreignText } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -115,7 +114,7 @@ function mayLogIn(
       findings.add(
         'note',
         'IN_USE',
-        `another run is changing ${name}, or was interrupted (${foreignText(lease.holder)})`,
+        `another run is changing ${name}, or was interrupted (${lease.holder})`,
       )
     // If a change has stopped the applications, it has probably replaced their password on the
     // HSMs, so a login with that password would fail.
@@ -251,7 +250,7 @@ function emptyHealth(
 function describeOtherRun({ document }: StoredState, now: number): string | null {
   const lease = unlessExpired(document.lease, now)
   if (lease)
-    return `Another run (${foreignText(lease.holder)}) may be changing the password until ${formatMinute(lease.until)}.`
+    return `Another run (${lease.holder}) may be changing the password until ${formatMinute(lease.until)}.`
   const inFlight = document.changing && unlessExpired(document.inFlight, now)
   return (
     inFlight &&

@@ -65,11 +65,11 @@ function checkLatestPassword(health: RegionHealth, regions: readonly Region[]): 
     return
   }
   const allRegions = new Map(regions.map((one) => [one.name, one]))
-  const situation = { family, allRegions, skip: health.skip }
+  const read = { family, allRegions, skip: health.skip }
   if (state === 'pending') {
     findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, [
       'Finishing it may restart the applications there, so move your traffic elsewhere first.',
-      ...changeHints(situation, 'finish the change', 'rotate resume', wanted),
+      ...changeHints(read, 'finish the change', 'rotate resume', wanted),
     ])
     return
   }
@@ -78,7 +78,7 @@ function checkLatestPassword(health: RegionHealth, regions: readonly Region[]): 
     'error',
     'BEHIND',
     `lockstep hasn't set and verified the latest password in ${name}`,
-    changeHints(situation, 'set it there, and give it to the applications', 'repair', wanted),
+    changeHints(read, 'set it there, and give it to the applications', 'repair', wanted),
   )
 }
 

@@ -6,7 +6,7 @@ import type {
   Hsm as AwsHsm,
 } from '@aws-sdk/client-cloudhsm-v2'
 import { accountOf } from '../aws/arn.js'
-import type { Aws, AwsScope } from '../aws/aws.js'
+import { type Aws, type AwsScope, asName } from '../aws/aws.js'
 import { awsError, timeoutSignal } from '../aws/errors.js'
 import { tryOrNull } from '../common/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
@@ -103,15 +103,15 @@ function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
     region: scope.region,
     profile: scope.profile ?? null,
     ...(scope.roleArn && { roleArn: scope.roleArn }),
-    state: listed.State ?? 'UNKNOWN',
-    hsmType: listed.HsmType ?? 'unknown',
+    state: asName(listed.State) ?? 'UNKNOWN',
+    hsmType: asName(listed.HsmType) ?? 'unknown',
     hsmTypeRollbackExpiration: listed.HsmTypeRollbackExpiration?.toJSON() ?? null,
-    mode: listed.Mode ?? null,
+    mode: asName(listed.Mode) ?? null,
     // The API accepts a backup's ARN, and might return one.
-    sourceBackupId: listed.SourceBackupId?.split('backup/').at(-1) || null,
+    sourceBackupId: asName(listed.SourceBackupId?.split('backup/').at(-1)) || null,
     ...cached(certificates, pem, () => readCertificate(pem)),
-    ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).sort() }),
-    ...(listed.SecurityGroup && { securityGroup: listed.SecurityGroup }),
+    ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).map(asName).sort() }),
+    ...(listed.SecurityGroup && { securityGroup: asName(listed.SecurityGroup) }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
     hsms: hsms.filter((hsm) => !isDeleted(hsm)),
     ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
@@ -126,27 +126,27 @@ function isDeleted({ state }: Cluster | Hsm): boolean {
 function toHsm(listed: AwsHsm): Hsm {
   return {
     hsmId: requireForm(listed.HsmId, isHsmId, 'HsmId'),
-    hsmType: listed.HsmType ?? null,
+    hsmType: asName(listed.HsmType) ?? null,
     eniIp: readAddress(listed.EniIp),
     eniIpV6: readAddress(listed.EniIpV6),
-    availabilityZone: listed.AvailabilityZone ?? null,
-    state: listed.State ?? 'UNKNOWN',
+    availabilityZone: asName(listed.AvailabilityZone) ?? null,
+    state: asName(listed.State) ?? 'UNKNOWN',
   }
 }
 
 function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Backup {
   return {
-    backupId: listed.BackupId ?? '',
+    backupId: asName(listed.BackupId) ?? '',
     region,
     isShared,
     account: accountOf(listed.BackupArn),
     // A copy may name the cluster in either field.
-    clusterId: listed.SourceCluster || listed.ClusterId || null,
-    sourceRegion: listed.SourceRegion || null,
-    state: listed.BackupState ?? 'UNKNOWN',
+    clusterId: asName(listed.SourceCluster) || asName(listed.ClusterId) || null,
+    sourceRegion: asName(listed.SourceRegion) || null,
+    state: asName(listed.BackupState) ?? 'UNKNOWN',
     createdAt: listed.CreateTimestamp?.toJSON() ?? null,
-    hsmType: listed.HsmType,
-    mode: listed.Mode,
+    hsmType: asName(listed.HsmType),
+    mode: asName(listed.Mode),
   }
 }
 

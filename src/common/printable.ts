@@ -23,6 +23,20 @@ export function foreignText(text: string, length = 200): string {
   return printable(maskAndCut(text, length, 'others').replace(/ +/g, ' ').trim())
 }
 
+/** Stored free text that others may have written. It shows itself only as `foreignText` makes it. */
+export class ForeignText {
+  /** @param raw the text as it's stored, which must not be shown */
+  constructor(readonly raw: string) {}
+
+  toString(): string {
+    return foreignText(this.raw)
+  }
+
+  toJSON(): string {
+    return this.toString()
+  }
+}
+
 /** Works like `printable`, but keeps the line breaks. It's for whole documents, not for screens. */
 export function printableLines(text: string): string {
   return text.split('\n').map(printable).join('\n')

@@ -6,7 +6,7 @@ import type { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { type ChangeRequest, hasEnded } from '../rotation/change.js'
-import { failback } from '../rotation/kinds/failback.js'
+import { failbackChange } from '../rotation/kinds/failback.js'
 import { runChange } from '../rotation/run-change.js'
 import type { Recovery } from './recovery.js'
 
@@ -46,7 +46,9 @@ async function failBackFamily(
   // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
   const returning = to.filter((region) => family.settings.regions.includes(region))
   const change =
-    returning.length > 0 ? await runChange(family, failback(returning), { ...request, skip }) : null
+    returning.length > 0
+      ? await runChange(family, failbackChange(returning), { ...request, skip })
+      : null
   const unchecked = {
     family: family.settings.name,
     error: change?.error ?? null,

@@ -46,7 +46,7 @@ const familySchema = z.strictObject({
   family: z.string(),
   outcome,
   error: errorSchema.nullable(),
-  /** Empty if the command didn't check the Regions. */
+  /** Empty if the command ended before it knew anything about the Regions. */
   regions: z.array(regionSchema),
   findings: z.array(findingSchema),
 })

@@ -8,6 +8,7 @@ import type { Skip } from '../common/skip.js'
 import type { FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
+import type { ChangeResult } from '../rotation/change.js'
 import {
   type DrillRecord,
   type FamilyRecord,
@@ -16,11 +17,11 @@ import {
   RECORD_FORMAT,
   type RunRecord,
 } from './record-schema.js'
-import type { Recovery } from './recovery.js'
+import type { RecoveredRegion, Recovery } from './recovery.js'
 
-/** What a record needs of a family's result. That of any change will do. */
+/** What a record needs of a family's result. */
 export type RecordedResult = Pick<Recovery, 'outcome' | 'error'> &
-  Partial<Pick<Recovery, 'regions' | 'findings'>>
+  Partial<Pick<Recovery, 'change' | 'regions' | 'findings'>>
 
 /** What a command knows about its own run. */
 type RunFacts = Omit<RunRecord, 'outcome' | 'error' | 'by' | 'accounts' | 'simulated' | 'families'>
@@ -74,7 +75,8 @@ function recordFamily(
 ): FamilyRecord {
   const ending: RecordedResult =
     result instanceof LockstepError ? { outcome: 'failed', error: result } : result
-  const { outcome, error, regions = [], findings = [] } = ending
+  const { outcome, error, change = null, regions: checked = [], findings = [] } = ending
+  const regions = checked.length === 0 && change !== null ? regionsAfter(change) : checked
   return {
     family,
     outcome,
@@ -90,12 +92,31 @@ function recordFamily(
   }
 }
 
+/** Returns what a change knows about its Regions, for a run that hasn't checked them afterward. */
+function regionsAfter({ outcome, status, working, stopped }: ChangeResult): RecoveredRegion[] {
+  if (outcome === 'planned' || outcome === 'declined') return []
+  return status.regions
+    .filter(({ state }) => state !== 'skipped')
+    .map(({ region, state, clusters }) => ({
+      region,
+      works: working.includes(region) || (stopped.includes(region) ? false : null),
+      hsms: state === 'unknown' ? null : clusters.flatMap(({ hsms }) => hsms).length,
+      keys: null,
+      workedAt: null,
+      backupAt: null,
+    }))
+}
+
 /** Adds a run to a drill's record, or starts a new record if `record` is null. */
 export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
   const earlier = record === null ? [] : [...record.earlier, lastRunOf(record)]
   const runs = runsOfDrill({ ...run, earlier })
-  const names = new Set(runs.flatMap(({ families }) => families.map(({ family }) => family)))
-  const summary = [...names].map((name) => summarize(name, runs))
+  const results = runs.flatMap(({ command, startedAt, families }) =>
+    families.map((one) => ({ ...one, command, startedAt })),
+  )
+  const summary = [...groupBy(results, ({ family }) => family)].map(([family, its]) =>
+    summarize(family, its),
+  )
   return { format: RECORD_FORMAT, ...run, summary, earlier }
 }
 
@@ -115,16 +136,13 @@ function lastRunOf(record: DrillRecord): RunRecord {
   return run
 }
 
-function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
-  function resultsOf(command: string) {
-    return runs
-      .filter((run) => run.command === command)
-      .flatMap(({ families, startedAt }) => families.map((one) => ({ ...one, startedAt })))
-      .filter((one) => one.family === family)
-  }
-
-  const failovers = resultsOf('failover')
-  const failbacks = resultsOf('failback')
+/** @param results the family's results in the runs of the drill, oldest first */
+function summarize(
+  family: string,
+  results: readonly (FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>)[],
+): FamilySummary {
+  const failovers = results.filter(({ command }) => command === 'failover')
+  const failbacks = results.filter(({ command }) => command === 'failback')
   const measured = failovers.length > 0 ? failovers : failbacks
   const startedAt = measured[0]?.startedAt ?? ''
   const sightings = groupBy(
@@ -135,7 +153,7 @@ function summarize(family: string, runs: readonly RunRecord[]): FamilySummary {
     const [first] = seen
     // A Region counts as recovered from the first run in which it worked and after which it kept
     // working.
-    const recovered = seen.find((_, index) => seen.slice(index).every(({ works }) => works))
+    const recovered = seen[seen.findLastIndex(({ works }) => !works) + 1]
     // Take the backup's time from the first run. AWS makes a new backup when a cold cluster starts,
     // so later runs no longer show the backup that the cluster started from.
     const region = {

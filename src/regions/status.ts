@@ -3,12 +3,12 @@ import { isoTime } from '../common/clock.js'
 import { type Hint, LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
-import { foreignText } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import {
   countsAsStopped,
+  type DecisionKind,
   type Generation,
   type RegionState,
   unlessExpired,
@@ -78,7 +78,7 @@ export interface GenerationStatus {
 export interface DecisionStatus {
   /** Null for the first adoption, if its generation is no longer kept. */
   readonly at: string | null
-  readonly kind: 'adopt' | 'rotate' | 'rollback'
+  readonly kind: DecisionKind
   readonly generation: string
   readonly by: string
   readonly reason: string | null
@@ -223,8 +223,8 @@ function describeHistory(history: History, isLastFinished: boolean | null): Deci
       at: at === BEFORE_ALL ? createdAt : at,
       kind,
       generation,
-      by: foreignText(by),
-      reason: reason && foreignText(reason),
+      by: String(by),
+      reason: reason && String(reason),
       isGiven,
       isFinished,
     }
@@ -294,8 +294,8 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
     error: null,
     serves: describeServed(settings, region, history),
     stopped: countsAsStopped(document),
-    pausedBy: document.changing?.error ? foreignText(document.changing.error) : null,
-    inUse: lease && { holder: foreignText(lease.holder), until: lease.until },
+    pausedBy: document.changing?.error?.toString() ?? null,
+    inUse: lease && { holder: String(lease.holder), until: lease.until },
     clusters: settings.members.flatMap((member) => {
       const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []

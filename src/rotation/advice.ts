@@ -16,7 +16,7 @@ export interface UnusableRegion {
   /** Whether it's silent, or has no active HSM. */
   readonly mayBeLost: boolean
   /** The hints for going on without some of its HSMs, if only those are silent. */
-  readonly withoutHsms: readonly Hint[]
+  readonly skipHsmHints: readonly Hint[]
   /** What the change would do in the Regions that have no obstacle. */
   readonly others: 'none' | 'cold' | 'keep-running' | 'stop'
 }
@@ -33,21 +33,21 @@ export interface Pause {
  * Returns the usual ways past an unusable Region. That Region may be down, so they offer `--skip` only
  * if the change would then stop no other Region.
  */
-export function skipOrFailOver(situation: Situation, unusable: UnusableRegion): Hint[] {
-  const { name, mayBeLost, withoutHsms, others } = unusable
+export function skipOrFailoverHints(situation: Situation, unusable: UnusableRegion): Hint[] {
+  const { name, mayBeLost, skipHsmHints, others } = unusable
   return [
-    ...withoutHsms,
-    ...(others === 'keep-running' ? skipHints(situation, name) : []),
+    ...skipHsmHints,
+    ...(others === 'keep-running' ? skipRegionHints(situation, name) : []),
     ...(others !== 'none' && mayBeLost ? failoverHints(situation.family, [name]) : []),
   ]
 }
 
-export function skipHints({ family }: Situation, region: RegionName): Hint[] {
+export function skipRegionHints({ family }: Situation, region: RegionName): Hint[] {
   return rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`)
 }
 
-/** Returns the usual next steps: those that follow from the state, such as `rotate resume`. */
-export function stepsOfStatus(
+/** Returns the usual closing hints: those that follow from the state, such as `rotate resume`. */
+export function usualClosingHints(
   situation: Situation,
   { next }: Status,
   pause: Pause | null,

@@ -58,8 +58,8 @@ export interface ChangeKind {
   notes(situation: Situation, standIns: GivenPasswords): string[]
 
   /** Returns the hints for a Region that doesn't answer, or whose cluster can't be changed. */
-  waysPast(situation: Situation, unusable: UnusableRegion): Hint[]
+  hintsForUnusableRegion(situation: Situation, unusable: UnusableRegion): Hint[]
 
   /** Returns the hints that end the run's last screen. `pause` is null unless the run has paused. */
-  nextSteps(situation: Situation, status: Status, pause: Pause | null): readonly Hint[]
+  closingHints(situation: Situation, status: Status, pause: Pause | null): readonly Hint[]
 }

@@ -55,6 +55,10 @@ export interface ChangeRequest {
 export interface PlanSummary {
   readonly family: string
   readonly kind: KindName
+  /** Whether applications use the passwords. They don't use the admins'. */
+  readonly hasApplications: boolean
+  /** Where the passwords are stored, as lockstep.yaml writes it. */
+  readonly storedIn: string
   readonly simulated: boolean
   readonly utility: UtilityName
   /** The users to be set, such as `CU:app_crypto`. */
@@ -66,6 +70,8 @@ export interface PlanSummary {
   readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
   readonly finishes: Changing['kind'] | null
+  /** Whether a password may be set. Even without `stages`, a login that fails can make it necessary. */
+  readonly maySet: boolean
   readonly regions: readonly RegionSummary[]
   /**
    * The Regions to be changed, stage by stage. A Region moves ahead if it turns out to refuse its

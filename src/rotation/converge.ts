@@ -27,15 +27,15 @@ import { decide } from './steps/decide.js'
 import type { RegionGoal } from './steps/goal.js'
 import { requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
+import { beginStage, inStep, isChanged, newProgress, type Run, type StageRun } from './steps/run.js'
+import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
 import {
   recordBegin,
   recordDecision,
   recordEnd,
   recordRelease,
   recordStop,
-} from './steps/records.js'
-import { beginStage, inStep, isChanged, newProgress, type Run, type StageRun } from './steps/run.js'
-import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
+} from './steps/state-writes.js'
 import { undoOrThrow } from './steps/undo.js'
 import { awaitLateWrites } from './steps/waits.js'
 
@@ -243,7 +243,11 @@ async function bakeAndEnd(stage: StageRun): Promise<void> {
   const { family, rules, goals, failures } = stage
   const [failure] = failures.values()
   const started = goals.filter((goal) => !failures.has(goal))
-  const bakeTimeMs = bakeTimeOf(family.settings, rules)
+  const bakeTimeMs = bakeTimeOf(
+    family.settings,
+    rules,
+    stage.stages.flat().map(({ changingKind }) => changingKind),
+  )
   if (bakeTimeMs > 0 && clustersOf(started.filter(isChanged)).length > 0) {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure

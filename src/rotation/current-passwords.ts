@@ -18,6 +18,7 @@ import { clearRefusal } from '../regions/logins/login.js'
 import { loginsSetByHand, servedLogins } from '../regions/region.js'
 import { includesLogin, loginFor, loginsOf, oneForEachSlot, slotsOf } from '../regions/slots.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
+import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
 import { generationById, hasLogin, wantedGeneration } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
@@ -62,9 +63,8 @@ export function generationInUse(situation: Situation): Generation | undefined {
     return changing === null && serving === wanted?.id
   })
   const isServed = servedAnywhere(situation).some((login) => hasLogin(wanted, login))
-  const last = history.decisions.at(-1)
-  if (hasEndedSomewhere || isServed || last?.kind === 'adopt') return wanted
-  return generationById(history, last?.previous)
+  if (hasEndedSomewhere || isServed || rulesOfLastDecision(history).isInEffectAtOnce) return wanted
+  return generationById(history, history.decisions.at(-1)?.previous)
 }
 
 /**

@@ -118,5 +118,5 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
 
 function statusAfter(plan: Plan, allRegions: RegionsByName, pause: Pause | null): Status {
   const status = statusOf(plan.family, allRegions, plan.request.skip)
-  return { ...status, next: plan.kind.nextSteps(plan, status, pause) }
+  return { ...status, next: plan.kind.closingHints(plan, status, pause) }
 }

@@ -7,6 +7,7 @@ import type { OpenFamily } from '../family/family.js'
 import { changeHints } from '../regions/advice/next-steps.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
 import { type Status, statusOf, withFailbackWarning } from '../regions/status.js'
+import { rulesOfLastDecision } from '../state/decisions.js'
 import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
@@ -102,7 +103,7 @@ export async function rotateIfDue(
   const isAnyStopped = status.regions.some(({ stopped }) => stopped)
   // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone.
   const isCautious = isAnyStopped && skip.regions.length > 0 && hasStages(family.settings)
-  const resumption = isCautious ? repairWhereDown() : repair()
+  const finishing = isCautious ? repairWhereDown() : repair()
   const request = { attempt: attempts + 1, skip, reason, dryRun, confirm, troubleElsewhere }
   function objectTo({ risk }: PlanSummary): Objection | null {
     if (risk === null) return isAnyStopped ? null : objectionOf(troubleElsewhere())
@@ -113,7 +114,7 @@ export async function rotateIfDue(
   }
   return runUnlessBlocked(
     family,
-    isResuming ? resumption : rotation(),
+    isResuming ? finishing : rotation(),
     request,
     objectTo,
     allRegions,
@@ -167,11 +168,11 @@ function requireReadAndFree({ family, regions, next }: Status): void {
 
 /** Returns why a job must leave the family to a person, due or not. Null if the job may go on. */
 function findBlocker(status: Status, states: readonly RegionState[]): string | null {
+  const history = mergeHistories(states)
   const unfinished = states.filter(isUnfinished)
   if (unfinished.length > 0) {
     // Resume only if a job's decision is still the latest. A person may have made a newer decision
     // while skipping the Region in which the job had stopped.
-    const history = mergeHistories(states)
     const isOfJob = unfinished.every((state) => awaitsJob(state) && hasSameDecision(state, history))
     return isOfJob ? null : 'a change is unfinished that a person began, or took over from a job'
   }
@@ -186,5 +187,5 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
     return `the secret in ${overwritten.region} has a password that lockstep didn't set`
   const behind = status.regions.find(({ state }) => state === 'behind')
   if (behind) return `${behind.region} needs a repair first`
-  return status.history.at(-1)?.kind === 'rollback' ? 'the last rotation was rolled back' : null
+  return rulesOfLastDecision(history).blocksJobs ? 'the last rotation was rolled back' : null
 }

@@ -2,6 +2,7 @@
 
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
+import { ForeignText } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { GivenLogin, UserSource } from '../family/given-passwords.js'
@@ -77,8 +78,14 @@ export function withOwnDecision(
   generation: Generation,
   decision: Pick<Decision, 'kind' | 'previous'>,
 ): History {
-  const reason = decision.kind === 'adopt' ? undefined : request.reason
-  return withDecision(history, generation, { ...decision, by: caller, reason }, family.clock.now())
+  const reason =
+    decision.kind === 'adopt' || !request.reason ? undefined : new ForeignText(request.reason)
+  return withDecision(
+    history,
+    generation,
+    { ...decision, by: new ForeignText(caller), reason },
+    family.clock.now(),
+  )
 }
 
 /** Returns the choice that gives every Region the generation of a history's last decision. */

@@ -6,6 +6,7 @@ import { canonicalUser, type HsmUserRef, isUserName } from '../common/hsm-user.j
 import { type ClusterId, isClusterId, isHsmId } from '../common/ids.js'
 import { formatAbove, parseJson } from '../common/json.js'
 import { isTypable } from '../common/password.js'
+import { ForeignText } from '../common/printable.js'
 import { Secret } from '../common/secret.js'
 
 /**
@@ -27,6 +28,10 @@ const secret = z.codec(z.string(), z.instanceof(Secret), {
   decode: (text) => new Secret(text),
   encode: (value) => value.reveal(),
 })
+const freeText = z.codec(z.string(), z.instanceof(ForeignText), {
+  decode: (text) => new ForeignText(text),
+  encode: (value) => value.raw,
+})
 
 const generationSchema = z.strictObject({
   id,
@@ -38,14 +43,14 @@ const generationSchema = z.strictObject({
 
 const decisionSchema = z.strictObject({
   at: time,
-  /** `adopt` records a password that was in use already, such as one from before lockstep. */
+  /** `adopt` takes a password from a person or a secret as the current one. See decisions.ts. */
   kind: z.enum(['adopt', 'rotate', 'rollback']),
   generation: id,
   /** The generation that a rollback of this decision returns to. */
   previous: id.optional(),
   /** The caller's ARN. */
-  by: z.string(),
-  reason: z.string().optional(),
+  by: freeText,
+  reason: freeText.optional(),
 })
 
 const refusalSchema = z.strictObject({
@@ -77,7 +82,7 @@ const changingSchema = z.strictObject({
   /** Whether the applications count as stopped, so that `after-change` must still run. */
   stopped: z.boolean(),
   /** The code of the error at which the last run paused. A later release may have further codes. */
-  error: z.string().optional(),
+  error: freeText.optional(),
 })
 
 /** The state as it's stored. docs/formats/ has the same as a JSON schema. */
@@ -101,7 +106,7 @@ export const stateSchema = z.strictObject({
   attempts: z.int().nonnegative(),
   clusters: z.record(z.string().refine(isClusterId), clusterRecordSchema),
   /** A lock that says which run may make changes in this Region, and until when. */
-  lease: z.strictObject({ holder: z.string(), until: time }).nullable(),
+  lease: z.strictObject({ holder: freeText, until: time }).nullable(),
   /**
    * Until when an earlier run's command may still reach an HSM or a secret, and which generation it
    * would set. `generation` is null if runs with different generations may have sent commands.
@@ -120,6 +125,9 @@ export type Generation = z.output<typeof generationSchema>
 
 /** A record of who chose which generation to be set, when and why. */
 export type Decision = z.output<typeof decisionSchema>
+
+/** What a decision does: it adopts a password, rotates, or rolls back. */
+export type DecisionKind = Decision['kind']
 
 /** What was last seen on a cluster. */
 export type ClusterRecord = z.output<typeof clusterRecordSchema>

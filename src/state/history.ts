@@ -5,6 +5,7 @@ import { isoTime } from '../common/clock.js'
 import { canonicalUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Login } from '../common/password.js'
+import { DECISION_RULES, rulesOfLastDecision } from './decisions.js'
 import {
   type Changing,
   type Decision,
@@ -73,13 +74,20 @@ export function isUnfinished(state: RegionState): boolean {
  */
 export function unfinishedKind(state: RegionState): Changing['kind'] {
   if (state.changing) return state.changing.kind
-  return isPending(state) ? kindOfLastDecision(state) : 'repair'
+  return isPending(state) ? rulesOfLastDecision(state).carriedOutBy : 'repair'
 }
 
-/** Returns the kind of change that carries out the last decision. For an adoption, that's a repair. */
-export function kindOfLastDecision({ decisions }: History): Changing['kind'] {
-  const kind = decisions.at(-1)?.kind
-  return kind === 'rotate' || kind === 'rollback' ? kind : 'repair'
+/**
+ * Returns what a Region's `changing` calls a run's change.
+ * @param histories the merged history as it's `stored`, and with what the run has `chosen`
+ */
+export function changingKindOf(
+  state: RegionState,
+  { stored, chosen }: { stored: History; chosen: History },
+): Changing['kind'] {
+  return hasSameDecision(stored, chosen)
+    ? unfinishedKind(state)
+    : rulesOfLastDecision(chosen).carriedOutBy
 }
 
 /** Tells whether a job has left a change unfinished in a Region, so that the next job resumes it. */
@@ -95,13 +103,13 @@ export function hasSameDecision(one: History, other: History): boolean {
 
 /** Returns the generation that applications had before the last rotation. */
 export function rollbackTarget(history: History): Generation | undefined {
-  const rotation = history.decisions.findLast(({ kind }) => kind === 'rotate')
+  const rotation = history.decisions.findLast(({ kind }) => DECISION_RULES[kind].canBeRolledBack)
   return generationById(history, rotation?.previous)
 }
 
 /** Returns the `rollbackTarget` if the last decision is a rotation, so that a hint may offer it. */
 export function rollbackToSuggest(history: History): Generation | undefined {
-  return history.decisions.at(-1)?.kind === 'rotate' ? rollbackTarget(history) : undefined
+  return rulesOfLastDecision(history).canBeRolledBack ? rollbackTarget(history) : undefined
 }
 
 /**
@@ -113,7 +121,7 @@ export function fallbackGeneration(state: RegionState): Generation | undefined {
   const { decisions, serving } = state
   const index = decisions.findLastIndex(({ generation }) => generation === serving)
   const later = index < 0 ? [] : decisions.slice(index + 1)
-  const adoption = later.findLast(({ kind }) => kind === 'adopt')
+  const adoption = later.findLast(({ kind }) => DECISION_RULES[kind].isInEffectAtOnce)
   return generationById(state, adoption?.generation ?? serving)
 }
 

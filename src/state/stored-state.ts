@@ -112,13 +112,13 @@ export class StoredState {
       `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
     )
     throw new NewerFormat('STATE_UNUSABLE', message, [
-      'Upgrade lockstep on this host, or use a host that has the newer one.',
+      "Upgrade lockstep on this host, or use a host that has the newer one. This doesn't affect your applications.",
     ])
   }
 
   #requireOwnLease({ text }: Version): RegionState {
     const parsed = parseState(text, this.clock.now())
-    if ('state' in parsed && parsed.state.lease?.holder === this.holder) return parsed.state
+    if ('state' in parsed && parsed.state.lease?.holder.raw === this.holder) return parsed.state
     if (this.holder === null) {
       throw new LockstepError(
         'IN_USE',

@@ -16,8 +16,9 @@ import type { changeFlags } from './flags.js'
 import { drawLines, type Line } from './lines.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
+import { type RecordedFlags, Recorder } from './recorder.js'
 import { renderPlan } from './views/plan.js'
-import { questionOf } from './views/plan-wording.js'
+import { planQuestion } from './views/plan-wording.js'
 import { failureNotice, noticeOf, renderChange, renderPausedChange } from './views/results.js'
 
 /** The shared flags of a change, and those that only some commands have. */
@@ -64,6 +65,18 @@ interface Ending {
  */
 export abstract class ChangeCommand extends BaseCommand {
   protected readonly outbox = new Outbox(this.operator, this.commandName)
+  #recorder: Recorder | null = null
+  #isDryRun = false
+
+  /**
+   * Records this run for auditors, also if it fails. Call it first. `change` then writes the record
+   * to `--out`. A command with several families calls the recorder's `finish` itself.
+   * @param name what the record calls the command
+   */
+  protected async startRecording(name: string, flags: RecordedFlags): Promise<Recorder> {
+    this.#recorder = await Recorder.open(this.operator, { name, flags, skip: this.skip })
+    return this.#recorder
+  }
 
   /**
    * Runs a change for one family, from its plan to the final screen.
@@ -79,7 +92,11 @@ export abstract class ChangeCommand extends BaseCommand {
     const result = await families.single((family, skip) =>
       runChange(family, kind, { ...request, skip, ...own }),
     )
-    return this.finishChange(result, families)
+    const output = await this.finishChange(result, families)
+    await this.#recorder?.finish([
+      { family: result.status.family, result: { ...result, change: result } },
+    ])
+    return output
   }
 
   /**
@@ -96,10 +113,11 @@ export abstract class ChangeCommand extends BaseCommand {
     const { lost, 'admin-password': given = [] } = flags
     const families = await this.openFamilies(
       flags.all ? file.names : [file.family(name).name],
-
       (own) => ({ adminPasswords: flags.all ? ownAdminPasswords(file, own, given) : given }),
       lost,
     )
+    this.#recorder?.follow(families)
+    this.#isDryRun = flags['dry-run']
     if (!flags['dry-run'])
       await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
     const request = {
@@ -188,13 +206,16 @@ export abstract class ChangeCommand extends BaseCommand {
     await super.catch(error)
     const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.progress.hasBegun
     if (!isCanceled) this.outbox.send(failureNotice(error))
+    if (error instanceof LockstepError) await this.#recorder?.fail(error)
   }
 
   /**
-   * Waits for the notifications. The result is already printed, so a slow receiver delays only the
+   * Labels a dry run, and waits for the notifications. The result is already printed, so a slow receiver delays only the
    * exit.
    */
   protected override async finally(): Promise<void> {
+    if (this.#isDryRun && !process.exitCode)
+      this.operator.note('This was a dry run. No password has changed.')
     await this.outbox.flush()
     await super.finally()
   }
@@ -212,7 +233,7 @@ export abstract class ChangeCommand extends BaseCommand {
     this.operator.note(...screen, '')
     if (plan.obstacle !== null) return false
     if (!flags.all) this.operator.progress.setPlan(plan)
-    return flags.yes || this.operator.askYesNo(questionOf(plan))
+    return flags.yes || this.operator.askYesNo(planQuestion(plan))
   }
 
   /**

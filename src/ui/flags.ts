@@ -154,7 +154,7 @@ export const changeFlags = {
 }
 
 /** The flags of a command that has a `Recorder`. */
-const recordFlags = {
+export const recordFlags = {
   reason: Flags.string({ summary: 'Say why in the record, e.g. DR-2027-Q1', helpValue: 'TEXT' }),
   out: Flags.string({
     summary: 'Add this run to a record for auditors, in a .html or .json file',
@@ -166,5 +166,4 @@ const recordFlags = {
 export const drillFlags = {
   ...changeFlags,
   all: Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' }),
-  ...recordFlags,
 }

@@ -21,10 +21,10 @@ import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
 import { Progress } from './progress.js'
 import type { TerminalOperator } from './terminal-operator.js'
 import { renderDrillPage } from './views/drill-page.js'
-import { headlineOf } from './views/plan-wording.js'
+import { planHeadline } from './views/plan-wording.js'
 
 /** The flags of a recorded command. It has `recordFlags`, and may lack the others. */
-interface RecordedFlags {
+export interface RecordedFlags {
   readonly out: string | undefined
   readonly reason: string | undefined
   readonly json?: boolean | undefined
@@ -48,6 +48,7 @@ const FORMATS = ['html', 'json'] as const
  */
 export class Recorder {
   readonly #steps: RecordedStep[] = []
+  #families: readonly string[] = []
   #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
 
   /**
@@ -71,6 +72,7 @@ export class Recorder {
   /** Starts to record who works on these families, their plans and their events. */
   follow(families: Families): void {
     const { out, json } = this.command.flags
+    this.#families = families.names
     // Finding out who ran the command needs a call to STS. A private network may have no route to
     // STS, so make that call only if the record will be written or printed.
     if (out || json) this.#callers = families.readEach(identifyCaller)
@@ -108,10 +110,16 @@ export class Recorder {
     return record
   }
 
+  /** Records that an error has ended the whole command, unless no family had been opened yet. */
+  async fail(error: LockstepError): Promise<void> {
+    if (this.#families.length > 0)
+      await this.finish(this.#families.map((family) => ({ family, result: error })))
+  }
+
   #followPlans(): void {
     this.operator.on('plan', (plan, isConfirmed) => {
       const { family } = plan
-      const headline = headlineOf(plan)
+      const headline = planHeadline(plan)
       if (!isConfirmed) {
         this.addStep({ family, type: 'plan-shown', text: `Plan shown: ${headline}` })
         return

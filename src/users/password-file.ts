@@ -220,7 +220,7 @@ async function replaceFile(
 async function requireNoAcl(path: string, draftPath: string): Promise<void> {
   if (await hasAcl(path)) {
     throw refusal(`${path} has an ACL, which lockstep can't keep`, [
-      "If getfacl shows only the right accounts, keep the ACL with --to 'command:dd of=PATH'.",
+      `If getfacl shows only the right accounts, keep the ACL with --to ${shellWord(`command:dd conv=nocreat of=${shellWord(path)}`)}.`,
     ])
   }
   if (await hasAcl(draftPath)) {

@@ -1,4 +1,4 @@
-import { Config, settings } from '@oclif/core'
+import { type Command, Config, settings } from '@oclif/core'
 import { captureOutput } from '@oclif/test'
 import { projectPath } from './project.js'
 
@@ -7,11 +7,18 @@ settings.enableAutoTranspile = false
 const config = await Config.load(projectPath())
 
 /** Runs a command in this process. The line begins with its ID, such as `rotate:start`. */
-export async function run(line: string, ...more: string[]) {
+export function run(line: string, ...more: string[]) {
   const [id = '', ...args] = line.split(/ +/)
-  const { error, stdout, stderr } = await captureOutput(() =>
-    config.runCommand(id, [...args, ...more]),
-  )
+  return capture(() => config.runCommand(id, [...args, ...more]))
+}
+
+/** Runs a command that a test has defined. */
+export function runClass(command: Command.Class, ...args: string[]) {
+  return capture(() => command.run(args, config))
+}
+
+async function capture(work: () => Promise<unknown>) {
+  const { error, stdout, stderr } = await captureOutput(work)
   if (error) throw error
   const { exitCode = 0 } = process
   process.exitCode = undefined

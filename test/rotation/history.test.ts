@@ -81,11 +81,14 @@ test('without a rollback, the next step brings back a password that a secret sti
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
 })
 
-test("an unfinished repair doesn't make the last rotation unfinished", async () => {
+test("an unfinished repair doesn't make the last rotation unfinished, or suggest rolling it back", async () => {
   const world = await rotated({ hooks: true })
   world.calls.at({ name: 'after-change', region: US }, 'deny')
-  await world.change('repair', { restart: true })
+  const { status } = await world.change('repair', { restart: true })
   expect(world.state(US)?.changing?.kind).toBe('repair')
+  expect([status, await world.run(readStatus)].flatMap(({ next }) => next).join()).not.toContain(
+    'rollback',
+  )
   expect((await historyOf(world)).join()).not.toContain('unfinished')
 })
 
@@ -97,6 +100,14 @@ test("a check counts the password's age from the last rotation that has reached 
   expect((await world.run(checkFamily)).password).toEqual(password)
   await world.change('resume')
   expect((await world.run(checkFamily)).password).not.toEqual(password)
+})
+
+test("a rollback doesn't wait for the bake time when it's resumed either", async () => {
+  const world = await rotated({ settings: { bakeTimeMs: 60_000 } })
+  await world.change('rollback', { pauseBefore: EU })
+  expect((await world.change('resume')).outcome).toBe('done')
+  expect(world.plans.at(-1)?.bakeTimeMs).toBe(0)
+  expect(world.events).not.toContainEqual(expect.objectContaining({ step: 'bake' }))
 })
 
 test('a dry run changes nothing, whatever the answer to its plan is', async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { isoTime } from '../../src/common/clock.js'
 import type { ClusterId } from '../../src/common/ids.js'
+import { ForeignText } from '../../src/common/printable.js'
 import { Secret } from '../../src/common/secret.js'
 import {
   emptyState,
@@ -24,7 +25,10 @@ const password = new Secret('some-password')
 
 function rotate(state: RegionState, now = NOW): RegionState {
   const generation = newGeneration([{ user, password }], 'generated', now)
-  return { ...state, ...withDecision(state, generation, { kind: 'rotate', by: 'alice' }, now) }
+  return {
+    ...state,
+    ...withDecision(state, generation, { kind: 'rotate', by: new ForeignText('alice') }, now),
+  }
 }
 
 test("a state that is read again has its passwords, whatever the case of the user's name", () => {

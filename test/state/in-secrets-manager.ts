@@ -6,6 +6,7 @@ import {
 import { beforeEach, describe, expect, test } from '@jest/globals'
 import type { AwsSecret } from '../../src/aws/secret.js'
 import type { Clock } from '../../src/common/clock.js'
+import { ForeignText } from '../../src/common/printable.js'
 import { Secret } from '../../src/common/secret.js'
 import { openFamily } from '../../src/family/family.js'
 import { SecretsManagerBackend } from '../../src/state/secrets-manager-backend.js'
@@ -54,7 +55,7 @@ export function testState(start: () => Promise<StandIns>): void {
           ),
         )
         const { document } = await openState(secret)
-        expect(ends.sort()).toEqual(['IN_USE', 'IN_USE', document.lease?.holder])
+        expect(ends.sort()).toEqual(['IN_USE', 'IN_USE', document.lease?.holder.raw])
         expect(document.revision).toBe(revision)
       }
     })
@@ -68,7 +69,7 @@ export function testState(start: () => Promise<StandIns>): void {
       expect((await errorOf(takeLease(late, 'late'))).code).toBe('IN_USE')
       expect((await openState(secret)).document).toMatchObject({
         revision: 4,
-        lease: { holder: 'c' },
+        lease: { holder: { raw: 'c' } },
       })
     })
 
@@ -91,7 +92,7 @@ export function testState(start: () => Promise<StandIns>): void {
       const state = await openState(secret)
       expect(state.damage).not.toBeNull()
       await takeLease(state, 'b')
-      expect((await openState(secret)).document.lease?.holder).toBe('b')
+      expect((await openState(secret)).document.lease?.holder.raw).toBe('b')
     })
 
     test("whose AWSCURRENT was moved back isn't written", async () => {
@@ -163,7 +164,7 @@ async function openState(secret: AwsSecret): Promise<StoredState> {
 
 async function takeLease(state: StoredState, holder: string): Promise<string> {
   await state.update((draft) => {
-    draft.lease = { holder, until: NOW }
+    draft.lease = { holder: new ForeignText(holder), until: NOW }
   })
   state.holder = holder
   return holder

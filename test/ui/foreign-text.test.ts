@@ -9,13 +9,16 @@ import {
   SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import type { Aws } from '../../src/aws/aws.js'
 import { awsError } from '../../src/aws/errors.js'
+import { AwsSecret } from '../../src/aws/secret.js'
 import { CommandLine, LockstepError, Message } from '../../src/common/errors.js'
 import { foreignText } from '../../src/common/printable.js'
 import { encodingsOf } from '../../src/common/redactor.js'
 import { Secret } from '../../src/common/secret.js'
 import { renderError } from '../../src/ui/errors.js'
 import { formatFor } from '../../src/ui/lines.js'
+import { errorOf } from '../helpers/errors.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { accessTo, fleetFixture, simulate } from '../helpers/simulator.js'
@@ -136,6 +139,20 @@ describe('masking', () => {
       expect(error.toJSON()).toMatchObject({ message: '[secret]\n[secret]', hints: ['[secret]'] })
     }
     expect(foreignText(`ab ${password}`, 10)).toBe('ab [secret]...')
+  })
+
+  test("AWS's error shows no piece of the secret that its request carried", async () => {
+    const text = JSON.stringify({ other: "TEST-unknown'1", uri: 'x'.repeat(64) })
+    const send = async ({ input }: PutSecretValueCommand) =>
+      Promise.reject(new Error(`Bad request ${JSON.stringify(input)}`))
+    const aws = {
+      secretsManager: async () => ({ send }),
+      uninterrupted: (work: () => unknown) => work(),
+    }
+    const secret = new AwsSecret(aws as unknown as Aws, { region: US }, SECRET)
+    const { message } = await errorOf(secret.put({ id: 'a', text: new Secret(text) }))
+    expect(message).toContain('Bad request')
+    expect(message).not.toContain('unknown')
   })
 
   test("a password that is an ordinary word is masked only in others' text", () => {

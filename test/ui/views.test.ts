@@ -10,7 +10,7 @@ import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
-import { headlineOf, questionOf } from '../../src/ui/views/plan-wording.js'
+import { planHeadline, planQuestion } from '../../src/ui/views/plan-wording.js'
 import { renderPausedChange } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
@@ -57,7 +57,7 @@ describe('screens', () => {
     for (const action of ['repair', 'rollback', 'failover'] as const)
       await world.change(action, { ...dryRun, asksPerson: true })
     await world.change('failback', { ...dryRun, asksPerson: true, to: [AP] })
-    const lines = world.plans.map((plan) => `${headlineOf(plan)}\n  ${questionOf(plan)}`)
+    const lines = world.plans.map((plan) => `${planHeadline(plan)}\n  ${planQuestion(plan)}`)
     expectScreen('plan-headlines.txt', lines.join('\n'))
   })
 

@@ -1,8 +1,8 @@
 import type { RegionName } from '../../src/common/ids.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
-import { failback } from '../../src/rotation/kinds/failback.js'
-import { failover } from '../../src/rotation/kinds/failover.js'
+import { failbackChange } from '../../src/rotation/kinds/failback.js'
+import { failoverChange } from '../../src/rotation/kinds/failover.js'
 import { rehearsal, repair, resumption } from '../../src/rotation/kinds/repair.js'
 import { rollback } from '../../src/rotation/kinds/rollback.js'
 import { type RotationOptions, rotation } from '../../src/rotation/kinds/rotate.js'
@@ -19,8 +19,8 @@ const KINDS = {
   repair: (options: ChangeOptions) => (options.restart ? rehearsal(options) : repair(options)),
   resume: resumption,
   rollback,
-  failover,
-  failback: ({ to = [] }: ChangeOptions) => failback(to),
+  failover: failoverChange,
+  failback: ({ to = [] }: ChangeOptions) => failbackChange(to),
 }
 
 export type ChangeName = keyof typeof KINDS

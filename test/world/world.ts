@@ -2,6 +2,7 @@ import { formatUser } from '../../src/common/hsm-user.js'
 import { cached } from '../../src/common/maps.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { Login } from '../../src/common/password.js'
+import type { ForeignText } from '../../src/common/printable.js'
 import { Secret } from '../../src/common/secret.js'
 import type { ShellOptions, ShellResult } from '../../src/common/shell.js'
 import type { UtilityName } from '../../src/common/utility.js'
@@ -282,4 +283,6 @@ export async function rotated(layout?: Layout): Promise<World> {
 }
 
 /** A value as its JSON has it. */
-type Stored<T> = T extends Secret | string ? string : { [Key in keyof T]: Stored<T[Key]> }
+type Stored<T> = T extends Secret | ForeignText | string
+  ? string
+  : { [Key in keyof T]: Stored<T[Key]> }

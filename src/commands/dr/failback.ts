@@ -1,8 +1,7 @@
 import { failBack } from '../../dr/failback.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
 import { ChangeCommand } from '../../ui/change-command.js'
-import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
-import { Recorder } from '../../ui/recorder.js'
+import { drillFlags, familyArg, recordFlags, regionFlag } from '../../ui/flags.js'
 import { renderFailbacks } from '../../ui/views/failover.js'
 
 export default class FailBack extends ChangeCommand {
@@ -22,17 +21,13 @@ export default class FailBack extends ChangeCommand {
       required: true,
     }),
     ...drillFlags,
+    ...recordFlags,
   }
 
   async run(): Promise<DrillRecord> {
     const { args, flags } = await this.parse(FailBack)
-    const recorder = await Recorder.open(this.operator, {
-      name: 'failback',
-      flags,
-      skip: this.skip,
-    })
+    const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
-    recorder.follow(families)
     const ends = await failBack(families, { ...request, to: flags.to })
     await this.finishRecoveries(ends, families, renderFailbacks)
     return recorder.finish(ends)

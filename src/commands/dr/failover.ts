@@ -3,9 +3,8 @@ import { shellWord } from '../../common/text.js'
 import { failOver, type RemainingRegion } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
 import { ChangeCommand } from '../../ui/change-command.js'
-import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
+import { drillFlags, familyArg, recordFlags, regionFlag } from '../../ui/flags.js'
 import { marked } from '../../ui/lines.js'
-import { Recorder } from '../../ui/recorder.js'
 import { renderFailovers, verdictOnRemaining } from '../../ui/views/failover.js'
 
 export default class FailOver extends ChangeCommand {
@@ -25,6 +24,7 @@ export default class FailOver extends ChangeCommand {
       required: true,
     }),
     ...drillFlags,
+    ...recordFlags,
   }
 
   async run(): Promise<DrillRecord> {
@@ -41,13 +41,8 @@ export default class FailOver extends ChangeCommand {
       failback: commandLine('failback', `--to ${lost}`),
     }
 
-    const recorder = await Recorder.open(this.operator, {
-      name: 'failover',
-      flags,
-      skip: this.skip,
-    })
+    const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
-    recorder.follow(families)
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
       this.operator.note(marked(tone, all ? `${family}: ${text}` : text))

@@ -6,7 +6,7 @@ import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { countsAsStopped, type Generation, unlessExpired } from '../../state/document.js'
-import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
+import { rollbackToSuggest, unfinishedKind, wantedGeneration } from '../../state/history.js'
 import {
   historyOf,
   losesPassword,
@@ -27,19 +27,19 @@ export type Need =
   | 'unknown'
 
 /** A family, and those of its Regions that a command hasn't skipped. */
-interface Situation {
+interface ReadFamily {
   readonly family: OpenFamily
   readonly allRegions: RegionsByName
   readonly skip: Skip
 }
 
 /** Returns the hints that end a family's status. */
-export function nextSteps(situation: Situation, need: Need): Hint[] {
-  const { family, allRegions } = situation
+export function nextSteps(read: ReadFamily, need: Need): Hint[] {
+  const { family, allRegions } = read
   const silent = unansweredRegions(allRegions)
   if (silent.length === family.settings.regions.length)
     return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
-  return [...failoverHints(family, mayBeLost(situation)), ...stepsFor(situation, need)]
+  return [...failoverHints(family, mayBeLost(read)), ...stepsFor(read, need)]
 }
 
 /** Returns the hints for Regions that may be lost, or none if the family has no other Region. */
@@ -59,15 +59,15 @@ export function failoverHints(family: OpenFamily, regions: readonly RegionName[]
  * @param generation undefined for a new password
  */
 export function changeHints(
-  situation: Situation,
+  read: ReadFamily,
   purpose: string,
   command: string,
   generation: Generation | undefined,
 ): Hint[] {
-  const { family, skip } = situation
-  const away = awayRegions(situation)
+  const { family, skip } = read
+  const away = awayRegions(read)
   const onlyHsms = new Skip([], skip.hsms)
-  if (away.length === 0 || !stopsWorkingRegion(situation, generation))
+  if (away.length === 0 || !stopsWorkingRegion(read, generation))
     return [`To ${purpose}:`, family.commandLine(command, ...onlyHsms.withRegions(away).flags)]
   return [
     `To ${purpose}, once you can use ${formatList(away)} again:`,
@@ -75,8 +75,8 @@ export function changeHints(
   ]
 }
 
-function stepsFor(situation: Situation, need: Need): Hint[] {
-  const { family, allRegions } = situation
+function stepsFor(read: ReadFamily, need: Need): Hint[] {
+  const { family, allRegions } = read
   const history = historyOf(readableRegions(allRegions))
   const wanted = wantedGeneration(history)
   switch (need) {
@@ -85,26 +85,30 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
         unlessExpired(state.document.lease, family.clock.now()),
       )
       const purpose = isHeld ? 'finish the change, if that run was killed' : 'finish the change'
-      const resume = changeHints(situation, purpose, 'rotate resume', wanted)
+      const resume = changeHints(read, purpose, 'rotate resume', wanted)
       const previous = rollbackToSuggest(history)
-      if (!previous) return resume
+      // After a repair has paused, a rollback would undo a rotation that ended long ago.
+      const isRepair = readableRegions(allRegions).every(
+        ({ state }) => unfinishedKind(state.document) === 'repair',
+      )
+      if (!previous || isRepair) return resume
       const back = 'go back to the previous password instead'
-      return [...resume, ...changeHints(situation, back, 'rotate rollback', previous)]
+      return [...resume, ...changeHints(read, back, 'rotate rollback', previous)]
     }
     case 'repair': {
       const purpose = 'set the latest password on every HSM, and give it to the applications'
-      return changeHints(situation, purpose, 'repair', wanted)
+      return changeHints(read, purpose, 'repair', wanted)
     }
     case 'first-rotation':
-      return changeHints(situation, 'rotate for the first time', 'rotate start', undefined)
+      return changeHints(read, 'rotate for the first time', 'rotate start', undefined)
     case 'skipped-hsms':
       return [
-        `When you no longer need to skip ${formatList(situation.skip.hsms)}:`,
+        `When you no longer need to skip ${formatList(read.skip.hsms)}:`,
         family.commandLine('repair'),
       ]
     case 'new-hsms':
     case 'nothing':
-      if (awayRegions(situation).length > 0)
+      if (awayRegions(read).length > 0)
         return ['To include the skipped Regions later:', family.commandLine('repair')]
       if (need === 'nothing') return []
       return ['To set and verify the password on the new HSMs too:', family.commandLine('repair')]
@@ -117,25 +121,25 @@ function stepsFor(situation: Situation, need: Need): Hint[] {
  * Returns the Regions for which to suggest a failover: those that don't answer. If a Region is
  * stopped, the skipped ones count too, since a failover starts it without stopping any other.
  */
-function mayBeLost(situation: Situation): RegionName[] {
-  const { allRegions } = situation
+function mayBeLost(read: ReadFamily): RegionName[] {
+  const { allRegions } = read
   const isAnyStopped = readableRegions(allRegions).some(({ state }) =>
     countsAsStopped(state.document),
   )
-  return isAnyStopped ? awayRegions(situation) : unansweredRegions(allRegions)
+  return isAnyStopped ? awayRegions(read) : unansweredRegions(allRegions)
 }
 
 function unansweredRegions(allRegions: RegionsByName): RegionName[] {
   return [...allRegions.keys()].filter((name) => hasCode(allRegions.get(name), 'AWS_UNREACHABLE'))
 }
 
-function awayRegions({ family, allRegions }: Situation): RegionName[] {
+function awayRegions({ family, allRegions }: ReadFamily): RegionName[] {
   const silent = unansweredRegions(allRegions)
   return family.settings.regions.filter((name) => !allRegions.has(name) || silent.includes(name))
 }
 
 function stopsWorkingRegion(
-  { family: { settings }, allRegions }: Situation,
+  { family: { settings }, allRegions }: ReadFamily,
   generation: Generation | undefined,
 ): boolean {
   const running = readableRegions(allRegions).filter(

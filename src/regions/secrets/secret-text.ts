@@ -6,7 +6,7 @@ import { type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import { parseJson } from '../../common/json.js'
 import { groupBy } from '../../common/maps.js'
 import { isTypable, LOGIN_KEYS, type Login, withoutUserName } from '../../common/password.js'
-import { encodingsOf, rememberPassword } from '../../common/redactor.js'
+import { encodingsOf, inUri, rememberPassword } from '../../common/redactor.js'
 import { Secret } from '../../common/secret.js'
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
@@ -250,7 +250,7 @@ function replacePins(value: Value, change: Replacement): { updated: string; rest
     if (!isOurs(name, change)) return pin
     const password = next.password.reveal()
     const isRight = new RegExp(`^${patternOf(next.password)}$`).test(found)
-    const encoded = isUri ? encodeURIComponent(password).replaceAll("'", '%27') : password
+    const encoded = isUri ? inUri(password) : password
     return nameFor(name, next) + colon + (isRight ? found : encoded)
   })
   return { updated, rest: text.replace(pattern, (pin, name) => (isOurs(name, change) ? '' : pin)) }

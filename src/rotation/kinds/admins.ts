@@ -61,8 +61,8 @@ const ADMINS: ChangeKind = {
       ? ['This finishes an earlier run, with the passwords that it has generated.']
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
-  waysPast: () => [],
-  nextSteps,
+  hintsForUnusableRegion: () => [],
+  closingHints,
 }
 
 /**
@@ -151,7 +151,7 @@ function unfinishedGeneration(situation: Situation): Generation | undefined {
   return isUnfinished && hasBoth ? wanted : undefined
 }
 
-function nextSteps(situation: Situation, { state }: Status, pause: Pause | null): Hint[] {
+function closingHints(situation: Situation, { state }: Status, pause: Pause | null): Hint[] {
   if (state === 'current') return pause ? checkHints(situation) : []
   return [
     "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",

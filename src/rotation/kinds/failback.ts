@@ -7,7 +7,7 @@ import { formatList } from '../../common/text.js'
 import { servedLogins } from '../../regions/region.js'
 import { isUpToDate } from '../../regions/status.js'
 import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
-import { repeatHints, skipOrFailOver } from '../advice.js'
+import { repeatHints, skipOrFailoverHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { hasStages, namesOf } from '../plan/stages.js'
 import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
@@ -15,7 +15,7 @@ import { type Situation, storedHistory } from '../situation.js'
 import { repair } from './repair.js'
 
 /** @param to the Regions that have returned */
-export function failback(to: readonly RegionName[]): ChangeKind {
+export function failbackChange(to: readonly RegionName[]): ChangeKind {
   const plain = repair()
   const again = { verb: 'fail back', command: 'dr failback', flags: to.map((one) => `--to ${one}`) }
   return {
@@ -26,14 +26,14 @@ export function failback(to: readonly RegionName[]): ChangeKind {
       requireNoSplit(situation, to)
     },
     leavesAlone: (situation, listed) => isLeftAlone(situation, listed, to),
-    waysPast(situation, unusable) {
-      const { name, isSilent, withoutHsms } = unusable
-      if (!isSilent || !to.includes(name)) return skipOrFailOver(situation, unusable)
+    hintsForUnusableRegion(situation, unusable) {
+      const { name, isSilent, skipHsmHints } = unusable
+      if (!isSilent || !to.includes(name)) return skipOrFailoverHints(situation, unusable)
       const wait = `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`
-      return [...withoutHsms, wait]
+      return [...skipHsmHints, wait]
     },
     // `rotate resume` would also stop the Regions that have the traffic.
-    nextSteps: (situation, { next }, pause) =>
+    closingHints: (situation, { next }, pause) =>
       pause ? repeatHints(situation, pause, again) : next,
   }
 }

@@ -12,13 +12,13 @@ import {
   generationById,
   wantedGeneration,
 } from '../../state/history.js'
-import { skipHints, stepsOfStatus, type UnusableRegion } from '../advice.js'
+import { skipRegionHints, type UnusableRegion, usualClosingHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
 import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
 
-export function failover(): ChangeKind {
+export function failoverChange(): ChangeKind {
   return {
     name: 'failover',
     rules: {
@@ -44,8 +44,8 @@ export function failover(): ChangeKind {
     // `--retry` may show that a Region works after all.
     leavesAlone: (situation, listed) => !needsFailover(situation, listed),
     notes: notesOnJob,
-    waysPast,
-    nextSteps: stepsOfStatus,
+    hintsForUnusableRegion,
+    closingHints: usualClosingHints,
   }
 }
 
@@ -97,6 +97,9 @@ function notesOnJob({ regions }: Situation): string[] {
 }
 
 /** A failover stops no Region that works, so it's always safe to skip one. */
-function waysPast(situation: Situation, { name, withoutHsms, others }: UnusableRegion): Hint[] {
-  return [...withoutHsms, ...(others === 'none' ? [] : skipHints(situation, name))]
+function hintsForUnusableRegion(
+  situation: Situation,
+  { name, skipHsmHints, others }: UnusableRegion,
+): Hint[] {
+  return [...skipHsmHints, ...(others === 'none' ? [] : skipRegionHints(situation, name))]
 }

@@ -14,7 +14,7 @@ import {
   newGeneration,
   wantedGeneration,
 } from '../../state/history.js'
-import { repeatHints, skipOrFailOver, stepsOfStatus } from '../advice.js'
+import { repeatHints, skipOrFailoverHints, usualClosingHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -63,8 +63,8 @@ export function repair({ currentPasswords = [] }: RepairOptions = {}): ChangeKin
     choose,
     leavesAlone: () => false,
     notes: () => [],
-    waysPast: skipOrFailOver,
-    nextSteps: stepsOfStatus,
+    hintsForUnusableRegion: skipOrFailoverHints,
+    closingHints: usualClosingHints,
   }
 }
 
@@ -91,7 +91,7 @@ export function rehearsal(options: RepairOptions = {}): ChangeKind {
       plain.requireReady(situation, given)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
-    nextSteps: (situation, { next }, pause) =>
+    closingHints: (situation, { next }, pause) =>
       pause ? repeatHints(situation, pause, again) : next,
   }
 }

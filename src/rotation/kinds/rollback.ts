@@ -3,8 +3,8 @@
 import { type Hint, LockstepError } from '../../common/errors.js'
 import { promptFlag } from '../../regions/advice/choose-password.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
-import { isKnown, isUnfinished, rollbackTarget } from '../../state/history.js'
-import { skipOrFailOver, stepsOfStatus } from '../advice.js'
+import { isKnown, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
+import { skipOrFailoverHints, usualClosingHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { requireNotSetByHand, servedAnywhere } from '../current-passwords.js'
 import {
@@ -43,8 +43,8 @@ export function rollback(): ChangeKind {
     choose,
     leavesAlone: () => false,
     notes: notesOnRepetition,
-    waysPast: skipOrFailOver,
-    nextSteps: stepsOfStatus,
+    hintsForUnusableRegion: skipOrFailoverHints,
+    closingHints: usualClosingHints,
   }
 }
 
@@ -88,7 +88,8 @@ function choose(situation: Situation): Choice {
 
 function notesOnRepetition(situation: Situation): string[] {
   const isUnderWay = situation.regions.some(({ region }) => isUnfinished(region.state.document))
-  if (isUnderWay || storedHistory(situation).decisions.at(-1)?.kind !== 'rollback') return []
+  const history = storedHistory(situation)
+  if (isUnderWay || rollbackTarget(history)?.id !== wantedGeneration(history)?.id) return []
   return [
     'You have already rolled back. This sets the same password again, and goes no further back.',
   ]

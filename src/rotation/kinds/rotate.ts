@@ -12,7 +12,7 @@ import { adoptionHints } from '../../regions/advice/choose-password.js'
 import { servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
-import { skipOrFailOver, stepsOfStatus } from '../advice.js'
+import { skipOrFailoverHints, usualClosingHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -64,8 +64,8 @@ export function rotation(options: RotationOptions = {}): ChangeKind {
     leavesAlone: () => false,
     notes: (situation, standIns) =>
       notesOnRollback(situation, standIns, sourcesOf(situation, options)),
-    waysPast: skipOrFailOver,
-    nextSteps: stepsOfStatus,
+    hintsForUnusableRegion: skipOrFailoverHints,
+    closingHints: usualClosingHints,
   }
 }
 

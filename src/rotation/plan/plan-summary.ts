@@ -2,7 +2,6 @@ import { accountOf } from '../../aws/arn.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { formatUser } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
-import { foreignText } from '../../common/printable.js'
 import { formatDuration, formatList, shortenList } from '../../common/text.js'
 import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
@@ -12,6 +11,7 @@ import { historyOf, readableRegions, servedLogins } from '../../regions/region.j
 import { includesLogins, loginsOf } from '../../regions/slots.js'
 import { unlessExpired } from '../../state/document.js'
 import {
+  changingKindOf,
   generationById,
   isUnfinished,
   unfinishedKind,
@@ -36,30 +36,37 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   const { family, kind, request, regions, obstacle } = plan
   const { settings, clock } = family
   const [first] = readableRegions(plan.allRegions)
-  const logins = [...plan.expected.byRegion.values()].flatMap((one) => loginsOf(settings, one))
+  const logins = [...plan.choice.byRegion.values()].flatMap((one) => loginsOf(settings, one))
   const users = logins.length > 0 ? logins.map(({ user }) => user) : settings.users
   const holders = regions.flatMap(
     ({ region }) => unlessExpired(region.state.document.lease, clock.now())?.holder ?? [],
   )
   const stages = obstacle ? [] : expectedStages(plan)
+  const histories = { stored: storedHistory(plan), chosen: plan.choice.history }
+  const changing = stages
+    .flat()
+    .map(({ region }) => changingKindOf(region.state.document, histories))
   return {
     family: settings.name,
     kind: kind.name,
+    hasApplications: kind.rules.hasApplications,
+    storedIn: `${settings.state.kind}:${settings.state.value}`,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     utility: plan.sessions.client.utility,
     users: [...new Set(users.map(formatUser))],
     password: describePassword(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
+    maySet: obstacle === null && logins.length > 0,
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
-    bakeTimeMs: bakeTimeOf(settings, kind.rules),
+    bakeTimeMs: bakeTimeOf(settings, kind.rules, changing),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.rules.stops === 'all',
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
-    takesOver: [...new Set(holders)].map((holder) => foreignText(holder)),
+    takesOver: [...new Set(holders.map(String))],
     obstacle,
   }
 }
@@ -74,9 +81,9 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   return stops.length > 0 && down.length > 0 ? { stops, down } : null
 }
 
-function describePassword({ kind, allRegions, expected }: Plan): PlanSummary['password'] {
+function describePassword({ kind, allRegions, choice }: Plan): PlanSummary['password'] {
   if (kind.rules.password !== 'stored') return kind.rules.password
-  const [chosen] = expected.byRegion.values()
+  const [chosen] = choice.byRegion.values()
   const stored = generationById(historyOf(readableRegions(allRegions)), chosen?.id)
   return stored ? { createdAt: stored.createdAt } : 'current'
 }
@@ -140,10 +147,18 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
     ...plan.kind.notes(plan, plan.standIns),
+    ...notesOnDryRun(plan),
     ...notesOnWait(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
     ...notesOnSigners(changed),
   ]
+}
+
+function notesOnDryRun({ request, sources }: Plan): string[] {
+  const isAnyGiven = [...sources.current, ...sources.next].some(({ mayBeEmpty }) => !mayBeEmpty)
+  return request.dryRun && isAnyGiven
+    ? ["A dry run doesn't read or test the passwords that you give."]
+    : []
 }
 
 function notesOnWait(plan: Plan): string[] {

@@ -15,7 +15,6 @@ import {
 import type { RegionName } from '../../common/ids.js'
 import { rerunHints } from '../../common/operator.js'
 import { generatePassword, type Login } from '../../common/password.js'
-import { foreignText } from '../../common/printable.js'
 import { formatList, formatMinute } from '../../common/text.js'
 import type { GivenLogin, UserSource } from '../../family/given-passwords.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings.js'
@@ -74,7 +73,7 @@ interface Draft extends PlanInput, Situation {
   readonly sources: PasswordSources
   readonly standIns: GivenPasswords
   /** What the kind of change has chosen with the `standIns`. The run lets it choose again. */
-  readonly expected: Choice
+  readonly choice: Choice
 }
 
 /** What a command would do. Only a plan without an obstacle may be passed to `converge`. */
@@ -128,7 +127,7 @@ export async function planChange(input: PlanInput): Promise<Plan> {
   const obstacles = new Map<RegionName, LockstepError>()
   for (const { name, result } of planned) {
     if (!(result instanceof LockstepError)) continue
-    obstacles.set(name, result.withHints(...waysPastRegion(draft, regions, name, result)))
+    obstacles.set(name, result.withHints(...hintsForObstacle(draft, regions, name, result)))
   }
   const [obstacle = null] = obstacles.values()
   const plan = { ...draft, regions, caller: regions[0]?.callerArn ?? '', obstacles, obstacle }
@@ -184,7 +183,7 @@ function draftPlan(input: PlanInput): Draft {
   const situation = { ...input, regions, inFlight, caller: '' }
   const sources = kind.sources(situation)
   const standIns = { current: sources.current.map(standInFor), next: sources.next.map(standInFor) }
-  return { ...situation, sources, standIns, expected: kind.choose(situation, standIns, []) }
+  return { ...situation, sources, standIns, choice: kind.choose(situation, standIns, []) }
 }
 
 function standInFor({ user }: UserSource): GivenLogin {
@@ -208,7 +207,7 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
 
   const listed = unexamined(draft, region)
   const { clusters } = listed
-  const expected = loginsOf(settings, draft.expected.byRegion.get(region.name))
+  const expected = loginsOf(settings, draft.choice.byRegion.get(region.name))
   // In a Region that will be left alone if it works, an HSM that is still starting is no obstacle.
   const isBystander =
     expected.length === 0 || (clusters.length > 0 && kind.leavesAlone(draft, listed))
@@ -229,14 +228,10 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
 function requireIdle({ family, request, kind }: PlanInput, { state }: Region): void {
   const lease = unlessExpired(state.document.lease, family.clock.now())
   if (lease && !request.asksPerson && !kind.rules.takesLeases) {
-    throw new LockstepError(
-      'IN_USE',
-      `${family.settings.name} is in use by ${foreignText(lease.holder)}`,
-      [
-        `Wait until that run has ended. If it was killed, it blocks others until ${formatMinute(lease.until)}.`,
-        ...rerunHints(family.operator, 'To take over from it now', '--take-over'),
-      ],
-    )
+    throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, [
+      `Wait until that run has ended. If it was killed, it blocks others until ${formatMinute(lease.until)}.`,
+      ...rerunHints(family.operator, 'To take over from it now', '--take-over'),
+    ])
   }
   if (isUnfinished(state.document) && kind.rules.refusesUnfinished) {
     throw new LockstepError('UNFINISHED_CHANGE', "an earlier password change isn't finished", [
@@ -313,7 +308,7 @@ function requireUsersExist(plan: Plan): void {
  * Returns the hints for a Region that doesn't answer, or whose cluster can't be changed.
  * @param others the Regions without an obstacle
  */
-function waysPastRegion(
+function hintsForObstacle(
   draft: Draft,
   others: readonly RegionPlan[],
   name: RegionName,
@@ -322,11 +317,11 @@ function waysPastRegion(
   const isSilent = hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
   if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return []
   const read = readableRegions(draft.allRegions).find((region) => region.name === name)
-  return draft.kind.waysPast(draft, {
+  return draft.kind.hintsForUnusableRegion(draft, {
     name,
     isSilent,
     mayBeLost: isSilent || read === undefined || !hasActiveHsm(read),
-    withoutHsms: read ? skipHsmHints(draft, read, error) : [],
+    skipHsmHints: read ? hintsForSilentHsms(draft, read, error) : [],
     others: effectOn(draft, others),
   })
 }
@@ -338,7 +333,7 @@ function effectOn(draft: Draft, regions: readonly RegionPlan[]): UnusableRegion[
 }
 
 /** Returns the hints for HSMs that don't answer, if their cluster has others that may. */
-function skipHsmHints(
+function hintsForSilentHsms(
   { family, request }: PlanInput,
   region: Region,
   error: LockstepError,

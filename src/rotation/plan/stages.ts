@@ -3,6 +3,7 @@ import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { servedLogins } from '../../regions/region.js'
+import type { Changing } from '../../state/document.js'
 import type { ChangeRequest } from '../change.js'
 import type { ChangeRules } from '../change-rules.js'
 import { type ListedRegion, refusesAnywhere } from '../region-condition.js'
@@ -82,7 +83,17 @@ function usualStages<T extends ListedRegion>(
   ]
 }
 
-/** Returns how many milliseconds a change waits after each stage. */
-export function bakeTimeOf(settings: FamilySettings, rules: ChangeRules): number {
-  return rules.bakes ? settings.bakeTimeMs : 0
+/** Whether each kind of change that a state can name waits for `bake-time`. A rollback is urgent. */
+const BAKES: Record<Changing['kind'], boolean> = { rotate: true, rollback: false, repair: true }
+
+/**
+ * Returns how many milliseconds a change waits after a stage.
+ * @param changing what the Regions' states call the change. So a resumed rollback doesn't wait either.
+ */
+export function bakeTimeOf(
+  settings: FamilySettings,
+  rules: ChangeRules,
+  changing: readonly Changing['kind'][],
+): number {
+  return rules.bakes && changing.every((kind) => BAKES[kind]) ? settings.bakeTimeMs : 0
 }

@@ -8,8 +8,8 @@ import { logInAgain } from './contact.js'
 import type { RegionGoal } from './goal.js'
 import { noteKeyless } from './keys.js'
 import { publish } from './publish.js'
-import { recordRestart } from './records.js'
 import { inEachRegion, inStep, isChanged, type StageRun } from './run.js'
+import { recordRestart } from './state-writes.js'
 
 /**
  * Runs `before-change` in turn for those of these Regions that are marked as stopped.

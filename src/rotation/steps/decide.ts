@@ -12,13 +12,11 @@ import { emptySlots, includesLogin, includesLogins, loginsOf } from '../../regio
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import type { Generation } from '../../state/document.js'
 import {
+  changingKindOf,
   generationById,
   generationWith,
   type History,
-  hasSameDecision,
   isKnown,
-  kindOfLastDecision,
-  unfinishedKind,
 } from '../../state/history.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
 import { isStopped, mustStop, refusesAnywhere } from '../region-condition.js'
@@ -160,7 +158,6 @@ function goalOf(
   const { rules } = plan.kind
   const before = region.state.document
   const logins = loginsOf(settings, generation)
-  const hasDecided = !hasSameDecision(storedHistory(plan), choice.history)
   // Without a secret, applications get an adopted password only through the hooks. So they must
   // stop and restart even if the HSMs have that password already.
   const delivered = servedLogins(settings, region)
@@ -176,7 +173,7 @@ function goalOf(
     listings,
     generation,
     logins,
-    changingKind: hasDecided ? kindOfLastDecision(choice.history) : unfinishedKind(before),
+    changingKind: changingKindOf(before, { stored: storedHistory(plan), chosen: choice.history }),
     served: served.logins,
     servedId: servedGenerationId(plan, planned, served, choice),
     before,

@@ -10,6 +10,7 @@ import { counted, shellWord, shortenList } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
 import { noKeysError } from '../../regions/logins/login.js'
 import { loginsOf } from '../../regions/slots.js'
+import { rulesOfLastDecision } from '../../state/decisions.js'
 import { generationById } from '../../state/history.js'
 import type { RegionGoal } from './goal.js'
 import type { StageRun } from './run.js'
@@ -18,14 +19,13 @@ const SHOWN_COMMANDS = 10
 
 /**
  * With `alternate`, checks that each Region's next user sees every key that the applications'
- * present user sees. A rollback isn't checked, so that a key that was created since the rotation
- * can't block it.
+ * present user sees.
  * @throws {LockstepError} `KEYS_MISSING`
  */
 export async function requireSameKeys(stage: StageRun): Promise<void> {
   const { family, history, goals } = stage
   const last = history.decisions.at(-1)
-  if (!family.settings.alternate || last?.kind === 'rollback') return
+  if (!family.settings.alternate || !rulesOfLastDecision(history).needsSameKeys) return
   // If a Region's secret is empty, its applications get their login in another way. Assume that
   // they have the previous generation's user.
   const [previous] = loginsOf(family.settings, generationById(history, last?.previous))

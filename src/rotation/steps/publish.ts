@@ -5,8 +5,8 @@ import type { OpenFamily } from '../../family/family.js'
 import type { ServedSecret } from '../../regions/secrets/served-secret.js'
 import { includesLogins, loginFor } from '../../regions/slots.js'
 import type { RegionGoal } from './goal.js'
-import { changingTo } from './records.js'
 import type { StageRun } from './run.js'
+import { changingTo } from './state-writes.js'
 import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000

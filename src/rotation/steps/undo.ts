@@ -14,9 +14,9 @@ import { isStopped, wasStopped } from '../region-condition.js'
 import { startApplications } from './applications.js'
 import type { RegionGoal } from './goal.js'
 import { HsmWriter } from './hsm-writer.js'
-import { recordBegin, recordEnd } from './records.js'
 import { beginStage, type StageRun } from './run.js'
 import { listActiveClusters, setPasswords } from './set.js'
+import { recordBegin, recordEnd } from './state-writes.js'
 import { awaitLateWrites } from './waits.js'
 
 /**

@@ -79,18 +79,22 @@ export function renderDrillPage(record: DrillRecord): string {
 }
 
 function summaryArticle(record: DrillRecord): Content {
-  const { summary } = record
   const runs = runsOfDrill(record)
+  const failbacks = runs.flatMap(({ command, families }) =>
+    command === 'failback' ? families : [],
+  )
+  const lastFailbacks = new Map(failbacks.map((one) => [one.family, one]))
+  const recovered = record.summary.filter(({ failover, failback }) => failover ?? failback)
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
   )
-  return markup`<article><header>${headlineOf(runs)}\n${factsOf(runs)}</header>
-${summary.map((family) => summarySection(family, runs))}${commandsSection(record)}
-${section('sign-off', 'Sign-off', factList(signatures))}${legend(TERMS)}</article>\n`
+  return markup`<article><header>${drillHeading(runs)}\n${factsOf(runs)}</header>
+${recovered.map((family) => summarySection(family, lastFailbacks.get(family.family)))}${commandsSection(record)}
+${section('sign-off', 'Sign-off', factList(signatures))}${recovered.length > 0 && legend(TERMS)}</article>\n`
 }
 
 /** Says that a drill has succeeded only if each family's last run of every command has. */
-function headlineOf(runs: readonly RunRecord[]): Content {
+function drillHeading(runs: readonly RunRecord[]): Content {
   const results = runs.flatMap(({ command, families }) =>
     families.map((one) => ({ ...one, command })),
   )
@@ -144,11 +148,8 @@ function titleOf({ command, dryRun }: RunRecord): string {
 
 function summarySection(
   { family, failover, failback, regions }: FamilySummary,
-  runs: readonly RunRecord[],
+  lastFailback: FamilyRecord | undefined,
 ): Content {
-  const lastFailback = runs
-    .flatMap(({ command, families }) => (command === 'failback' ? families : []))
-    .findLast((one) => one.family === family)
   const [over, back] = [failover, failback].map((outcome) =>
     outcome === null ? 'not in this record' : verdictLabel(OUTCOMES[outcome]),
   )

@@ -1,4 +1,4 @@
-// What a plan calls each kind of change, in its headline and in the question that follows it.
+// What a plan says differently for each kind of change, such as its headline and its question.
 
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { counted, formatList } from '../../common/text.js'
@@ -19,25 +19,60 @@ interface Parts {
   readonly where: string
 }
 
-const WORDINGS: Record<KindName, (plan: PlanSummary, parts: Parts) => Wording> = {
-  rotate: rotationWording,
-  admins: rotationWording,
-  repair: repairWording,
-  rollback: (_, { users, hsms }) => ({
-    headline: `Roll ${users} back to the previous password on ${hsms}`,
-    question: 'Roll back?',
-  }),
-  failover: failoverWording,
-  failback: failbackWording,
+/** How the plan shows one kind of change. */
+interface KindView {
+  wording(plan: PlanSummary, parts: Parts): Wording
+  /** Whether it has a row for each skipped Region. A failover skips even those that work. */
+  readonly listsSkipped: boolean
+  /** Whether it suggests `--pause-before` to a person who must stop applications by hand. */
+  readonly offersPause: boolean
+  /** Whether it says that another run's lease may be left over from the outage. */
+  readonly followsOutage: boolean
+}
+
+export const KIND_VIEWS: Record<KindName, KindView> = {
+  rotate: { wording: rotationWording, listsSkipped: true, offersPause: true, followsOutage: false },
+  admins: {
+    wording: rotationWording,
+    listsSkipped: true,
+    offersPause: false,
+    followsOutage: false,
+  },
+  repair: { wording: repairWording, listsSkipped: true, offersPause: false, followsOutage: false },
+  rollback: {
+    wording: rollbackWording,
+    listsSkipped: true,
+    offersPause: false,
+    followsOutage: false,
+  },
+  failover: {
+    wording: failoverWording,
+    listsSkipped: false,
+    offersPause: false,
+    followsOutage: false,
+  },
+  failback: {
+    wording: failbackWording,
+    listsSkipped: true,
+    offersPause: false,
+    followsOutage: true,
+  },
+}
+
+/** What a plan calls an interrupted change that it finishes. */
+const INTERRUPTED: Record<NonNullable<PlanSummary['finishes']>, string> = {
+  rotate: 'password change',
+  rollback: 'rollback',
+  repair: 'password change',
 }
 
 /** Says in one line what a plan would do. */
-export function headlineOf(plan: PlanSummary): string {
+export function planHeadline(plan: PlanSummary): string {
   return plan.obstacle === null ? wordingOf(plan).headline : "Can't change anything yet"
 }
 
 /** Returns the question that follows a plan. */
-export function questionOf(plan: PlanSummary): string {
+export function planQuestion(plan: PlanSummary): string {
   if (plan.takesOver.length > 0)
     return 'Another run was interrupted, or is still going. Take over from it?'
   return plan.stages.length === 0 ? 'Continue?' : wordingOf(plan).question
@@ -48,13 +83,20 @@ function wordingOf(plan: PlanSummary): Wording {
   const hsmIds = regions.flatMap(({ clusters }) => clusters).flatMap((cluster) => cluster.hsmIds)
   const hsms = counted(hsmIds.length, 'HSM')
   const where = `${formatList(regions.map(({ region }) => region))} (${hsms})`
-  return WORDINGS[plan.kind](plan, { users: summarizeUsers(plan.users), hsms, where })
+  return KIND_VIEWS[plan.kind].wording(plan, { users: summarizeUsers(plan.users), hsms, where })
 }
 
 function rotationWording(_: PlanSummary, { users, hsms }: Parts): Wording {
   return {
     headline: `Change the password of ${users} on ${hsms}`,
     question: 'Change the password?',
+  }
+}
+
+function rollbackWording(_: PlanSummary, { users, hsms }: Parts): Wording {
+  return {
+    headline: `Roll ${users} back to the previous password on ${hsms}`,
+    question: 'Roll back?',
   }
 }
 
@@ -87,7 +129,7 @@ function failbackWording(plan: PlanSummary, { users, where }: Parts): Wording {
 /** Returns the headline of a plan that finishes an interrupted change, or null for any other. */
 function finishing({ finishes }: PlanSummary, { where }: Parts): string | null {
   if (finishes === null) return null
-  return `Finish the interrupted ${finishes === 'rollback' ? 'rollback' : 'password change'} in ${where}`
+  return `Finish the interrupted ${INTERRUPTED[finishes]} in ${where}`
 }
 
 /** Completes the wording of a change that sets a password which lockstep has already. */

@@ -6,9 +6,9 @@ import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/cha
 import { indented, type Line } from '../lines.js'
 import { joinText, paint, type Text } from '../style.js'
 import { columns, type Row } from '../table.js'
-import { headlineOf } from './plan-wording.js'
+import { KIND_VIEWS, planHeadline } from './plan-wording.js'
 
-type Settings = Pick<FamilySettings, 'hooks' | 'state' | 'adminState'>
+type Settings = Pick<FamilySettings, 'hooks'>
 
 /** Renders a plan on one screen. With `verbose`, it names every cluster and HSM. */
 export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): Line[] {
@@ -20,22 +20,19 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   const head = ['STAGE', 'REGION', 'HSMS', 'COMMAND', 'APPLICATIONS'].map((title) =>
     paint('detail', title),
   )
-  // A failback that expects to change nothing may still have to, if a login fails.
-  const mayChange = plan.stages.length > 0 || (plan.kind === 'failback' && plan.obstacle === null)
-  const facts = mayChange ? consequencesOf(plan, settings) : []
+  const facts = plan.maySet ? consequencesOf(plan, settings) : []
   const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
-  const state = (plan.kind === 'admins' && settings.adminState) || settings.state
   const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
   const account = [...simulator, ...accounts]
   return [
-    paint('heading', `${plan.family}: ${headlineOf(plan)}`),
+    paint('heading', `${plan.family}: ${planHeadline(plan)}`),
     ...(plan.risk ? [describeRisk(plan.risk), ''] : []),
     ...(rows.length > 0 ? [...columns([head, ...rows]), ''] : []),
     ...columns([
       ...plan.regions.flatMap((region) => remarksOn(region, plan)),
       ...facts,
       ['Account', account.length > 0 ? joinText(account) : 'not known'],
-      ['Stored in', `${state.kind}:${state.value}`],
+      ['Stored in', plan.storedIn],
       ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'Other run'),
@@ -54,7 +51,8 @@ function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {
 
 function describeOtherRun(holder: string, plan: PlanSummary, { hooks }: Settings): string {
   const sentences = [`${holder}.`]
-  if (plan.kind === 'failback') sentences.push('It may be the run that the outage interrupted.')
+  if (KIND_VIEWS[plan.kind].followsOutage)
+    sentences.push('It may be the run that the outage interrupted.')
   if (hooks['before-change'])
     sentences.push('If its before-change hook is still running, that can stop applications again.')
   return sentences.join(' ')
@@ -95,8 +93,7 @@ function isDowntimeUnknown({ password, restartsAll }: PlanSummary): boolean {
 
 function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): Row[] {
   if (obstacle !== null) return [[paint('failed', region), obstacle.text.headline]]
-  // A failover skips the lost Regions and those that already work, which needs no remark.
-  if (state === 'skipped' && plan.kind === 'failover') return []
+  if (state === 'skipped' && !KIND_VIEWS[plan.kind].listsSkipped) return []
   if (state === 'skipped')
     return [['Skipped', `${region} isn't contacted, and keeps the password that it has`]]
   if (state === 'cold')
@@ -134,7 +131,7 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
 
 function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const { kind, pauseBefore } = plan
-  if (kind === 'admins')
+  if (!plan.hasApplications)
     return "none for applications. Don't log in as either admin until it has ended."
   const stages = stoppingStages(plan)
   const [first, second] = stages
@@ -148,7 +145,7 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
     return 'one stage at a time. The other Regions keep working meanwhile.'
   }
   const demand = `you must stop the applications in ${namesOf(stages.flat())} first`
-  if (kind !== 'rotate' || second === undefined || pauseBefore !== null) return demand
+  if (!KIND_VIEWS[kind].offersPause || second === undefined || pauseBefore !== null) return demand
   return `${demand}. To stop them one stage at a time, add --pause-before ${second[0]?.region}, or let a before-change hook stop them.`
 }
 

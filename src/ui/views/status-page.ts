@@ -14,7 +14,7 @@ import {
   section,
   table,
 } from '../html.js'
-import { historyRows, nextSteps, remarksOn, TONES, verdictOn, verdictOnCluster } from './status.js'
+import { hintsOf, historyRows, remarksOn, TONES, verdictOn, verdictOnCluster } from './status.js'
 
 const TERMS: readonly Fact[] = [
   [
@@ -57,7 +57,7 @@ export function renderStatusPage({ readAt, simulated, families, errors }: Status
 
 function familyArticle(status: Status, readAt: string): Content {
   const { family, wanted, regions, history } = status
-  const next = nextSteps(status)
+  const next = hintsOf(status)
   const { tone, text } = verdictOn(status)
   const facts = factList([
     ['Family', family],

@@ -28,10 +28,35 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
   unknown: 'unknown',
 }
 
-/** What the history calls a change that is known to have ended everywhere, and any other. */
-const CHANGES = {
-  rotate: { ended: 'rotated', begun: 'began a rotation' },
-  rollback: { ended: 'rolled back', begun: 'began a rollback' },
+/** The words for a kind of decision. */
+interface DecisionWords {
+  /** Its row in the history, if it's known to have `ended` everywhere, and otherwise. */
+  readonly ended: string
+  readonly begun: string
+  /** What the family is, and what its password is called, while this is the last decision. */
+  readonly family: string
+  readonly password: string
+}
+
+const DECISIONS: Record<DecisionStatus['kind'], DecisionWords> = {
+  adopt: {
+    ended: 'stored the existing password',
+    begun: 'stored the existing password',
+    family: 'is up to date',
+    password: 'current password',
+  },
+  rotate: {
+    ended: 'rotated',
+    begun: 'began a rotation',
+    family: 'is up to date',
+    password: 'new password',
+  },
+  rollback: {
+    ended: 'rolled back',
+    begun: 'began a rollback',
+    family: 'was rolled back',
+    password: 'previous password',
+  },
 }
 
 /**
@@ -44,7 +69,7 @@ export function renderStatus(
 ): Line[] {
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
   const history = verbose ? historyRows(status) : []
-  const next = nextSteps(status)
+  const next = hintsOf(status)
   return [
     withMark(verdict),
     ...renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
@@ -87,7 +112,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
   if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
   const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
   const verified = `verified ${summarizeUsers(wanted.users)} on ${hsms} (${formatDay(oldest)})`
-  const fact = history.at(-1)?.kind === 'rollback' ? 'was rolled back' : 'is up to date'
+  const fact = wordsOfLast(history).family
   return { tone, text: `${family} ${fact}: ${verified}` }
 }
 
@@ -138,7 +163,7 @@ export function remarksOn(status: Status): Detail[] {
 }
 
 /** Returns what to do about the Regions that can't be read, and then about the family. */
-export function nextSteps({ regions, next }: Status): Hint[] {
+export function hintsOf({ regions, next }: Status): Hint[] {
   return [...distinctHints(regions.flatMap(({ error }) => error ?? [])), ...next]
 }
 
@@ -159,10 +184,9 @@ function describeDecision(
   isReturn: boolean,
 ): string {
   const remark = isFinished === false ? ' (unfinished)' : ''
-  if (kind === 'adopt')
-    return (isReturn ? 'chose an earlier password' : 'stored the existing password') + remark
-  const change = CHANGES[kind][isFinished ? 'ended' : 'begun']
-  if (kind === 'rollback' || isGiven === null) return change + remark
+  if (kind === 'adopt' && isReturn) return `chose an earlier password${remark}`
+  const change = DECISIONS[kind][isFinished ? 'ended' : 'begun']
+  if (kind !== 'rotate' || isGiven === null) return change + remark
   return `${change} to a ${isGiven ? 'given' : 'generated'} password${remark}`
 }
 
@@ -209,8 +233,11 @@ function remarksOnRegion(
 function nameOf({ id, createdAt }: GenerationStatus, { wanted, history }: Status): string {
   if (id !== wanted?.id)
     return wanted && createdAt <= wanted.createdAt ? 'old password' : 'newer password'
-  const names = { rotate: 'new password', adopt: 'current password', rollback: 'previous password' }
-  return names[history.at(-1)?.kind ?? 'rotate']
+  return wordsOfLast(history).password
+}
+
+function wordsOfLast(history: Status['history']): DecisionWords {
+  return DECISIONS[history.at(-1)?.kind ?? 'rotate']
 }
 
 function nameRegions(

@@ -6,6 +6,7 @@ import { hsmIdsOf } from '../../clusters/cluster.js'
 import { isoTime } from '../../common/clock.js'
 import { type LockstepError, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
+import { ForeignText } from '../../common/printable.js'
 import { type Changing, type RegionState, setUserRecord } from '../../state/document.js'
 import {
   generationWith,
@@ -90,7 +91,7 @@ export function recordRelease(
     const last = run.progress.begun.get(region)
     const goal = last?.goals.find((one) => one.region.name === region)
     if (last === undefined || goal === undefined || draft.changing === null) return
-    draft.changing.error = pause?.code
+    draft.changing.error = pause ? new ForeignText(pause.code) : undefined
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `loginsSetByHand`). So don't mark any while the applications
     // still have a password from before lockstep.
