@@ -117,6 +117,17 @@ describe('a record', () => {
       readRecord(renderDrillPage(addRun(record, intact.earlier[0] ?? intact)))
   })
 
+  test('keeps the times of a failback that has paused before it succeeded', () => {
+    const failback = readRecord(fixture(`record-${RECORD_FORMAT}.json`))
+    const families = failback.families.map((family) => ({
+      ...family,
+      outcome: 'paused' as const,
+      regions: family.regions.map((region) => ({ ...region, workedAt: null, backupAt: null })),
+    }))
+    const { summary } = addRun(addRun(null, { ...failback, families }), failback)
+    expect(summary).toEqual(addRun(null, failback).summary)
+  })
+
   test('of a newer format is recognized, and not added to', () => {
     expect(parseRecord(recordIn('{"format":2}') ?? {})).toContain('newer lockstep')
   })

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { hasCode } from '../common/errors.js'
-import { rehearsal, repair } from '../rotation/kinds/repair.js'
+import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
 import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
@@ -26,7 +26,7 @@ export default class Repair extends ChangeCommand {
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
-    const kind = restart ? rehearsal({ currentPasswords }) : repair({ currentPasswords })
+    const kind = restart ? rehearsalKind({ currentPasswords }) : repairKind({ currentPasswords })
     // The hints of `PASSWORD_UNKNOWN` suggest a repair without `--restart`, which wouldn't rehearse
     // the hooks in most Regions.
     return this.change(args.family, flags, kind).catch((error) => {

@@ -6,7 +6,7 @@ import type { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { type ChangeRequest, hasEnded } from '../rotation/change.js'
-import { failbackChange } from '../rotation/kinds/failback.js'
+import { failbackKind } from '../rotation/kinds/failback.js'
 import { runChange } from '../rotation/run-change.js'
 import type { Recovery } from './recovery.js'
 
@@ -47,7 +47,7 @@ async function failBackFamily(
   const returning = to.filter((region) => family.settings.regions.includes(region))
   const change =
     returning.length > 0
-      ? await runChange(family, failbackChange(returning), { ...request, skip })
+      ? await runChange(family, failbackKind(returning), { ...request, skip })
       : null
   const unchecked = {
     family: family.settings.name,

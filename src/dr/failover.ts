@@ -19,7 +19,7 @@ import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { type ChangeRequest, type ChangeResult, hasEnded } from '../rotation/change.js'
-import { failoverChange } from '../rotation/kinds/failover.js'
+import { failoverKind } from '../rotation/kinds/failover.js'
 import { runChange } from '../rotation/run-change.js'
 import { countsAsStopped } from '../state/document.js'
 import { awaitsJob, isPending } from '../state/history.js'
@@ -120,7 +120,7 @@ async function repairAndConclude(
   // Skip the Regions that need no repair, so that an error there can't keep another Region stopped.
   const others = checked.filter((health) => !needsRepair(health)).map(({ name }) => name)
   const repair = await orError(
-    runChange(family, failoverChange(), { ...request, skip: skip.withRegions(others) }),
+    runChange(family, failoverKind(), { ...request, skip: skip.withRegions(others) }),
   )
   const isUntouched =
     !(repair instanceof LockstepError) && ['declined', 'planned'].includes(repair.outcome)

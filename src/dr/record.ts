@@ -145,8 +145,10 @@ function summarize(
   const failbacks = results.filter(({ command }) => command === 'failback')
   const measured = failovers.length > 0 ? failovers : failbacks
   const startedAt = measured[0]?.startedAt ?? ''
+  // A failback that pauses ends before its check, and so measures nothing.
+  const checked = measured.filter((one) => one.command !== 'failback' || one.outcome !== 'paused')
   const sightings = groupBy(
-    measured.flatMap(({ regions }) => regions),
+    checked.flatMap(({ regions }) => regions),
     ({ region }) => region,
   )
   const regions = [...sightings.values()].map((seen) => {

@@ -84,7 +84,8 @@ function forgeryHints(family: OpenFamily, region: RegionName): Hint[] {
     ]
   const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
   return [
-    "If no release has that format, the number is forged. Only then, empty the state, which erases this Region's stored passwords and history, and repair afterward:",
+    'If no release has that format, the number is forged. Then restore the version from before, as docs/upgrading.md shows.',
+    "Only if no good version is left, empty the state. That erases this Region's history, and loses any password that no other Region or secret has:",
     secret.commandLine('put-secret-value', { value: '{}' }),
   ]
 }

@@ -15,12 +15,12 @@ import {
   userRecord,
 } from '../state/document.js'
 import {
+  awaitsDecidedChange,
   BEFORE_ALL,
   generationById,
   generationWith,
   type History,
   isPending,
-  unfinishedKind,
   wantedGeneration,
   wasVerified,
 } from '../state/history.js'
@@ -89,7 +89,7 @@ export interface DecisionStatus {
   readonly isGiven: boolean | null
   /**
    * Whether the decision has been carried out in every Region. Null if that isn't known: for any but
-   * the last decision, and if a Region wasn't read.
+   * the last decision, and while a Region wasn't read or needs a repair.
    */
   readonly isFinished: boolean | null
 }
@@ -194,23 +194,23 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
         ? isoTime(Date.parse(passwordSince) + settings.everyMs)
         : null,
     regions,
-    history: describeHistory(history, hasReachedAll(settings, allRegions, wanted)),
+    history: describeHistory(history, hasReachedAll(allRegions, regions, wanted)),
     next: nextSteps({ family, allRegions, skip }, needOf(state, regions, wanted?.id, skip)),
   }
 }
 
-/** Tells whether the last decision has been carried out everywhere. A later repair doesn't count. */
+/** Returns the last decision's `isFinished`. A later repair doesn't make it unfinished. */
 function hasReachedAll(
-  settings: FamilySettings,
   allRegions: RegionsByName,
+  statuses: readonly RegionStatus[],
   wanted: Generation | undefined,
 ): boolean | null {
-  const valid = readableRegions(allRegions).filter(({ state }) => state.damage === null)
-  const hasEnded = valid.every(
-    ({ state: { document } }) =>
-      document.serving === wanted?.id && unfinishedKind(document) === 'repair',
+  const isAwaited = readableRegions(allRegions).some(
+    ({ state: { document, damage } }) =>
+      damage === null && (document.serving !== wanted?.id || awaitsDecidedChange(document)),
   )
-  return hasEnded && valid.length < settings.regions.length ? null : hasEnded
+  if (isAwaited) return false
+  return statuses.every(({ state }) => state === 'current') ? true : null
 }
 
 function describeHistory(history: History, isLastFinished: boolean | null): DecisionStatus[] {

@@ -4,7 +4,7 @@
 import type { Hint } from '../common/errors.js'
 import type { Status } from '../regions/status.js'
 import type { Pause, UnusableRegion } from './advice.js'
-import type { KindName } from './change.js'
+import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
 import type { ListedRegion } from './region-condition.js'
 import type {
@@ -22,7 +22,7 @@ import type { HsmWriter } from './steps/hsm-writer.js'
  * methods are listed in the order in which a run calls them.
  */
 export interface ChangeKind {
-  readonly name: KindName
+  readonly name: ChangeKindName
   readonly rules: ChangeRules
   /** Sets the passwords on the HSMs. */
   readonly Writer: typeof HsmWriter

@@ -12,13 +12,13 @@ export interface ChangeRules {
   readonly hasApplications: boolean
   /** Whether the Regions change one stage at a time, if the family's settings allow that. */
   readonly isStaged: boolean
-  /** Whether it waits for `bake-time` after each stage. */
+  /** Whether it waits for `bake-time` after each stage, unless `DECISION_RULES` says otherwise. */
   readonly bakes: boolean
   /**
-   * The Regions whose applications it may stop: `all` that it changes, `any` whose password it
-   * replaces, or only those that a login has shown to be `broken`, of which the plan needn't warn.
+   * In which Regions it stops the applications: in every one, where it replaces their password, or
+   * only where they don't work anyway, of which the plan needn't warn.
    */
-  readonly stops: 'all' | 'any' | 'broken'
+  readonly stopsApplications: 'everywhere' | 'where-replaced' | 'where-broken'
   /**
    * Whether its only aim is that applications run, with whichever password. If so, a stage that was
    * undone has succeeded, and a broken hook doesn't keep it from starting stopped applications.

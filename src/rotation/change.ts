@@ -6,10 +6,10 @@ import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { UtilityName } from '../common/utility.js'
 import type { Status } from '../regions/status.js'
-import type { Changing } from '../state/document.js'
+import type { ChangingKind } from '../state/document.js'
 
 /** The kinds of change. Each has its file in kinds/. */
-export type KindName = 'rotate' | 'repair' | 'rollback' | 'failover' | 'failback' | 'admins'
+export type ChangeKindName = 'rotate' | 'repair' | 'rollback' | 'failover' | 'failback' | 'admins'
 
 /** The options that every kind of change has. */
 export interface ChangeRequest {
@@ -54,7 +54,7 @@ export interface ChangeRequest {
 /** What a person is shown before a change. It contains no password. Times are UTC, ISO 8601. */
 export interface PlanSummary {
   readonly family: string
-  readonly kind: KindName
+  readonly kind: ChangeKindName
   /** Whether applications use the passwords. They don't use the admins'. */
   readonly hasApplications: boolean
   /** Where the passwords are stored, as lockstep.yaml writes it. */
@@ -69,7 +69,7 @@ export interface PlanSummary {
    */
   readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
-  readonly finishes: Changing['kind'] | null
+  readonly finishes: ChangingKind | null
   /** Whether a password may be set. Even without `stages`, a login that fails can make it necessary. */
   readonly maySet: boolean
   readonly regions: readonly RegionSummary[]

@@ -12,10 +12,11 @@ import { requireChangeable } from '../regions/targets.js'
 import type { Pause } from './advice.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { Plan } from './plan/plan.js'
-import { bakeTimeOf, namesOf, requirePausable, stagesOf } from './plan/stages.js'
+import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
 import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
 import type { GivenPasswords } from './situation.js'
 import { startApplications, stopApplications } from './steps/applications.js'
+import { buildGoals } from './steps/build-goals.js'
 import {
   bake,
   noteFailure,
@@ -23,11 +24,17 @@ import {
   silentRegions,
   workingRegions,
 } from './steps/contact.js'
-import { decide } from './steps/decide.js'
 import type { RegionGoal } from './steps/goal.js'
 import { requireSameKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
-import { beginStage, inStep, isChanged, newProgress, type Run, type StageRun } from './steps/run.js'
+import {
+  beginStage,
+  inStep,
+  isBeingChanged,
+  newProgress,
+  type Run,
+  type StageRun,
+} from './steps/run.js'
 import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
 import {
   recordBegin,
@@ -37,7 +44,7 @@ import {
   recordStop,
 } from './steps/state-writes.js'
 import { undoOrThrow } from './steps/undo.js'
-import { awaitLateWrites } from './steps/waits.js'
+import { awaitLateCommands } from './steps/waits.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
@@ -65,8 +72,8 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
       issues: run.progress.issues.map(({ error }) => error),
       working: workingRegions(run),
       silent: silentRegions(run),
-      stopped: namesOf(run.regions.filter(isStopped)).filter(
-        (name) => !run.progress.running.has(name),
+      stopped: regionNames(run.regions.filter(isStopped)).filter(
+        (name) => !run.progress.needNoRestart.has(name),
       ),
       undone: run.progress.undone,
       unreleased,
@@ -89,17 +96,17 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
 
   // No other run may write from here on, not even by a command that is still on its way.
   await leases.take(regions, request.attempt)
-  await awaitLateWrites(
+  await awaitLateCommands(
     { family, rules },
     plan.regions.map(({ region, expected }) => ({ region, logins: expected })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
   await waitForAll(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
-  // `decide` tries the password that each Region's applications have, so that applications that
+  // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
   const guard = new LoginGuard(family, sessions, request.retry ?? false, typedLogins(given.current))
-  const change = await decide({ ...plan, guard }, given)
+  const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(settings, rules, change.goals)
   requirePausable(settings, request, stages)
   // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
@@ -108,7 +115,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
 
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
   await writer.logInAdmins(clustersOf(stages.flat()))
-  await leases.confirm(namesOf(plan.regions))
+  await leases.confirm(regionNames(plan.regions))
   requireNoTrouble(request, stages[0] ?? [])
   const progress = newProgress(plan, change.workingAtStart)
   return { ...plan, ...change, rules, leases, guard, writer, stages, progress }
@@ -121,9 +128,9 @@ async function carryOut(run: Run): Promise<void> {
   const { family, rules, stages } = run
   await recordDecision(run)
   for (const [index, goals] of stages.entries()) {
-    const regions = namesOf(goals)
+    const regions = regionNames(goals)
     if (index > 0) requireNoPause(run, goals)
-    const later = stages.slice(index + 1).map(namesOf)
+    const later = stages.slice(index + 1).map(regionNames)
     family.operator.report({ type: 'stage-started', stage: index + 1, regions, later })
     const stage = beginStage(run, goals)
     if (index > 0) await prepareLaterStage(stage)
@@ -151,7 +158,7 @@ async function carryOut(run: Run): Promise<void> {
 /** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */
 function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]): void {
   throwIfInterrupted(family.operator.signal)
-  if (request.pauseBefore && namesOf(goals).includes(request.pauseBefore))
+  if (request.pauseBefore && regionNames(goals).includes(request.pauseBefore))
     throw new LockstepError('INTERRUPTED', `you asked to pause before ${request.pauseBefore}`)
   requireNoTrouble(request, goals)
 }
@@ -182,7 +189,7 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
     throw error
   }
   // The admin's login may have waited a long time for a signature, so check the leases again.
-  await leases.confirm(namesOf(stage.regions))
+  await leases.confirm(regionNames(stage.regions))
 }
 
 /**
@@ -225,7 +232,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
     (goal) => refusesAnywhere(goal, goal.served) && !mustStop(goal, goal.served, goal.logins),
   )
   const isBlocked =
-    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.expectsLateWrite
+    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.expectsLateCommand
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
@@ -240,15 +247,12 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
  * @throws {LockstepError} the first error of the other Regions
  */
 async function bakeAndEnd(stage: StageRun): Promise<void> {
-  const { family, rules, goals, failures } = stage
+  const { family, rules, history, goals, failures } = stage
   const [failure] = failures.values()
   const started = goals.filter((goal) => !failures.has(goal))
-  const bakeTimeMs = bakeTimeOf(
-    family.settings,
-    rules,
-    stage.stages.flat().map(({ changingKind }) => changingKind),
-  )
-  if (bakeTimeMs > 0 && clustersOf(started.filter(isChanged)).length > 0) {
+  const changing = stage.stages.flat().map(({ changingKind }) => changingKind)
+  const bakeTimeMs = bakeTimeOf(family.settings, { rules, history, changing })
+  if (bakeTimeMs > 0 && clustersOf(started.filter(isBeingChanged)).length > 0) {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure
     await bake(stage, bakeTimeMs)

@@ -8,7 +8,7 @@ import { asksForPassphrase } from '../family/settings.js'
 import { readStatus, type Status } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { rotation } from './kinds/rotate.js'
+import { rotationKind } from './kinds/rotate.js'
 import { type IdleResult, objectionOf, rotateIfDue, runUnlessBlocked } from './schedule.js'
 
 /** What `rotate start --all` was asked to do. */
@@ -68,7 +68,7 @@ async function rotateOne(
   const end = await orError(
     due
       ? rotateIfDue(family, request)
-      : runUnlessBlocked(family, rotation(), request, () =>
+      : runUnlessBlocked(family, rotationKind(), request, () =>
           objectionOf(request.troubleElsewhere()),
         ),
   )

@@ -12,9 +12,9 @@ import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
 import type { ChangeKind } from './change-kind.js'
-import { repairWhereDown } from './kinds/failback.js'
-import { repair } from './kinds/repair.js'
-import { rotation } from './kinds/rotate.js'
+import { repairWhereDownKind } from './kinds/failback.js'
+import { repairKind } from './kinds/repair.js'
+import { rotationKind } from './kinds/rotate.js'
 import { hasStages } from './plan/stages.js'
 import { runChange } from './run-change.js'
 
@@ -103,7 +103,7 @@ export async function rotateIfDue(
   const isAnyStopped = status.regions.some(({ stopped }) => stopped)
   // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone.
   const isCautious = isAnyStopped && skip.regions.length > 0 && hasStages(family.settings)
-  const finishing = isCautious ? repairWhereDown() : repair()
+  const finishing = isCautious ? repairWhereDownKind() : repairKind()
   const request = { attempt: attempts + 1, skip, reason, dryRun, confirm, troubleElsewhere }
   function objectTo({ risk }: PlanSummary): Objection | null {
     if (risk === null) return isAnyStopped ? null : objectionOf(troubleElsewhere())
@@ -114,7 +114,7 @@ export async function rotateIfDue(
   }
   return runUnlessBlocked(
     family,
-    isResuming ? finishing : rotation(),
+    isResuming ? finishing : rotationKind(),
     request,
     objectTo,
     allRegions,
@@ -187,5 +187,5 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
     return `the secret in ${overwritten.region} has a password that lockstep didn't set`
   const behind = status.regions.find(({ state }) => state === 'behind')
   if (behind) return `${behind.region} needs a repair first`
-  return rulesOfLastDecision(history).blocksJobs ? 'the last rotation was rolled back' : null
+  return rulesOfLastDecision(history).whyJobsStop
 }

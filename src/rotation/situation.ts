@@ -78,6 +78,7 @@ export function withOwnDecision(
   generation: Generation,
   decision: Pick<Decision, 'kind' | 'previous'>,
 ): History {
+  // A rotation adopts the current password only on its way, so its reason isn't the adoption's.
   const reason =
     decision.kind === 'adopt' || !request.reason ? undefined : new ForeignText(request.reason)
   return withDecision(

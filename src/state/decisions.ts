@@ -1,16 +1,18 @@
 // What follows from each kind of decision in a state's history, for as long as it's the last one.
 
-import type { Changing, DecisionKind, RegionState } from './document.js'
+import type { ChangingKind, DecisionKind, RegionState } from './document.js'
 
 interface DecisionRules {
-  /** What a Region's `changing` calls the change that carries this decision out. */
-  readonly carriedOutBy: Changing['kind']
+  /** What a Region's `changing` calls the change that carries it out. See `changingSchema`. */
+  readonly carriedOutBy: ChangingKind
   /** Whether it only names a password that is in use already, as far as lockstep is told. */
   readonly isInEffectAtOnce: boolean
   /** Whether `rotate rollback` returns to its `previous`. If not, it looks at the decision before. */
   readonly canBeRolledBack: boolean
-  /** Whether scheduled jobs leave the family to a person afterward. */
-  readonly blocksJobs: boolean
+  /** Why scheduled jobs leave the family to a person afterward, or null if they go on. */
+  readonly whyJobsStop: string | null
+  /** Whether `bake-time` applies while it's carried out, also by `rotate resume`. */
+  readonly bakes: boolean
   /** With `alternate`, whether the next user must see every key before applications get it. */
   readonly needsSameKeys: boolean
 }
@@ -20,14 +22,16 @@ export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
     carriedOutBy: 'repair',
     isInEffectAtOnce: true,
     canBeRolledBack: false,
-    blocksJobs: false,
+    whyJobsStop: null,
+    bakes: true,
     needsSameKeys: true,
   },
   rotate: {
     carriedOutBy: 'rotate',
     isInEffectAtOnce: false,
     canBeRolledBack: true,
-    blocksJobs: false,
+    whyJobsStop: null,
+    bakes: true,
     needsSameKeys: true,
   },
   rollback: {
@@ -35,7 +39,9 @@ export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
     isInEffectAtOnce: false,
     canBeRolledBack: false,
     // Otherwise the next job would repeat the rotation that a person has just undone.
-    blocksJobs: true,
+    whyJobsStop: 'the last rotation was rolled back',
+    // A rollback is urgent.
+    bakes: false,
     // A key that was created since the rotation must not block the way back.
     needsSameKeys: false,
   },

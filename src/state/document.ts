@@ -139,6 +139,9 @@ export type Refusal = z.output<typeof refusalSchema>
 /** A change that has begun in a Region, and hasn't ended. */
 export type Changing = z.output<typeof changingSchema>
 
+/** What a state calls an unfinished change. It outlasts the command that began the change. */
+export type ChangingKind = Changing['kind']
+
 /**
  * What a stored document turns out to be: a valid `state`, one with `damage`, which is a sentence
  * that doesn't quote it, or the work of a later release, with its `newerFormat`.

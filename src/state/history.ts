@@ -7,7 +7,7 @@ import type { ClusterId } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import { DECISION_RULES, rulesOfLastDecision } from './decisions.js'
 import {
-  type Changing,
+  type ChangingKind,
   type Decision,
   type Generation,
   type RegionState,
@@ -68,13 +68,15 @@ export function isUnfinished(state: RegionState): boolean {
   return state.changing !== null || isPending(state)
 }
 
-/**
- * Returns the kind of change that a run carries on in a Region, unless it makes a decision of its
- * own: that of the unfinished change, or else a repair.
- */
-export function unfinishedKind(state: RegionState): Changing['kind'] {
+/** Returns the kind of change that is unfinished in a Region, or null if none is. */
+export function unfinishedKind(state: RegionState): ChangingKind | null {
   if (state.changing) return state.changing.kind
-  return isPending(state) ? rulesOfLastDecision(state).carriedOutBy : 'repair'
+  return isPending(state) ? rulesOfLastDecision(state).carriedOutBy : null
+}
+
+/** Tells whether a Region has yet to finish a change other than a repair, such as a rotation. */
+export function awaitsDecidedChange(state: RegionState): boolean {
+  return isUnfinished(state) && unfinishedKind(state) !== 'repair'
 }
 
 /**
@@ -84,9 +86,9 @@ export function unfinishedKind(state: RegionState): Changing['kind'] {
 export function changingKindOf(
   state: RegionState,
   { stored, chosen }: { stored: History; chosen: History },
-): Changing['kind'] {
+): ChangingKind {
   return hasSameDecision(stored, chosen)
-    ? unfinishedKind(state)
+    ? (unfinishedKind(state) ?? 'repair')
     : rulesOfLastDecision(chosen).carriedOutBy
 }
 

@@ -44,7 +44,7 @@ export class StoredState {
   /**
    * Writes the next revision. If another write got there first but the lease is still this run's,
    * `change` is applied again on top of it. That other write was harmless: either this run's own,
-   * whose answer was lost, or another run's `amend`.
+   * whose answer was lost, or another run's `updateWithoutLease`.
    * @param change edits a copy of the document, and may be called more than once
    * @throws {LockstepError} `IN_USE` if another run has written, and this run doesn't have the
    * lease. Every later update then fails too.
@@ -58,7 +58,7 @@ export class StoredState {
    * writes even if another run has the lease. If this run has taken the lease, it's the same as
    * `update`.
    */
-  amend(change: (draft: RegionState) => void): Promise<void> {
+  updateWithoutLease(change: (draft: RegionState) => void): Promise<void> {
     if (this.holder !== null) return this.update(change)
     return this.#write(change, (successor) => {
       const parsed = this.#parse(successor)

@@ -110,9 +110,9 @@ export class Recorder {
     return record
   }
 
-  /** Records that an error has ended the whole command, unless no family had been opened yet. */
+  /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
   async fail(error: LockstepError): Promise<void> {
-    if (this.#families.length > 0)
+    if (this.#families.length > 0 && error.code !== 'USAGE')
       await this.finish(this.#families.map((family) => ({ family, result: error })))
   }
 

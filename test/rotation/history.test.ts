@@ -36,8 +36,8 @@ test('the history says whether a password was generated or given', async () => {
   await world.change('rotate', withNew(world, OTHER))
   expect(await historyOf(world)).toEqual([
     'stored the existing password',
-    'began a rotation to a generated password',
-    'rotated to a given password',
+    'rotation to a generated password',
+    'rotation to a given password, finished',
   ])
   await world.change('repair', {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
@@ -66,7 +66,13 @@ test("the history doesn't call a rotation done that has skipped a Region, even i
   await world.change('rotate', { skip: skipping(EU) })
   expect((await historyOf(world)).at(-1)).toContain('unfinished')
   world.setLost(EU)
-  expect((await historyOf(world)).at(-1)).toBe('began a rotation to a generated password')
+  expect((await historyOf(world)).at(-1)).toBe('rotation to a generated password')
+})
+
+test("the history doesn't call a rotation done that has skipped an HSM", async () => {
+  const world = await rotated()
+  await world.change('rotate', { skip: skipping(world.hsms.in(US)[0]?.hsmId ?? '') })
+  expect((await historyOf(world)).at(-1)).toBe('rotation to a generated password')
 })
 
 test('without a rollback, the next step brings back a password that a secret still has', async () => {

@@ -98,7 +98,7 @@ test("a full disk isn't taken for a lost race, for the key or for the state", as
 test("an amendment doesn't replace a damaged version that came first", async () => {
   const state = new StoredState(REGION, openState(), new VirtualTime(), await openState().read())
   await append('damaged')
-  expect((await errorOf(state.amend(() => undefined))).code).toBe('STATE_UNUSABLE')
+  expect((await errorOf(state.updateWithoutLease(() => undefined))).code).toBe('STATE_UNUSABLE')
   expect((await openState().read()).text?.reveal()).toBe('damaged')
 })
 

@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
-import { rollback } from '../../src/rotation/kinds/rollback.js'
+import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
 import { ChangeCommand } from '../../src/ui/change-command.js'
 import { changeFlags, recordFlags } from '../../src/ui/flags.js'
 import { listen } from '../aws/stand-ins.js'
@@ -219,6 +219,7 @@ describe('disaster recovery', () => {
     const { stdout } = await run(drill, '--json', '--events', events)
 
     expect((await run('status payments --out', out)).exitCode).toBe(3)
+    expect((await run('dr:failback payments --to us-east-2 -y --out', out)).exitCode).toBe(2)
     expect(await readFile(out, 'utf8')).toBe(stdout)
     expect(JSON.parse(stdout)).toMatchObject({
       outcome: 'done',
@@ -241,7 +242,7 @@ describe('disaster recovery', () => {
       async run() {
         const { flags } = await this.parse(Recorded)
         await this.startRecording('rollback', flags)
-        return this.change('payments', flags, rollback())
+        return this.change('payments', flags, rollbackKind())
       }
     }
     const out = join(fleet.dir, 'rollback.json')

@@ -1,11 +1,11 @@
 import type { RegionName } from '../../src/common/ids.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
-import { failbackChange } from '../../src/rotation/kinds/failback.js'
-import { failoverChange } from '../../src/rotation/kinds/failover.js'
-import { rehearsal, repair, resumption } from '../../src/rotation/kinds/repair.js'
-import { rollback } from '../../src/rotation/kinds/rollback.js'
-import { type RotationOptions, rotation } from '../../src/rotation/kinds/rotate.js'
+import { failbackKind } from '../../src/rotation/kinds/failback.js'
+import { failoverKind } from '../../src/rotation/kinds/failover.js'
+import { rehearsalKind, repairKind, resumeKind } from '../../src/rotation/kinds/repair.js'
+import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
+import { type RotationOptions, rotationKind } from '../../src/rotation/kinds/rotate.js'
 import { runChange } from '../../src/rotation/run-change.js'
 
 /** A request, with the flags that only some commands have. */
@@ -15,12 +15,13 @@ export interface ChangeOptions extends ChangeRequest, RotationOptions {
 }
 
 const KINDS = {
-  rotate: rotation,
-  repair: (options: ChangeOptions) => (options.restart ? rehearsal(options) : repair(options)),
-  resume: resumption,
-  rollback,
-  failover: failoverChange,
-  failback: ({ to = [] }: ChangeOptions) => failbackChange(to),
+  rotate: rotationKind,
+  repair: (options: ChangeOptions) =>
+    options.restart ? rehearsalKind(options) : repairKind(options),
+  resume: resumeKind,
+  rollback: rollbackKind,
+  failover: failoverKind,
+  failback: ({ to = [] }: ChangeOptions) => failbackKind(to),
 }
 
 export type ChangeName = keyof typeof KINDS

@@ -1,4 +1,4 @@
-import { resumption } from '../../rotation/kinds/repair.js'
+import { resumeKind } from '../../rotation/kinds/repair.js'
 import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
 import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
 
@@ -15,6 +15,6 @@ export default class Resume extends ChangeCommand {
 
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Resume)
-    return this.change(args.family, flags, resumption())
+    return this.change(args.family, flags, resumeKind())
   }
 }

@@ -1,4 +1,4 @@
-import { rollback } from '../../rotation/kinds/rollback.js'
+import { rollbackKind } from '../../rotation/kinds/rollback.js'
 import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
 
@@ -11,6 +11,6 @@ export default class Rollback extends ChangeCommand {
 
   async run(): Promise<ChangeOutput> {
     const { args, flags } = await this.parse(Rollback)
-    return this.change(args.family, flags, rollback())
+    return this.change(args.family, flags, rollbackKind())
   }
 }

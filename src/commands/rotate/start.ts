@@ -1,6 +1,6 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import { type CommandLine, LockstepError } from '../../common/errors.js'
-import { rotation } from '../../rotation/kinds/rotate.js'
+import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { type FamilyResult, rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
 import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
@@ -67,7 +67,7 @@ export default class Start extends ChangeCommand {
     this.#isRepeated = flags.all || flags.due
     if (flags.all) return this.#rotateAll(args.family, flags)
     if (flags.due) return this.#rotateIfDue(args.family, flags)
-    const kind = rotation({
+    const kind = rotationKind({
       newPasswords: flags['new-password'],
       currentPasswords: flags['current-password'],
     })

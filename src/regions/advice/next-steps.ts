@@ -6,7 +6,7 @@ import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { countsAsStopped, type Generation, unlessExpired } from '../../state/document.js'
-import { rollbackToSuggest, unfinishedKind, wantedGeneration } from '../../state/history.js'
+import { awaitsDecidedChange, rollbackToSuggest, wantedGeneration } from '../../state/history.js'
 import {
   historyOf,
   losesPassword,
@@ -89,7 +89,7 @@ function stepsFor(read: ReadFamily, need: Need): Hint[] {
       const previous = rollbackToSuggest(history)
       // After a repair has paused, a rollback would undo a rotation that ended long ago.
       const isRepair = readableRegions(allRegions).every(
-        ({ state }) => unfinishedKind(state.document) === 'repair',
+        ({ state }) => !awaitsDecidedChange(state.document),
       )
       if (!previous || isRepair) return resume
       const back = 'go back to the previous password instead'

@@ -135,11 +135,11 @@ export class AdminGuard {
     const refusing = await logInEach(this.family.operator, session, targets, login)
     if (refusing) {
       refused.push(login)
-      await amendRefusal(adminState, cluster, login, refusing)
+      await recordWithoutLease(adminState, cluster, login, refusing)
       // The earlier targets accepted this admin. Log out, or the next admin can't log in there.
       if (refusing !== targets[0]) await session.logout()
     } else if (targets.length === cluster.targets.length) {
-      await amendRefusal(adminState, cluster, login, null)
+      await recordWithoutLease(adminState, cluster, login, null)
       // Also clear any refusal that a run without `admin-state` left in the family's own state.
       await recordAdminLogin(this.family, cluster, null)
     }
@@ -276,7 +276,7 @@ async function recordAdminLogin(
   else return
 
   async function tell(other: OpenFamily): Promise<void> {
-    await amendRefusal(await readValidState(other, cluster.region), cluster, marker, refusing)
+    await recordWithoutLease(await readValidState(other, cluster.region), cluster, marker, refusing)
   }
   // Skip families whose state needs a passphrase, since nobody expects a prompt for another family.
   // Ignore errors too, since this run may have no access to another family's state.
@@ -290,7 +290,7 @@ async function recordAdminLogin(
  * Records or clears a refusal in a state whose lease another run may have. Writes nothing if the
  * state agrees already.
  */
-async function amendRefusal(
+async function recordWithoutLease(
   state: StoredState,
   { clusterId }: AdminLoginCluster,
   login: Login,
@@ -298,7 +298,7 @@ async function amendRefusal(
 ): Promise<void> {
   const scope = refusing ? refusalScopeOf(clusterId, [refusing]) : { clusterId }
   if (wasRefused(state.document, scope, login) === (refusing !== null)) return
-  await state.amend((draft) =>
+  await state.updateWithoutLease((draft) =>
     refusing ? addRefusal(draft, scope, login) : forgetRefusal(draft, clusterId, login),
   )
 }

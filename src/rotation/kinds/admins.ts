@@ -31,7 +31,7 @@ import {
 } from '../situation.js'
 import { AdminWriter } from '../steps/admin-writer.js'
 
-const ADMINS: ChangeKind = {
+const ADMINS_KIND: ChangeKind = {
   name: 'admins',
   rules: {
     password: 'new',
@@ -39,7 +39,7 @@ const ADMINS: ChangeKind = {
     // Every Region must store the admins' existing passwords before the first password changes.
     isStaged: false,
     bakes: false,
-    stops: 'any',
+    stopsApplications: 'where-replaced',
     onlyRestoresService: false,
     takesLeases: false,
     replacesDamagedState: true,
@@ -74,7 +74,10 @@ export async function rotateAdmins(
   family: OpenFamily,
   request: Omit<ChangeRequest, 'skip'>,
 ): Promise<ChangeResult> {
-  const result = await runChange(requireAdmins(family), ADMINS, { ...request, skip: Skip.NOTHING })
+  const result = await runChange(requireAdmins(family), ADMINS_KIND, {
+    ...request,
+    skip: Skip.NOTHING,
+  })
   const outdated = unpublishedSources(family.settings)
   if (result.outcome === 'done' && outdated.length > 0) {
     const command = family.commandLine('password get', '--admin', '--to', 'file:admin-password')

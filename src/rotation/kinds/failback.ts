@@ -9,14 +9,14 @@ import { isUpToDate } from '../../regions/status.js'
 import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
 import { repeatHints, skipOrFailoverHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
-import { hasStages, namesOf } from '../plan/stages.js'
+import { hasStages, regionNames } from '../plan/stages.js'
 import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
 import { type Situation, storedHistory } from '../situation.js'
-import { repair } from './repair.js'
+import { repairKind } from './repair.js'
 
 /** @param to the Regions that have returned */
-export function failbackChange(to: readonly RegionName[]): ChangeKind {
-  const plain = repair()
+export function failbackKind(to: readonly RegionName[]): ChangeKind {
+  const plain = repairKind()
   const again = { verb: 'fail back', command: 'dr failback', flags: to.map((one) => `--to ${one}`) }
   return {
     ...plain,
@@ -42,8 +42,8 @@ export function failbackChange(to: readonly RegionName[]): ChangeKind {
  * What a scheduled job does while a Region is skipped: like a failback to no Region, it repairs only
  * those that are cold or down.
  */
-export function repairWhereDown(): ChangeKind {
-  return { ...repair(), leavesAlone: (situation, listed) => isLeftAlone(situation, listed, []) }
+export function repairWhereDownKind(): ChangeKind {
+  return { ...repairKind(), leavesAlone: (situation, listed) => isLeftAlone(situation, listed, []) }
 }
 
 /** A Region that has returned, or is cold, is left alone only if it needs nothing. */
@@ -73,7 +73,7 @@ function requireNoSplit(situation: Situation, to: readonly RegionName[]): void {
     (one) => isLeftAlone(situation, one, to) && one.region.state.document.serving !== wanted,
   )
   if (behind.length === 0) return
-  const names = formatList(namesOf(behind))
+  const names = formatList(regionNames(behind))
   const previous = rollbackToSuggest(history)
   const canRollBack =
     previous && behind.every(({ region }) => region.state.document.serving === previous.id)

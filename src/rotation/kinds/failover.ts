@@ -18,7 +18,7 @@ import { isStopped, type ListedRegion, refusesAnywhere } from '../region-conditi
 import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
 
-export function failoverChange(): ChangeKind {
+export function failoverKind(): ChangeKind {
   return {
     name: 'failover',
     rules: {
@@ -27,7 +27,7 @@ export function failoverChange(): ChangeKind {
       // Its Regions are down already, so none has to wait for another.
       isStaged: false,
       bakes: false,
-      stops: 'broken',
+      stopsApplications: 'where-broken',
       onlyRestoresService: true,
       takesLeases: true,
       // It stores passwords only in the Regions where it sets them, so the state would stay empty.

@@ -40,7 +40,7 @@ export interface RepairOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
 }
 
-export function repair({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {
+export function repairKind({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {
   return {
     name: 'repair',
     rules: {
@@ -48,7 +48,7 @@ export function repair({ currentPasswords = [] }: RepairOptions = {}): ChangeKin
       hasApplications: true,
       isStaged: true,
       bakes: true,
-      stops: 'any',
+      stopsApplications: 'where-replaced',
       onlyRestoresService: false,
       takesLeases: false,
       replacesDamagedState: true,
@@ -69,9 +69,9 @@ export function repair({ currentPasswords = [] }: RepairOptions = {}): ChangeKin
 }
 
 /** `rotate resume`: a repair that says so if there is nothing to resume. */
-export function resumption(): ChangeKind {
+export function resumeKind(): ChangeKind {
   return {
-    ...repair(),
+    ...repairKind(),
     notes: ({ regions }) =>
       regions.some(({ region }) => isUnfinished(region.state.document))
         ? []
@@ -80,12 +80,12 @@ export function resumption(): ChangeKind {
 }
 
 /** `repair --restart`: a repair that runs the hooks in every Region, also where the password works. */
-export function rehearsal(options: RepairOptions = {}): ChangeKind {
-  const plain = repair(options)
+export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
+  const plain = repairKind(options)
   const again = { verb: 'rehearse', command: 'repair', flags: ['--restart'] }
   return {
     ...plain,
-    rules: { ...plain.rules, stops: 'all' },
+    rules: { ...plain.rules, stopsApplications: 'everywhere' },
     requireReady(situation, given) {
       requireAfterChange(situation)
       plain.requireReady(situation, given)

@@ -19,16 +19,15 @@ import {
 } from '../situation.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
 
-export function rollback(): ChangeKind {
+export function rollbackKind(): ChangeKind {
   return {
     name: 'rollback',
     rules: {
       password: 'stored',
       hasApplications: true,
       isStaged: true,
-      // A rollback is urgent.
       bakes: false,
-      stops: 'any',
+      stopsApplications: 'where-replaced',
       onlyRestoresService: false,
       takesLeases: false,
       replacesDamagedState: true,
@@ -68,7 +67,7 @@ function hintsWithoutTarget(situation: Situation): Hint[] {
   const earlier = servedAnywhere(situation).find((login) => !isKnown(history, login))
   if (earlier) {
     return [
-      'If you know the earlier password, type it, and lockstep sets it on every HSM:',
+      "If the earlier password is the one that an applications' secret still has, type it, and lockstep sets it on every HSM:",
       family.commandLine('repair', promptFlag(family, earlier.user)),
     ]
   }

@@ -39,7 +39,7 @@ export interface RotationOptions {
   readonly newPasswords?: readonly UserPasswordFlag[] | undefined
 }
 
-export function rotation(options: RotationOptions = {}): ChangeKind {
+export function rotationKind(options: RotationOptions = {}): ChangeKind {
   return {
     name: 'rotate',
     rules: {
@@ -47,7 +47,7 @@ export function rotation(options: RotationOptions = {}): ChangeKind {
       hasApplications: true,
       isStaged: true,
       bakes: true,
-      stops: 'any',
+      stopsApplications: 'where-replaced',
       onlyRestoresService: false,
       takesLeases: false,
       replacesDamagedState: true,

@@ -29,7 +29,7 @@ import {
   stopsApplications,
   workingToStop,
 } from './plan.js'
-import { bakeTimeOf, namesOf } from './stages.js'
+import { bakeTimeOf, regionNames } from './stages.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
@@ -62,9 +62,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
-    bakeTimeMs: bakeTimeOf(settings, kind.rules, changing),
+    bakeTimeMs: bakeTimeOf(settings, { rules: kind.rules, history: histories.chosen, changing }),
     pauseBefore: request.pauseBefore ?? null,
-    restartsAll: kind.rules.stops === 'all',
+    restartsAll: kind.rules.stopsApplications === 'everywhere',
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
     takesOver: [...new Set(holders.map(String))],
     obstacle,
@@ -75,7 +75,7 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   const { regions: skipped } = plan.request.skip
   // Stopped Regions come first, so only those of a family without stages share one with others.
   const [first = []] = stages
-  const stopped = workingToStop(plan, first).length > 0 ? namesOf(first.filter(isStopped)) : []
+  const stopped = workingToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
   const stops = workingToStop(plan, stages.flat())
   const down = [...skipped, ...stopped]
   return stops.length > 0 && down.length > 0 ? { stops, down } : null

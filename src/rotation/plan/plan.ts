@@ -59,7 +59,7 @@ import {
   storedHistory,
 } from '../situation.js'
 import { inFlightOnTaking } from './late-commands.js'
-import { namesOf, requirePausable, stagesOf } from './stages.js'
+import { regionNames, requirePausable, stagesOf } from './stages.js'
 
 /** What a command asks for, and what it has to work with. */
 interface PlanInput extends Pick<Situation, 'family' | 'request'> {
@@ -150,16 +150,16 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
 /** Tells whether a plan expects that a Region's applications must stop. */
 export function stopsApplications({ family, kind }: PlanInput, planned: RegionPlan): boolean {
   const { settings } = family
-  if (kind.rules.stops === 'all' && settings.hooks['before-change']) return true
+  if (kind.rules.stopsApplications === 'everywhere' && settings.hooks['before-change']) return true
   const served = servedLogins(settings, planned.region)
   return kind.rules.hasApplications && mustStop(planned, served, planned.expected)
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
 export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
-  if (input.kind.rules.stops === 'broken') return []
+  if (input.kind.rules.stopsApplications === 'where-broken') return []
   const { settings } = input.family
-  return namesOf(regions.filter((one) => isUp(settings, one) && stopsApplications(input, one)))
+  return regionNames(regions.filter((one) => isUp(settings, one) && stopsApplications(input, one)))
 }
 
 /** Returns a Region's secrets that don't have the expected passwords yet, and must be written. */

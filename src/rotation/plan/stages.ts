@@ -3,7 +3,9 @@ import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { servedLogins } from '../../regions/region.js'
-import type { Changing } from '../../state/document.js'
+import { rulesOfLastDecision } from '../../state/decisions.js'
+import type { ChangingKind } from '../../state/document.js'
+import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
 import type { ChangeRules } from '../change-rules.js'
 import { type ListedRegion, refusesAnywhere } from '../region-condition.js'
@@ -41,7 +43,7 @@ export function requirePausable(
   { pauseBefore }: ChangeRequest,
   stages: readonly (readonly ListedRegion[])[],
 ): void {
-  const [first = [], ...later] = stages.map(namesOf)
+  const [first = [], ...later] = stages.map(regionNames)
   if (pauseBefore === undefined || later.flat().includes(pauseBefore)) return
   const fault = first.includes(pauseBefore) ? 'is in the first stage' : "isn't part of this change"
   const choice =
@@ -54,7 +56,7 @@ export function requirePausable(
   ])
 }
 
-export function namesOf(stage: readonly Pick<ListedRegion, 'region'>[]): RegionName[] {
+export function regionNames(stage: readonly Pick<ListedRegion, 'region'>[]): RegionName[] {
   return stage.map(({ region }) => region.name)
 }
 
@@ -83,17 +85,19 @@ function usualStages<T extends ListedRegion>(
   ]
 }
 
-/** Whether each kind of change that a state can name waits for `bake-time`. A rollback is urgent. */
-const BAKES: Record<Changing['kind'], boolean> = { rotate: true, rollback: false, repair: true }
-
 /**
  * Returns how many milliseconds a change waits after a stage.
- * @param changing what the Regions' states call the change. So a resumed rollback doesn't wait either.
+ * @param change.changing what the Regions' states call the change
  */
 export function bakeTimeOf(
   settings: FamilySettings,
-  rules: ChangeRules,
-  changing: readonly Changing['kind'][],
+  {
+    rules,
+    history,
+    changing,
+  }: { rules: ChangeRules; history: History; changing: readonly ChangingKind[] },
 ): number {
-  return rules.bakes && changing.every((kind) => BAKES[kind]) ? settings.bakeTimeMs : 0
+  const isRepair = changing.every((kind) => kind === 'repair')
+  const bakes = rules.bakes && (isRepair || rulesOfLastDecision(history).bakes)
+  return bakes ? settings.bakeTimeMs : 0
 }

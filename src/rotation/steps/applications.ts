@@ -2,13 +2,13 @@
 
 import { hasCode, orError, throwIfInterrupted } from '../../common/errors.js'
 import type { HookName } from '../../family/settings.js'
-import { namesOf } from '../plan/stages.js'
+import { regionNames } from '../plan/stages.js'
 import { isStopped, wasStopped } from '../region-condition.js'
 import { logInAgain } from './contact.js'
 import type { RegionGoal } from './goal.js'
 import { noteKeyless } from './keys.js'
 import { publish } from './publish.js'
-import { inEachRegion, inStep, isChanged, type StageRun } from './run.js'
+import { inEachRegion, inStep, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
 
 /**
@@ -50,12 +50,12 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
 
   // Applications that have restarted with an old password lock their user. Logging in again reveals
   // that before the next stage begins.
-  const running = goals.filter(({ clusters }) => clusters.length > 0)
-  const toTry = running.filter(
-    (goal) => rules.hasApplications && (stopped.includes(goal) || isChanged(goal)),
+  const withHsms = goals.filter(({ clusters }) => clusters.length > 0)
+  const toTry = withHsms.filter(
+    (goal) => rules.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { step: 'login-again' }, (goal) => logInAgain(stage, goal))
-  await inEachRegion(stage, running, null, async (goal) => {
+  await inEachRegion(stage, withHsms, null, async (goal) => {
     // Every Region that has got this far has just accepted a login, here or after its write.
     const error = await orError(noteKeyless(stage, goal))
     progress.lastContact.set(goal.region.name, error ?? null)
@@ -67,7 +67,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const { family, progress } = stage
   const region = goal.region.name
   // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
-  if (!progress.running.has(region)) {
+  if (!progress.needNoRestart.has(region)) {
     // Applications can lock their user as they start, so only a later login shows that they work.
     progress.lastContact.delete(region)
     let error = await orError(runHook(stage, 'after-change', goal))
@@ -75,7 +75,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
     if (hasCode(error, 'HOOK_FAILED') && family.operator.wasInterrupted)
       error = await orError(runHook(stage, 'after-change', goal))
     if (error) throw error
-    progress.running.add(region)
+    progress.needNoRestart.add(region)
   }
   await recordRestart(stage, goal)
 }
@@ -86,8 +86,8 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
   const region = goal.region.name
   const users = goal.logins.map(({ user }) => user)
   // Stop nothing for a stage that can't go on. But start a Region whatever has become of the others.
-  await leases.confirm(name === 'before-change' ? namesOf(stage.goals) : [region])
-  stage.progress.running.delete(region)
+  await leases.confirm(name === 'before-change' ? regionNames(stage.goals) : [region])
+  stage.progress.needNoRestart.delete(region)
   await inStep(stage, { step: name, region }, () =>
     family.runHook(name, { region, users, generation: goal.generation.id }),
   )

@@ -5,7 +5,7 @@ import { type ErrorCode, hasCode, LockstepError, orError, waitForAll } from '../
 import type { RegionName } from '../../common/ids.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import { servedLogins } from '../../regions/region.js'
-import { namesOf } from '../plan/stages.js'
+import { regionNames } from '../plan/stages.js'
 import { isStopped, refusesAnywhere } from '../region-condition.js'
 import type { RegionGoal } from './goal.js'
 import { inStep, type Run, type StageRun } from './run.js'
@@ -67,7 +67,7 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
     await sessions.close()
     const what = 'the bake time to end'
     await waitFor(family, { what, limitMs, pollMs: BAKE_LOGIN_EVERY_MS, isOver: watch })
-    await leases.confirm(namesOf(goals))
+    await leases.confirm(regionNames(goals))
     await requireStillWorking(stage, goals)
   })
 }
@@ -89,9 +89,9 @@ async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void>
  */
 export function noteFailure({ goals, leases, progress }: StageRun, error: unknown): void {
   if (!(error instanceof LockstepError)) return
-  if (!hasCode(error, ...NO_ANSWER) && !leases.expectsLateWrite) return
+  if (!hasCode(error, ...NO_ANSWER) && !leases.expectsLateCommand) return
   const named = error instanceof HsmFailure ? [error.where.region] : []
-  for (const region of [...namesOf(goals), ...named]) progress.lastContact.set(region, error)
+  for (const region of [...regionNames(goals), ...named]) progress.lastContact.set(region, error)
 }
 
 /**
@@ -108,7 +108,7 @@ export function workingRegions({ family, regions, progress }: Run): RegionName[]
     const hasAccepted = progress.lastContact.get(region.name) === null
     return hasAccepted && !isStopped(planned) && !refuses && !lacksKeys
   })
-  return namesOf(working)
+  return regionNames(working)
 }
 
 /** Returns the Regions with an HSM that didn't answer at the last contact. */

@@ -2,7 +2,7 @@ import type { ClusterId } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
 import type { Target } from '../../hsm/target.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
-import type { Changing, Generation, RegionState } from '../../state/document.js'
+import type { ChangingKind, Generation, RegionState } from '../../state/document.js'
 import type { ListedRegion } from '../region-condition.js'
 
 /** A Region's goal: the passwords that the run must set there, and what it found at the start. */
@@ -13,7 +13,7 @@ export interface RegionGoal extends ListedRegion {
   /** The generation's passwords. */
   readonly logins: readonly Login[]
   /** What the state calls this change while it's unfinished. */
-  readonly changingKind: Changing['kind']
+  readonly changingKind: ChangingKind
   /** The passwords that the Region's applications had when the run began. */
   readonly served: readonly Login[]
   /** What the state's `serving` should say until the change is published, and after an undo. */

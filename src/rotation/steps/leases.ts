@@ -85,22 +85,22 @@ export class Leases {
   }
 
   /**
-   * Notes that a write got no answer. `recordLateWrites` or `release` puts that into `inFlight`, so
+   * Notes that a write got no answer. `recordLateCommands` or `release` puts that into `inFlight`, so
    * that a run with another password waits until the write can't arrive anymore.
    */
-  expectLateWrite(region: RegionName, sentAt: number): void {
+  expectLateCommand(region: RegionName, sentAt: number): void {
     const lease = this.#leaseOf(region)
     lease.unansweredAt = Math.max(lease.unansweredAt, sentAt)
   }
 
   /** Whether one of this run's writes got no answer, and `inFlight` doesn't say so yet. */
-  get expectsLateWrite(): boolean {
+  get expectsLateCommand(): boolean {
     return [...this.#held.values()].some(({ unansweredAt }) => unansweredAt > 0)
   }
 
   /** Writes `inFlight` in those of these Regions in which a write got no answer. */
-  async recordLateWrites(regions: readonly RegionName[]): Promise<void> {
-    await waitForAll(regions.map((region) => this.#leaseOf(region).recordLateWrite()))
+  async recordLateCommands(regions: readonly RegionName[]): Promise<void> {
+    await waitForAll(regions.map((region) => this.#leaseOf(region).recordLateCommand()))
   }
 
   /**
@@ -171,9 +171,9 @@ class Lease {
     return this.#inTurn(() => this.#readOrRenew())
   }
 
-  async recordLateWrite(): Promise<void> {
+  async recordLateCommand(): Promise<void> {
     if (this.unansweredAt === 0) return
-    await this.state.update((draft) => this.#addLateWrite(draft))
+    await this.state.update((draft) => this.#addLateCommand(draft))
     this.unansweredAt = 0
   }
 
@@ -182,12 +182,12 @@ class Lease {
     await this.#renewals
     await this.state.update((draft) => {
       change(draft)
-      this.#addLateWrite(draft)
+      this.#addLateCommand(draft)
       draft.lease = null
     })
   }
 
-  #addLateWrite(draft: RegionState): void {
+  #addLateCommand(draft: RegionState): void {
     const timeoutAt = this.unansweredAt + this.responseTimeoutMs
     draft.inFlight = withLateCommand(draft, timeoutAt, this.clock.now())
   }

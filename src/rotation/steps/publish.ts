@@ -26,7 +26,7 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
     draft.serving = generation.id
     draft.changing = changingTo(goal, { stopped: stage.rules.hasApplications })
   })
-  stage.progress.running.delete(region.name)
+  stage.progress.needNoRestart.delete(region.name)
   await waitForAll(outdated.map((secret) => publishSecret(stage, secret, logins)))
 }
 
@@ -49,7 +49,7 @@ async function publishSecret(
   } catch (error) {
     // Unless AWS has denied the put, it may still take effect, and overwrite what the next run
     // writes.
-    if (!hasCode(error, 'AWS_DENIED')) leases.expectLateWrite(scope.region, family.clock.now())
+    if (!hasCode(error, 'AWS_DENIED')) leases.expectLateCommand(scope.region, family.clock.now())
     throw error
   }
   family.operator.report({ type: 'published', region: scope.region, secret: name })

@@ -5,9 +5,9 @@ import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogins } from '../../regions/slots.js'
 import type { ChangeRules } from '../change-rules.js'
 import type { Plan } from '../plan/plan.js'
-import { namesOf } from '../plan/stages.js'
+import { regionNames } from '../plan/stages.js'
 import { isStopped, type ListedRegion } from '../region-condition.js'
-import type { DecidedChange } from './decide.js'
+import type { RunGoals } from './build-goals.js'
 import type { RegionGoal } from './goal.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
@@ -18,7 +18,7 @@ import type { Leases } from './leases.js'
  */
 export interface Run
   extends Pick<Plan, 'family' | 'request' | 'sessions'>,
-    Pick<DecidedChange, 'history' | 'firstAdopted'> {
+    Pick<RunGoals, 'history' | 'firstAdopted'> {
   readonly rules: ChangeRules
   /** All Regions of the plan, also those that the change leaves alone. */
   readonly regions: readonly ListedRegion[]
@@ -40,7 +40,7 @@ interface RunProgress {
    * The Regions that don't need `after-change`: neither `before-change` nor a new secret has reached
    * them, or it has run since. Their states may still say `stopped`, which is written in advance.
    */
-  readonly running: Set<RegionName>
+  readonly needNoRestart: Set<RegionName>
   /** The Regions whose applications an undo has started again. */
   readonly undone: RegionName[]
   /**
@@ -71,7 +71,7 @@ export function newProgress(
   return {
     begun: new Map(),
     ended: [],
-    running: new Set(namesOf(running)),
+    needNoRestart: new Set(regionNames(running)),
     undone: [],
     lastContact: new Map(working.map((region) => [region, null])),
     issues: [],
@@ -123,6 +123,6 @@ export async function inEachRegion(
  * Tells whether a Region's password is being changed, by this run or by an earlier run that didn't
  * finish.
  */
-export function isChanged({ before, served, logins }: RegionGoal): boolean {
+export function isBeingChanged({ before, served, logins }: RegionGoal): boolean {
   return before.changing !== null || !includesLogins(served, logins)
 }

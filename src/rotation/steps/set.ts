@@ -6,7 +6,7 @@ import {
   activeClustersWithState,
   changeableClusters,
 } from '../../regions/targets.js'
-import { namesOf } from '../plan/stages.js'
+import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import { inStep, type Run, type StageRun } from './run.js'
 
@@ -28,7 +28,7 @@ export function setPasswords(
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
     const isUrgent = rules.hasApplications && !family.operator.signal.aborted
-    const isUnanswered = leases.expectsLateWrite || hasLostConnection(failure)
+    const isUnanswered = leases.expectsLateCommand || hasLostConnection(failure)
     if (!isUnanswered || !isUrgent) throw failure
 
     const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
@@ -67,9 +67,9 @@ export async function reconnect(
 ): Promise<readonly ActiveClusterWithState[]> {
   const { goals, leases, sessions, writer, progress } = stage
   // These Regions count as working again only once they have accepted a login.
-  for (const region of [...namesOf(goals), ...writer.sourcesOf(clustersOf(goals))])
+  for (const region of [...regionNames(goals), ...writer.sourcesOf(clustersOf(goals))])
     progress.lastContact.delete(region)
-  await leases.recordLateWrites(namesOf(goals))
+  await leases.recordLateCommands(regionNames(goals))
   await sessions.close()
   const clusters = await relist(stage)
   writer.stopCopying()

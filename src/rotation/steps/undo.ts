@@ -9,7 +9,7 @@ import { emptySlots, includesLogins, loginsOf } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { fallbackGeneration, generationById, isKnown } from '../../state/history.js'
 import { safeFrom } from '../plan/late-commands.js'
-import { namesOf } from '../plan/stages.js'
+import { regionNames } from '../plan/stages.js'
 import { isStopped, wasStopped } from '../region-condition.js'
 import { startApplications } from './applications.js'
 import type { RegionGoal } from './goal.js'
@@ -17,7 +17,7 @@ import { HsmWriter } from './hsm-writer.js'
 import { beginStage, type StageRun } from './run.js'
 import { listActiveClusters, setPasswords } from './set.js'
 import { recordBegin, recordEnd } from './state-writes.js'
-import { awaitLateWrites } from './waits.js'
+import { awaitLateCommands } from './waits.js'
 
 /**
  * Undoes a failed stage in each Region where that is allowed, one Region after the other.
@@ -56,9 +56,9 @@ async function prepareUndo(
   const allowed = stage.goals.flatMap((goal) => undoGoalOf(stage, goal) ?? [])
   async function secure(region: RegionName): Promise<void> {
     await leases.confirm([region])
-    await leases.recordLateWrites([region])
+    await leases.recordLateCommands([region])
   }
-  const results = await Promise.all(namesOf(allowed).map((region) => orError(secure(region))))
+  const results = await Promise.all(regionNames(allowed).map((region) => orError(secure(region))))
   const errors = results.filter((result) => result !== undefined)
   const goals = allowed.filter((_, index) => results[index] === undefined)
   // Without a secret, all Regions may get their password from one place. So once an HSM may have
@@ -125,7 +125,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
 async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
   const { family, sessions, guard, leases, progress } = failed
   // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
-  await awaitLateWrites(failed, [goal])
+  await awaitLateCommands(failed, [goal])
 
   const writer = new HsmWriter(family, [goal], sessions, guard, leases)
   writer.stopCopying()
@@ -148,7 +148,7 @@ async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
     !wasStopped(goal) &&
     goal.region.secrets.every((secret) => secret.servesOneOf(goal.logins))
   await startApplications(stage, isIntact ? [] : [goal])
-  if (progress.running.has(goal.region.name)) progress.undone.push(goal.region.name)
+  if (progress.needNoRestart.has(goal.region.name)) progress.undone.push(goal.region.name)
   const [error] = stage.failures.values()
   if (error) throw error
   await recordEnd(stage, [goal])

@@ -43,7 +43,7 @@ export async function waitFor(
 }
 
 /** Waits until no earlier command can replace these passwords anymore. */
-export async function awaitLateWrites(
+export async function awaitLateCommands(
   run: { readonly family: OpenFamily; readonly rules: ChangeRules },
   toSet: readonly { region: Region; logins: readonly Login[] }[],
 ): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { counted, formatList } from '../../common/text.js'
-import type { KindName, PlanSummary } from '../../rotation/change.js'
+import type { ChangeKindName, PlanSummary } from '../../rotation/change.js'
 
 interface Wording {
   readonly headline: string
@@ -30,7 +30,7 @@ interface KindView {
   readonly followsOutage: boolean
 }
 
-export const KIND_VIEWS: Record<KindName, KindView> = {
+export const KIND_VIEWS: Record<ChangeKindName, KindView> = {
   rotate: { wording: rotationWording, listsSkipped: true, offersPause: true, followsOutage: false },
   admins: {
     wording: rotationWording,

@@ -32,8 +32,8 @@ const TERMS: readonly Fact[] = [
     'A login with this password succeeded at that time, when the cluster had these HSMs.',
   ],
   [
-    'began',
-    'lockstep records when a change was decided, but only knows of the last one whether it ended.',
+    'finished',
+    'The last change has ended in every Region. Of earlier ones, lockstep keeps only the decision.',
   ],
   ['not known', 'The password may have changed, and no login has succeeded since.'],
   [

@@ -30,9 +30,8 @@ export const TONES: Record<RegionStatus['state'], Tone> = {
 
 /** The words for a kind of decision. */
 interface DecisionWords {
-  /** Its row in the history, if it's known to have `ended` everywhere, and otherwise. */
-  readonly ended: string
-  readonly begun: string
+  /** Its row in the history. A noun, since the state doesn't say whether an earlier change ended. */
+  readonly history: string
   /** What the family is, and what its password is called, while this is the last decision. */
   readonly family: string
   readonly password: string
@@ -40,20 +39,17 @@ interface DecisionWords {
 
 const DECISIONS: Record<DecisionStatus['kind'], DecisionWords> = {
   adopt: {
-    ended: 'stored the existing password',
-    begun: 'stored the existing password',
+    history: 'stored the existing password',
     family: 'is up to date',
     password: 'current password',
   },
   rotate: {
-    ended: 'rotated',
-    begun: 'began a rotation',
+    history: 'rotation',
     family: 'is up to date',
     password: 'new password',
   },
   rollback: {
-    ended: 'rolled back',
-    begun: 'began a rollback',
+    history: 'rollback',
     family: 'was rolled back',
     password: 'previous password',
   },
@@ -183,11 +179,11 @@ function describeDecision(
   { kind, isGiven, isFinished }: DecisionStatus,
   isReturn: boolean,
 ): string {
-  const remark = isFinished === false ? ' (unfinished)' : ''
-  if (kind === 'adopt' && isReturn) return `chose an earlier password${remark}`
-  const change = DECISIONS[kind][isFinished ? 'ended' : 'begun']
-  if (kind !== 'rotate' || isGiven === null) return change + remark
-  return `${change} to a ${isGiven ? 'given' : 'generated'} password${remark}`
+  if (kind === 'adopt') return isReturn ? 'chose an earlier password' : DECISIONS.adopt.history
+  const origin = isGiven ? 'given' : 'generated'
+  const password = isReturn || isGiven === null ? '' : ` to a ${origin} password`
+  const end = isFinished === null ? '' : `, ${isFinished ? 'finished' : 'unfinished'}`
+  return DECISIONS[kind].history + password + end
 }
 
 function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {

@@ -1,4 +1,4 @@
-// Decides which passwords a run sets in each Region, and which applications must stop. Unlike the
+// Builds each Region's goal: which passwords to set, and whether applications must stop. Unlike the
 // plan, this step has the leases and the passwords that a person gave, and it tries logins.
 
 import { waitForAll } from '../../common/errors.js'
@@ -28,8 +28,8 @@ import {
 } from '../situation.js'
 import type { RegionGoal } from './goal.js'
 
-/** What a run has decided, before any of it is written. */
-export interface DecidedChange {
+/** What a run is going to do, before any of it is written. */
+export interface RunGoals {
   /** The merged history of all Regions, with this run's generations and decisions added. */
   readonly history: History
   /**
@@ -69,7 +69,7 @@ interface ServedLogins {
  * have. Only refusals are written to the state.
  * @throws {LockstepError} what the kind throws, such as `PASSWORD_UNKNOWN` or `LOGIN_REFUSED`
  */
-export async function decide(plan: LeasedPlan, given: GivenPasswords): Promise<DecidedChange> {
+export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promise<RunGoals> {
   const { kind } = plan
   // The plan has asked this too, but a secret may have changed while a person was reading it.
   kind.requireReady(plan, given)
@@ -178,7 +178,7 @@ function goalOf(
     servedId: servedGenerationId(plan, planned, served, choice),
     before,
     couldRun: clusters.length === 0 || couldRun(settings, served),
-    stops: rules.stops === 'all' || (rules.hasApplications && losesService),
+    stops: rules.stopsApplications === 'everywhere' || (rules.hasApplications && losesService),
     accepted: acceptedIn(planned, served, choice),
     needsOnlyLogin: (target, login) =>
       trusted.some(
