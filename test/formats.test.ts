@@ -117,15 +117,22 @@ describe('a record', () => {
       readRecord(renderDrillPage(addRun(record, intact.earlier[0] ?? intact)))
   })
 
-  test('keeps the times of a failback that has paused before it succeeded', () => {
+  test('takes from a paused failback which Regions work, and no times', () => {
     const failback = readRecord(fixture(`record-${RECORD_FORMAT}.json`))
     const families = failback.families.map((family) => ({
       ...family,
       outcome: 'paused' as const,
-      regions: family.regions.map((region) => ({ ...region, workedAt: null, backupAt: null })),
+      regions: family.regions.map((region) => ({
+        ...region,
+        works: false,
+        workedAt: null,
+        backupAt: null,
+      })),
     }))
     const { summary } = addRun(addRun(null, { ...failback, families }), failback)
     expect(summary).toEqual(addRun(null, failback).summary)
+    const relapse = addRun(addRun(null, failback), { ...failback, families })
+    expect(relapse.summary[0]?.regions[0]).toMatchObject({ works: false, workedAt: null })
   })
 
   test('of a newer format is recognized, and not added to', () => {

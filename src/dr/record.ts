@@ -145,17 +145,21 @@ function summarize(
   const failbacks = results.filter(({ command }) => command === 'failback')
   const measured = failovers.length > 0 ? failovers : failbacks
   const startedAt = measured[0]?.startedAt ?? ''
-  // A failback that pauses ends before its check, and so measures nothing.
-  const checked = measured.filter((one) => one.command !== 'failback' || one.outcome !== 'paused')
   const sightings = groupBy(
-    checked.flatMap(({ regions }) => regions),
+    measured.flatMap(({ command, outcome, regions }) => {
+      // A failback that pauses ends before its check, so it knows which Regions work, but no times.
+      const hasTimes = command !== 'failback' || outcome !== 'paused'
+      return regions.map((region) => ({ ...region, hasTimes }))
+    }),
     ({ region }) => region,
   )
   const regions = [...sightings.values()].map((seen) => {
-    const [first] = seen
+    const first = seen.find(({ hasTimes }) => hasTimes) ?? seen[0]
     // A Region counts as recovered from the first run in which it worked and after which it kept
     // working.
-    const recovered = seen[seen.findLastIndex(({ works }) => !works) + 1]
+    const recovered = seen
+      .slice(seen.findLastIndex(({ works }) => !works) + 1)
+      .find(({ hasTimes }) => hasTimes)
     // Take the backup's time from the first run. AWS makes a new backup when a cold cluster starts,
     // so later runs no longer show the backup that the cluster started from.
     const region = {

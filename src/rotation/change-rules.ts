@@ -18,7 +18,7 @@ export interface ChangeRules {
    * In which Regions it stops the applications: in every one, where it replaces their password, or
    * only where they don't work anyway, of which the plan needn't warn.
    */
-  readonly stopsApplications: 'everywhere' | 'where-replaced' | 'where-broken'
+  readonly applicationsStop: 'everywhere' | 'where-replaced' | 'where-broken'
   /**
    * Whether its only aim is that applications run, with whichever password. If so, a stage that was
    * undone has succeeded, and a broken hook doesn't keep it from starting stopped applications.

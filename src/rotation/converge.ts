@@ -250,8 +250,7 @@ async function bakeAndEnd(stage: StageRun): Promise<void> {
   const { family, rules, history, goals, failures } = stage
   const [failure] = failures.values()
   const started = goals.filter((goal) => !failures.has(goal))
-  const changing = stage.stages.flat().map(({ changingKind }) => changingKind)
-  const bakeTimeMs = bakeTimeOf(family.settings, { rules, history, changing })
+  const bakeTimeMs = bakeTimeOf(family.settings, rules, history)
   if (bakeTimeMs > 0 && clustersOf(started.filter(isBeingChanged)).length > 0) {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure

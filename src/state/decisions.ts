@@ -3,15 +3,15 @@
 import type { ChangingKind, DecisionKind, RegionState } from './document.js'
 
 interface DecisionRules {
-  /** What a Region's `changing` calls the change that carries it out. See `changingSchema`. */
+  /** The `changing.kind` that a Region's state has while this decision is being carried out there. */
   readonly carriedOutBy: ChangingKind
-  /** Whether it only names a password that is in use already, as far as lockstep is told. */
+  /** Whether applications count as having its password before any Region has been changed. */
   readonly isInEffectAtOnce: boolean
   /** Whether `rotate rollback` returns to its `previous`. If not, it looks at the decision before. */
   readonly canBeRolledBack: boolean
   /** Why scheduled jobs leave the family to a person afterward, or null if they go on. */
   readonly whyJobsStop: string | null
-  /** Whether `bake-time` applies while it's carried out, also by `rotate resume`. */
+  /** Whether `bake-time` applies to the changes that set its generation, a resume or repair too. */
   readonly bakes: boolean
   /** With `alternate`, whether the next user must see every key before applications get it. */
   readonly needsSameKeys: boolean

@@ -41,8 +41,9 @@ test('the history says whether a password was generated or given', async () => {
   ])
   await world.change('repair', {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
+    pauseBefore: EU,
   })
-  expect((await historyOf(world)).at(-1)).toBe('chose an earlier password')
+  expect((await historyOf(world)).at(-1)).toBe('chose an earlier password, unfinished')
 })
 
 test.each([
@@ -108,9 +109,12 @@ test("a check counts the password's age from the last rotation that has reached 
   expect((await world.run(checkFamily)).password).not.toEqual(password)
 })
 
-test("a rollback doesn't wait for the bake time when it's resumed either", async () => {
+test.each([
+  { pauseBefore: EU },
+  { skip: skipping(EU) },
+])("a rollback with %j doesn't wait for the bake time when it's resumed either", async (flags) => {
   const world = await rotated({ settings: { bakeTimeMs: 60_000 } })
-  await world.change('rollback', { pauseBefore: EU })
+  await world.change('rollback', flags)
   expect((await world.change('resume')).outcome).toBe('done')
   expect(world.plans.at(-1)?.bakeTimeMs).toBe(0)
   expect(world.events).not.toContainEqual(expect.objectContaining({ step: 'bake' }))

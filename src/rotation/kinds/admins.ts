@@ -39,7 +39,7 @@ const ADMINS_KIND: ChangeKind = {
     // Every Region must store the admins' existing passwords before the first password changes.
     isStaged: false,
     bakes: false,
-    stopsApplications: 'where-replaced',
+    applicationsStop: 'where-replaced',
     onlyRestoresService: false,
     takesLeases: false,
     replacesDamagedState: true,

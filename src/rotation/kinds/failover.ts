@@ -27,7 +27,7 @@ export function failoverKind(): ChangeKind {
       // Its Regions are down already, so none has to wait for another.
       isStaged: false,
       bakes: false,
-      stopsApplications: 'where-broken',
+      applicationsStop: 'where-broken',
       onlyRestoresService: true,
       takesLeases: true,
       // It stores passwords only in the Regions where it sets them, so the state would stay empty.

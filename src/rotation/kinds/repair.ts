@@ -48,7 +48,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
       hasApplications: true,
       isStaged: true,
       bakes: true,
-      stopsApplications: 'where-replaced',
+      applicationsStop: 'where-replaced',
       onlyRestoresService: false,
       takesLeases: false,
       replacesDamagedState: true,
@@ -85,7 +85,7 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   const again = { verb: 'rehearse', command: 'repair', flags: ['--restart'] }
   return {
     ...plain,
-    rules: { ...plain.rules, stopsApplications: 'everywhere' },
+    rules: { ...plain.rules, applicationsStop: 'everywhere' },
     requireReady(situation, given) {
       requireAfterChange(situation)
       plain.requireReady(situation, given)

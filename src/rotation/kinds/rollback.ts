@@ -27,7 +27,7 @@ export function rollbackKind(): ChangeKind {
       hasApplications: true,
       isStaged: true,
       bakes: false,
-      stopsApplications: 'where-replaced',
+      applicationsStop: 'where-replaced',
       onlyRestoresService: false,
       takesLeases: false,
       replacesDamagedState: true,

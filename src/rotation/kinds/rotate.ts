@@ -47,7 +47,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
       hasApplications: true,
       isStaged: true,
       bakes: true,
-      stopsApplications: 'where-replaced',
+      applicationsStop: 'where-replaced',
       onlyRestoresService: false,
       takesLeases: false,
       replacesDamagedState: true,

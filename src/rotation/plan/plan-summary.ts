@@ -11,7 +11,6 @@ import { historyOf, readableRegions, servedLogins } from '../../regions/region.j
 import { includesLogins, loginsOf } from '../../regions/slots.js'
 import { unlessExpired } from '../../state/document.js'
 import {
-  changingKindOf,
   generationById,
   isUnfinished,
   unfinishedKind,
@@ -42,10 +41,6 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     ({ region }) => unlessExpired(region.state.document.lease, clock.now())?.holder ?? [],
   )
   const stages = obstacle ? [] : expectedStages(plan)
-  const histories = { stored: storedHistory(plan), chosen: plan.choice.history }
-  const changing = stages
-    .flat()
-    .map(({ region }) => changingKindOf(region.state.document, histories))
   return {
     family: settings.name,
     kind: kind.name,
@@ -62,9 +57,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
-    bakeTimeMs: bakeTimeOf(settings, { rules: kind.rules, history: histories.chosen, changing }),
+    bakeTimeMs: bakeTimeOf(settings, kind.rules, plan.choice.history),
     pauseBefore: request.pauseBefore ?? null,
-    restartsAll: kind.rules.stopsApplications === 'everywhere',
+    restartsAll: kind.rules.applicationsStop === 'everywhere',
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
     takesOver: [...new Set(holders.map(String))],
     obstacle,

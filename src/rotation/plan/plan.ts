@@ -150,14 +150,14 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
 /** Tells whether a plan expects that a Region's applications must stop. */
 export function stopsApplications({ family, kind }: PlanInput, planned: RegionPlan): boolean {
   const { settings } = family
-  if (kind.rules.stopsApplications === 'everywhere' && settings.hooks['before-change']) return true
+  if (kind.rules.applicationsStop === 'everywhere' && settings.hooks['before-change']) return true
   const served = servedLogins(settings, planned.region)
   return kind.rules.hasApplications && mustStop(planned, served, planned.expected)
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
 export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
-  if (input.kind.rules.stopsApplications === 'where-broken') return []
+  if (input.kind.rules.applicationsStop === 'where-broken') return []
   const { settings } = input.family
   return regionNames(regions.filter((one) => isUp(settings, one) && stopsApplications(input, one)))
 }

@@ -4,7 +4,6 @@ import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { servedLogins } from '../../regions/region.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
-import type { ChangingKind } from '../../state/document.js'
 import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
 import type { ChangeRules } from '../change-rules.js'
@@ -85,19 +84,7 @@ function usualStages<T extends ListedRegion>(
   ]
 }
 
-/**
- * Returns how many milliseconds a change waits after a stage.
- * @param change.changing what the Regions' states call the change
- */
-export function bakeTimeOf(
-  settings: FamilySettings,
-  {
-    rules,
-    history,
-    changing,
-  }: { rules: ChangeRules; history: History; changing: readonly ChangingKind[] },
-): number {
-  const isRepair = changing.every((kind) => kind === 'repair')
-  const bakes = rules.bakes && (isRepair || rulesOfLastDecision(history).bakes)
-  return bakes ? settings.bakeTimeMs : 0
+/** Returns how many milliseconds a change waits after a stage, given the history that it has chosen. */
+export function bakeTimeOf(settings: FamilySettings, rules: ChangeRules, history: History): number {
+  return rules.bakes && rulesOfLastDecision(history).bakes ? settings.bakeTimeMs : 0
 }

@@ -178,7 +178,7 @@ function goalOf(
     servedId: servedGenerationId(plan, planned, served, choice),
     before,
     couldRun: clusters.length === 0 || couldRun(settings, served),
-    stops: rules.stopsApplications === 'everywhere' || (rules.hasApplications && losesService),
+    stops: rules.applicationsStop === 'everywhere' || (rules.hasApplications && losesService),
     accepted: acceptedIn(planned, served, choice),
     needsOnlyLogin: (target, login) =>
       trusted.some(

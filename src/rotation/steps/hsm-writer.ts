@@ -60,7 +60,7 @@ export class HsmWriter {
   readonly #sent = new Set<string>()
   readonly #loggedIn = new WeakSet<HsmSession>()
   /** Whether a verified HSM is copied to the others, if the utility can do that. */
-  #maySyncUser = true
+  #mayCopy = true
 
   /** @param goals the Regions' goals, in the order in which they will be set */
   constructor(
@@ -98,7 +98,7 @@ export class HsmWriter {
 
   /** From now on, sets each password by itself, so that no write needs a second HSM. */
   stopCopying(): void {
-    this.#maySyncUser = false
+    this.#mayCopy = false
   }
 
   /**
@@ -232,7 +232,7 @@ export class HsmWriter {
   async #syncUser(write: Write): Promise<boolean> {
     const { session, cluster, target, login } = write
     const [from] = this.#syncSourceOf(cluster).targets
-    if (!this.#maySyncUser || from === target || this.verifiedAt([from]) === null) return false
+    if (!this.#mayCopy || from === target || this.verifiedAt([from]) === null) return false
     // `syncUser` may report success and copy nothing. If this user was refused here before, don't
     // risk it: each run would add a failed login, until the user is locked.
     if (userRecord(cluster.state.document, cluster.clusterId, login.user).refused.length > 0)
@@ -396,7 +396,7 @@ export class HsmWriter {
    */
   #syncSourceOf(cluster: ActiveClusterWithState): ActiveClusterWithState {
     const { copyReplacesPassword } = capabilitiesOf(this.sessions.client.utility)
-    if (!this.#maySyncUser || !copyReplacesPassword) return cluster
+    if (!this.#mayCopy || !copyReplacesPassword) return cluster
     const { id } = this.goalOf(cluster).generation
     const alike = this.goals.filter(({ generation }) => generation.id === id)
     return alike.flatMap(({ clusters }) => clusters)[0] ?? cluster

@@ -179,7 +179,10 @@ function describeDecision(
   { kind, isGiven, isFinished }: DecisionStatus,
   isReturn: boolean,
 ): string {
-  if (kind === 'adopt') return isReturn ? 'chose an earlier password' : DECISIONS.adopt.history
+  if (kind === 'adopt') {
+    const what = isReturn ? 'chose an earlier password' : DECISIONS.adopt.history
+    return isFinished === false ? `${what}, unfinished` : what
+  }
   const origin = isGiven ? 'given' : 'generated'
   const password = isReturn || isGiven === null ? '' : ` to a ${origin} password`
   const end = isFinished === null ? '' : `, ${isFinished ? 'finished' : 'unfinished'}`
