@@ -106,11 +106,13 @@ export class AwsSecret {
    */
   async put({ id, text }: SecretVersion): Promise<boolean> {
     const input = { SecretId: this.name, ClientRequestToken: id, SecretString: text.reveal() }
-    const answer = await this.#call('PutSecretValue', /^ResourceExists/, (client) =>
+    const conflict = /^ResourceExists/
+    const answer = await this.#call('PutSecretValue', conflict, (client) =>
       this.aws
         .uninterrupted(() => client.send(new PutSecretValueCommand(input)))
         .catch((error) => {
-          throw withoutText(error, text)
+          // Masking a long text is slow, and nobody sees the message of a conflict.
+          throw conflict.test(error.name) ? error : withoutText(error, text)
         }),
     )
     return answer !== null

@@ -174,24 +174,12 @@ function safeGivenPasswords(
   served: readonly Login[],
   { given = [], retry }: RegionCheckRequest,
 ): GivenLogin[] {
-  const { name, findings, family, clusters } = health
+  const { name, findings, family } = health
   return given.filter((login) => {
     if (login.isTyped || retry || includesLogin(served, login)) return true
-    const marker = refusalMarker(login.user)
     let reason = `It isn't the password that lockstep has for ${formatUser(login.user)}, so it's probably outdated.`
     if (loginFor([login.user], served) === undefined) {
-      if (
-        !clusters?.some(
-          (cluster) =>
-            state &&
-            wasRefused(
-              state.document,
-              { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) },
-              marker,
-            ),
-        )
-      )
-        return true
+      if (!wasRefusedInRegion(health, state, refusalMarker(login.user))) return true
       reason = `An earlier check's stored password of ${formatUser(login.user)} was refused there.`
     }
     const hints = rerunHints(
@@ -207,6 +195,21 @@ function safeGivenPasswords(
     )
     return false
   })
+}
+
+function wasRefusedInRegion(
+  { clusters }: RegionHealth,
+  state: StoredState | null,
+  login: Login,
+): boolean {
+  if (!state || !clusters) return false
+  return clusters.some((cluster) =>
+    wasRefused(
+      state.document,
+      { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) },
+      login,
+    ),
+  )
 }
 
 /**

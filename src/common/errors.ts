@@ -136,6 +136,11 @@ export class Message {
     return new Message(headline, ...details)
   }
 
+  /** The headline, and then the details. */
+  get lines(): [string, ...Detail[]] {
+    return [this.headline, ...this.details]
+  }
+
   /** Returns a copy with these words before the headline. */
   withPrefix(words: string): Message {
     return new Message(words + this.headline, ...this.details)
@@ -143,11 +148,11 @@ export class Message {
 
   /** Returns a copy with more lines at the end. */
   withDetails(...details: readonly Detail[]): Message {
-    return new Message(this.headline, ...this.details, ...details)
+    return new Message(...this.lines, ...details)
   }
 
   toString(): string {
-    return [this.headline, ...this.details].map(formatDetail).join('\n')
+    return this.lines.map(formatDetail).join('\n')
   }
 
   toJSON(): string {

@@ -110,10 +110,7 @@ function regionsAfter({ outcome, status, working, stopped }: ChangeResult): Reco
 /** Adds a run to a drill's record, or starts a new record if `record` is null. */
 export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
   const earlier = record === null ? [] : [...record.earlier, lastRunOf(record)]
-  const runs = runsOfDrill({ ...run, earlier })
-  const results = runs.flatMap(({ command, startedAt, families }) =>
-    families.map((one) => ({ ...one, command, startedAt })),
-  )
+  const results = resultsOf(runsOfDrill({ ...run, earlier }))
   const summary = [...groupBy(results, ({ family }) => family)].map(([family, its]) =>
     summarize(family, its),
   )
@@ -136,11 +133,18 @@ function lastRunOf(record: DrillRecord): RunRecord {
   return run
 }
 
+/** A family's result, with the command and the start of its run. */
+type FamilyResult = FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>
+
+/** Lists the results of all families, in the order of the runs. */
+export function resultsOf(runs: readonly RunRecord[]): FamilyResult[] {
+  return runs.flatMap(({ command, startedAt, families }) =>
+    families.map((one) => ({ ...one, command, startedAt })),
+  )
+}
+
 /** @param results the family's results in the runs of the drill, oldest first */
-function summarize(
-  family: string,
-  results: readonly (FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>)[],
-): FamilySummary {
+function summarize(family: string, results: readonly FamilyResult[]): FamilySummary {
   const failovers = results.filter(({ command }) => command === 'failover')
   const failbacks = results.filter(({ command }) => command === 'failback')
   const measured = failovers.length > 0 ? failovers : failbacks

@@ -94,7 +94,8 @@ export class Families {
   }
 
   /**
-   * Runs work that needs no admin's login for each family, up to eight at a time. The results are in the order of `names`.
+   * Runs work that needs no admin's login for each family, up to eight at a time. The results are
+   * in the order of `names`.
    */
   readEach<Result>(work: Work<Result>): Promise<FamilyOutcome<Result>[]> {
     return this.#run(

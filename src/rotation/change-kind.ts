@@ -55,7 +55,7 @@ export interface ChangeKind {
   leavesAlone(situation: Situation, listed: ListedRegion): boolean
 
   /** Returns whole sentences for the plan, about what a person might not expect. */
-  notes(situation: Situation, standIns: GivenPasswords): string[]
+  notes(situation: Situation, standIns: GivenPasswords, sources: PasswordSources): string[]
 
   /** Returns the hints for a Region that doesn't answer, or whose cluster can't be changed. */
   hintsForUnusableRegion(situation: Situation, unusable: UnusableRegion): Hint[]

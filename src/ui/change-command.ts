@@ -16,7 +16,7 @@ import type { changeFlags } from './flags.js'
 import { drawLines, type Line } from './lines.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
-import { type RecordedFlags, Recorder } from './recorder.js'
+import type { RecordedFlags, Recorder } from './recorder.js'
 import { renderPlan } from './views/plan.js'
 import { planQuestion } from './views/plan-wording.js'
 import { failureNotice, noticeOf, renderChange, renderPausedChange } from './views/results.js'
@@ -74,6 +74,8 @@ export abstract class ChangeCommand extends BaseCommand {
    * @param name what the record calls the command
    */
   protected async startRecording(name: string, flags: RecordedFlags): Promise<Recorder> {
+    // Loaded here, because most changes keep no record and should start without it.
+    const { Recorder } = await import('./recorder.js')
     this.#recorder = await Recorder.open(this.operator, { name, flags, skip: this.skip })
     return this.#recorder
   }
@@ -158,8 +160,8 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /**
-   * Ends a failover or failback: shows the families' results, sends each one's notification, and sets
-   * the exit code.
+   * Ends a failover or failback: shows the families' results, sends each one's notification, and
+   * sets the exit code.
    * @param render returns the final screen. It's also called with one result, for its notification.
    */
   protected async finishRecoveries<Result extends Recovery>(
@@ -210,8 +212,8 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /**
-   * Labels a dry run, and waits for the notifications. The result is already printed, so a slow receiver delays only the
-   * exit.
+   * Labels a dry run, and waits for the notifications. The result is already printed, so a slow
+   * receiver delays only the exit.
    */
   protected override async finally(): Promise<void> {
     if (this.#isDryRun && !process.exitCode)

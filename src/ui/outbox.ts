@@ -17,7 +17,7 @@ export class Outbox {
   ) {
     operator.on('event', (event) => {
       if (event.type !== 'signatures-needed') return
-      const lines = [event.message.headline, ...event.message.details, ...event.next]
+      const lines = [...event.message.lines, ...event.next]
       this.send({ outcome: event.type, code: null, lines }, event.family)
     })
   }

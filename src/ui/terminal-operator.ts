@@ -65,7 +65,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     this.emit('event', event)
     const lasting = this.progress.apply(event)
     const announcement = announcementOf(event)
-    if (announcement !== null) this.note(announcement.headline, ...announcement.details)
+    if (announcement !== null) this.note(...announcement.lines)
     else if (this.#isLive) this.note(...lasting)
     else {
       const line = this.progress.logLine(event, this.verbose)

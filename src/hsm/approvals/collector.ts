@@ -112,7 +112,7 @@ export class SignatureCollector {
     throwIfInterrupted(operator.signal)
     const [first, ...others] = failures
     if (first && failures.length > maxFailures) {
-      const lines = others.flatMap(({ headline, details }) => [headline, ...details])
+      const lines = others.flatMap((other) => other.lines)
       throw new LockstepError('APPROVAL_NEEDED', first.withDetails(...lines))
     }
     for (const message of failures) operator.report({ type: 'warning', message })

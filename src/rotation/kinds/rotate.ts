@@ -62,8 +62,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     confirmCurrent,
     choose,
     leavesAlone: () => false,
-    notes: (situation, standIns) =>
-      notesOnRollback(situation, standIns, sourcesOf(situation, options)),
+    notes: notesOnRollback,
     hintsForUnusableRegion: skipOrFailoverHints,
     closingHints: usualClosingHints,
   }

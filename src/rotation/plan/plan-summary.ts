@@ -141,7 +141,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 /** @param changed the Regions of all stages */
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
-    ...plan.kind.notes(plan, plan.standIns),
+    ...plan.kind.notes(plan, plan.standIns, plan.sources),
     ...notesOnDryRun(plan),
     ...notesOnWait(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),

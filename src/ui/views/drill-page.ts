@@ -9,7 +9,7 @@ import {
   formatSecond,
   shortenList,
 } from '../../common/text.js'
-import { runsOfDrill } from '../../dr/record.js'
+import { resultsOf, runsOfDrill } from '../../dr/record.js'
 import type {
   DrillRecord,
   FamilyRecord,
@@ -80,9 +80,7 @@ export function renderDrillPage(record: DrillRecord): string {
 
 function summaryArticle(record: DrillRecord): Content {
   const runs = runsOfDrill(record)
-  const failbacks = runs.flatMap(({ command, families }) =>
-    command === 'failback' ? families : [],
-  )
+  const failbacks = resultsOf(runs).filter(({ command }) => command === 'failback')
   const lastFailbacks = new Map(failbacks.map((one) => [one.family, one]))
   const recovered = record.summary.filter(({ failover, failback }) => failover ?? failback)
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
@@ -95,9 +93,7 @@ ${section('sign-off', 'Sign-off', factList(signatures))}${recovered.length > 0 &
 
 /** Says that a drill has succeeded only if each family's last run of every command has. */
 function drillHeading(runs: readonly RunRecord[]): Content {
-  const results = runs.flatMap(({ command, families }) =>
-    families.map((one) => ({ ...one, command })),
-  )
+  const results = resultsOf(runs)
   const last = [...new Map(results.map((one) => [`${one.family} ${one.command}`, one])).values()]
   const open = last.find(({ outcome }) => outcome !== 'done')
   if (open) {

@@ -155,7 +155,7 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
 /** Builds the notification for an error that a run has thrown. */
 export function failureNotice(error: unknown): Notice {
   const { code, message, hints } = reportOf(error)
-  return { outcome: 'failed', code, lines: [message.headline, ...message.details, ...hints] }
+  return { outcome: 'failed', code, lines: [...message.lines, ...hints] }
 }
 
 function adviceOn({ regions, next }: Status): readonly Hint[] {

@@ -47,8 +47,7 @@ export function renderStatusPage({ readAt, simulated, families, errors }: Status
   const names = families.map(({ family }) => family).join(', ')
   return renderReport({ kind: 'password report', names, at: readAt, simulated }, [
     errors.map(
-      ({ text }) =>
-        markup`<p>${label('failed', 'Left out:')} ${[text.headline, ...text.details].join(' ')}</p>`,
+      ({ text }) => markup`<p>${label('failed', 'Left out:')} ${text.lines.join(' ')}</p>`,
     ),
     families.map((status) => familyArticle(status, readAt)),
     legend(TERMS),

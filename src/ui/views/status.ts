@@ -140,9 +140,7 @@ export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdic
  */
 export function remarksOn(status: Status): Detail[] {
   const { wanted, dueAt, regions } = status
-  const lines = regions.flatMap(({ error }) =>
-    error ? [error.text.headline, ...error.text.details] : [],
-  )
+  const lines = regions.flatMap(({ error }) => error?.text.lines ?? [])
   const remarks = [...groupBy(lines, String).values()].map(([first]) => first)
   if (wanted === null) return remarks
   const due =
