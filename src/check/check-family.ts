@@ -17,26 +17,15 @@ import { Skip } from '../common/skip.js'
 import { formatDay, formatList, shortenList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { matchUsers, readLogins, type UserPasswordFlag } from '../family/given-passwords.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
 import { type Status, statusOf } from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
 import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
-import { checkGivenPasswords } from './given-passwords.js'
 import { checkKeys } from './keys.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 import { checkSecrets } from './secrets.js'
-
-/** What `check` was asked to do. */
-export interface CheckOptions extends RegionCheckOptions {
-  /**
-   * The sources of `--current-password`, to try in place of the passwords that applications get. A
-   * password that differs from theirs is only tried if it's typed, or with `retry`.
-   */
-  readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
-}
 
 /** The result of checking a family. It contains no password. Times are UTC, ISO 8601. */
 export interface FamilyCheck {
@@ -71,8 +60,8 @@ export interface RegionCheck {
    */
   readonly works: boolean | null
   /**
-   * Whether every target accepted the passwords that were tried. Unlike `works`, this also covers a
-   * `--current-password` that the applications don't get.
+   * Whether every target accepted the passwords that were tried. Unlike `works`, this can be true
+   * while the applications are stopped.
    */
   readonly accepted: boolean | null
   readonly clusters: readonly ClusterId[]
@@ -100,18 +89,13 @@ const GRACE_MS = 25 * 60 * 60 * 1000
  */
 export async function checkFamilies(
   families: Families,
-  options: Omit<CheckOptions, 'skip'> = {},
+  options: Omit<RegionCheckOptions, 'skip'> = {},
 ): Promise<FamilyCheck[]> {
   function check(family: OpenFamily, skip: Skip): Promise<FamilyCheck> {
     return checkFamily(family, { ...options, skip })
   }
 
   if (families.names.length === 1) return [await families.single(check)]
-  if (options.currentPasswords?.length)
-    throw new LockstepError(
-      'USAGE',
-      `--current-password is for one family, so name one of these: ${shortenList(families.names)}`,
-    )
   const ends = await (options.adminLogin ? families.changeEach(check) : families.readEach(check))
   return ends.map(({ family, result }) => {
     if (hasCode(result, 'INTERRUPTED')) throw result
@@ -122,20 +106,16 @@ export async function checkFamilies(
 /**
  * Finds out for each Region whether it works now, and whether it's ready for the loss of all the
  * others. It changes no HSM, and writes to a state only to record or clear a refused login.
- * @throws {LockstepError} `USAGE`, `PASSWORD_UNUSABLE` for `--current-password`, or `INTERRUPTED`
+ * @throws {LockstepError} `USAGE` or `INTERRUPTED`
  */
 export async function checkFamily(
   family: OpenFamily,
-  options: CheckOptions = {},
+  options: RegionCheckOptions = {},
 ): Promise<FamilyCheck> {
   const { settings, operator } = family
-  const { skip = Skip.NOTHING, currentPasswords = [] } = options
+  const { skip = Skip.NOTHING } = options
   throwIfInterrupted(operator.signal)
   const names = includedRegions(settings, skip)
-  // With `alternate`, applications use only one of the two users, so the flag must say which.
-  const implied = settings.alternate ? [] : settings.users
-  const sources = matchUsers('--current-password', currentPasswords, settings.users, implied)
-  const given = await readLogins(family, sources, 'current', names[0])
   const shared = new Findings(null)
 
   const answers = await waitForAll(
@@ -148,12 +128,10 @@ export async function checkFamily(
   const isAllSilent = answers.every(({ listed }) => hasCode(listed, 'AWS_UNREACHABLE'))
   const checked = await waitForAll(
     answers.map(({ name, listed }) =>
-      checkRegion(family, name, { ...options, listed, given, peers: clusters, isAllSilent }),
+      checkRegion(family, name, { ...options, listed, peers: clusters, isAllSilent }),
     ),
   )
   throwIfInterrupted(operator.signal)
-  // `checkSecrets` leaves out what a refused login already explains, so this has to come before it.
-  await checkGivenPasswords(checked)
 
   const regions = checked.flatMap(({ region }) => region ?? [])
   const status = statusOf(family, new Map(regions.map((region) => [region.name, region])), skip)
@@ -167,9 +145,7 @@ export async function checkFamily(
   ])
   throwIfInterrupted(operator.signal)
   for (const health of checked) checkKeys(health, keys)
-  // Leave out the findings about the state if the operator is only trying a password before
-  // lockstep has stored any. That operator isn't preparing for a failover yet.
-  if (status.state !== 'empty' || sources.length === 0) checkState(family, status, shared)
+  checkState(family, status, shared)
   compareOtherUsers(family, checked, shared)
   checkCoverage(checked, skip, shared)
 
@@ -187,9 +163,7 @@ export async function checkFamily(
         ? null
         : { createdAt: status.passwordSince, dueAt: status.dueAt },
     notChecked: [
-      ...(settings.secret === undefined && sources.length === 0
-        ? ["your applications' copy of the password"]
-        : []),
+      ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
       ...(keys.length > 0 ? [] : ['keys (add --keys)']),
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],

@@ -1,21 +1,18 @@
 import { describeSingleHsm } from '../clusters/active.js'
-import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
+import type { Cluster } from '../clusters/cluster.js'
 import { type Hint, LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import type { GivenLogin } from '../family/given-passwords.js'
 import { promptFlag } from '../regions/advice/choose-password.js'
-import { noKeysError, refusalMarker } from '../regions/logins/login.js'
+import { noKeysError } from '../regions/logins/login.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/served-secret.js'
-import { emptySlots, includesLogin, loginFor } from '../regions/slots.js'
+import { emptySlots } from '../regions/slots.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
-import { wasRefused } from '../state/refusals.js'
 import type { StoredState } from '../state/stored-state.js'
 import { Findings } from './findings.js'
 import { checkLogins } from './logins.js'
@@ -29,8 +26,6 @@ interface RegionCheckRequest extends RegionCheckOptions {
   readonly isAllSilent?: boolean
   /** The clusters that decide which utility is used. Defaults to the Region's own clusters. */
   readonly peers?: readonly Cluster[]
-  /** The passwords from `--current-password`, to try in place of the applications' passwords. */
-  readonly given?: readonly GivenLogin[]
   /**
    * A failover can't wait for another run to end, so it logs in even while that run has the lease.
    * It only avoids a Region whose applications have been stopped by a change.
@@ -126,90 +121,22 @@ function mayLogIn(
   return otherRun === null
 }
 
-/**
- * Tries the applications' passwords or those of `--current-password`, and sets `health.accepted`
- * and `health.works`.
- */
+/** Tries the applications' passwords, and sets `health.accepted` and `health.works`. */
 async function tryPasswords(
   health: RegionHealth,
   state: StoredState | null,
   peers: readonly Cluster[],
   request: RegionCheckRequest,
 ): Promise<void> {
-  const { family, name, findings } = health
+  const { family, findings } = health
   const served = health.region ? servedLogins(family.settings, health.region) : []
-  const given = safeGivenPasswords(health, state, served, request)
-  if (health.region) reportMissingPasswords(health, served, request.given ?? [])
+  if (health.region) reportMissingPasswords(health, served)
   const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
   health.accepted = await findings.tryOrAdd(async () => {
     const client = await family.openClient(peers)
-    return checkLogins(health, client, { state: isWritable ? state : null, served, given }, request)
+    return checkLogins(health, client, { state: isWritable ? state : null, served }, request)
   })
-
-  const servesAny = served.length > 0 || family.settings.secret !== undefined
-  if (!servesAny || given.every((login) => includesLogin(served, login)))
-    health.works = health.accepted
-  else if (served.length > 0 && health.accepted !== false) {
-    findings.add(
-      'unknown',
-      'NOT_CHECKED',
-      `the applications in ${name} get another password than you gave`,
-      [
-        'To set your password on every HSM, and give it to all applications:',
-        health.commandLine('repair', '--current-password', 'prompt'),
-      ],
-    )
-  }
-}
-
-/**
- * Returns the passwords of `--current-password` that are safe to try, and adds a finding for each
- * of the others. A stored (not typed) password is left out if it differs from the applications'
- * password, or if that is unknown and a stored password was refused earlier. Otherwise a scheduled
- * check would repeat the failed login until the user is locked. `--retry` overrides this.
- */
-function safeGivenPasswords(
-  health: RegionHealth,
-  state: StoredState | null,
-  served: readonly Login[],
-  { given = [], retry }: RegionCheckRequest,
-): GivenLogin[] {
-  const { name, findings, family } = health
-  return given.filter((login) => {
-    if (login.isTyped || retry || includesLogin(served, login)) return true
-    let reason = `It isn't the password that lockstep has for ${formatUser(login.user)}, so it's probably outdated.`
-    if (loginFor([login.user], served) === undefined) {
-      if (!wasRefusedInRegion(health, state, refusalMarker(login.user))) return true
-      reason = `An earlier check's stored password of ${formatUser(login.user)} was refused there.`
-    }
-    const hints = rerunHints(
-      family.operator,
-      'To try it once, which can cost a failed login',
-      '--retry',
-    )
-    findings.add(
-      'unknown',
-      'NOT_CHECKED',
-      new Message(`--current-password wasn't tried in ${name}`, reason),
-      hints,
-    )
-    return false
-  })
-}
-
-function wasRefusedInRegion(
-  { clusters }: RegionHealth,
-  state: StoredState | null,
-  login: Login,
-): boolean {
-  if (!state || !clusters) return false
-  return clusters.some((cluster) =>
-    wasRefused(
-      state.document,
-      { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) },
-      login,
-    ),
-  )
+  health.works = health.accepted
 }
 
 /**
@@ -239,7 +166,6 @@ function emptyHealth(
     accepted: null,
     works: null,
     listings: [],
-    givenPasswords: [],
     keys: [],
     skip,
     commandLine: (command, ...flags) => family.commandLine(command, ...flags, ...skip.flags),
@@ -266,24 +192,19 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
  * is an error. Without the `secret` setting, the result is only `unknown`, because applications may
  * have a password that lockstep lacks.
  */
-function reportMissingPasswords(
-  health: RegionHealth,
-  served: readonly Login[],
-  given: readonly Login[],
-): void {
+function reportMissingPasswords(health: RegionHealth, served: readonly Login[]): void {
   const { name, findings } = health
   const { settings } = health.family
   const adoption = health.region?.state.document.serving ? [] : ['--current-password', 'prompt']
-  const known = settings.secret === undefined ? [...served, ...given] : served
-  for (const [user] of emptySlots(settings, known)) {
+  for (const [user] of emptySlots(settings, served)) {
     if (settings.secret === undefined) {
       findings.add(
         'unknown',
         'PASSWORD_UNKNOWN',
         `lockstep has no password of ${formatUser(user)} to try in ${name}`,
         [
-          'To type the password that your applications use:',
-          health.commandLine('check', promptFlag(health.family, user)),
+          'To give lockstep the current password, and set it on every HSM:',
+          health.commandLine('repair', promptFlag(health.family, user)),
         ],
       )
     } else {

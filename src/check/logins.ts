@@ -6,7 +6,6 @@ import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-u
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { formatList, shortenList } from '../common/text.js'
-import { type GivenLogin, typedLogins } from '../family/given-passwords.js'
 import { includedRegions } from '../family/skip.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
@@ -15,36 +14,26 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
 import { failoverHints } from '../regions/advice/next-steps.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
-import {
-  clearRefusal,
-  needsNewPassphrase,
-  recordRefusal,
-  refusalMarker,
-} from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { loginsSetByHand, readValidState } from '../regions/region.js'
-import { emptySlots, includesLogin, oneForEachSlot } from '../regions/slots.js'
+import { emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
-/**
- * The passwords to try in a Region: `served` are those that its applications get, and `given` come
- * from `--current-password`.
- */
+/** The passwords that a Region's applications get, and the state that records their refusals. */
 interface Passwords {
   /**
-   * Null if the state can't be read or written. A refusal couldn't be recorded then, so only the
-   * `given` passwords are tried.
+   * Null if the state can't be read or written. A refusal couldn't be recorded then, so no password
+   * is tried.
    */
   readonly state: StoredState | null
   readonly served: readonly Login[]
-  readonly given: readonly GivenLogin[]
 }
 
 /** What the logins in one Region share. */
-interface LoginContext extends Passwords {
+interface LoginContext {
   readonly health: RegionHealth
   readonly options: RegionCheckOptions
   readonly sessions: SessionPool
@@ -64,10 +53,10 @@ export async function checkLogins(
   options: RegionCheckOptions,
 ): Promise<boolean | null> {
   const { settings, operator } = health.family
-  const { state, served, given } = passwords
-  const logins = oneForEachSlot(settings, state ? [...given, ...served] : given)
+  const { state, served } = passwords
+  const logins = state ? oneForEachSlot(settings, served) : []
   const sessions = new SessionPool(client, operator)
-  const context = { ...passwords, health, options, sessions, logins }
+  const context = { health, options, sessions, logins }
   const verdicts: (boolean | null)[] = []
   try {
     for (const cluster of await clustersToTry(context)) {
@@ -146,7 +135,8 @@ function withWayPast(
 }
 
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {
-  const { health, sessions, logins } = context
+  const { health, sessions, options, logins } = context
+  const guard = new LoginGuard(health.family, sessions, options.retry ?? false)
   const session = await sessions.get('user', cluster.targets)
   const listings = await readListings(session, cluster.targets)
   health.listings.push(...listings)
@@ -158,19 +148,11 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
     // failed login.
     const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
     if (withMfa) requireRotatable(withMfa, user)
-    const result = await tryPassword(context, cluster, login)
+    const result = await guard.tryPassword(cluster, login)
     const fault = describeMissingOrLocked(listings, user) ?? describeRefusal(cluster, user, result)
-    if (fault !== null) works = false
-    if (!includesLogin(context.served, login)) {
-      const wrong = listings.filter(
-        (listing) =>
-          result.refused.includes(listing.target) || describeMissingOrLocked([listing], user),
-      )
-      const right = listings.filter((listing) => !wrong.includes(listing))
-      health.givenPasswords.push({ user, utility: sessions.client.utility, right, wrong, fault })
-    } else if (fault !== null) {
-      health.findings.add('error', 'LOGIN_REFUSED', fault, repairHints(health))
-    }
+    if (fault === null) continue
+    works = false
+    health.findings.add('error', 'LOGIN_REFUSED', fault, repairHints(health))
   }
   return works
 }
@@ -197,29 +179,6 @@ function repairHints({ family, region, skip, commandLine }: RegionHealth): Hint[
     `To ${purpose}, once you can use ${formatList(skip.regions)} again:`,
     family.commandLine('repair'),
   ]
-}
-
-async function tryPassword(
-  context: LoginContext,
-  cluster: GuardedCluster,
-  login: Login,
-): Promise<LoginResult> {
-  const { health, sessions, options, given, served } = context
-  const { family } = health
-  const typed = typedLogins(given)
-  const guard = new LoginGuard(family, sessions, options.retry ?? false, typed)
-  if (includesLogin(served, login)) return guard.tryPassword(cluster, login)
-
-  // This password came from --current-password and might be an admin's, so it must not get into the
-  // state. The state gets a marker instead, which records that a stored (not typed) password
-  // was refused. A successful login removes the marker.
-  const result = await guard.tryPassword({ ...cluster, state: null }, login)
-  const { state } = cluster
-  if (state === null || needsNewPassphrase(family.settings, state)) return result
-  const marker = refusalMarker(login.user)
-  if (result.works) await clearRefusal(cluster, marker)
-  else if (!includesLogin(typed, login)) await recordRefusal(cluster, marker, result.refused)
-  return result
 }
 
 async function listKeys(

@@ -1,9 +1,7 @@
 import type { Cluster } from '../clusters/cluster.js'
-import type { CommandLine, Message } from '../common/errors.js'
-import type { HsmUserRef } from '../common/hsm-user.js'
+import type { CommandLine } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
-import type { UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import type { TokenKey, UserListing } from '../hsm/hsm-client.js'
@@ -35,7 +33,6 @@ export interface RegionHealth {
    */
   works: boolean | null
   readonly listings: UserListing[]
-  readonly givenPasswords: GivenPasswordResult[]
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
   readonly skip: Skip
@@ -43,7 +40,7 @@ export interface RegionHealth {
   commandLine(command: string, ...flags: string[]): CommandLine
 }
 
-/** Options for checking a Region. By default, the check only tries the applications' passwords. */
+/** Options for checking a Region. */
 export interface RegionCheckOptions {
   /** The Regions and HSMs to leave out. */
   readonly skip?: Skip | undefined
@@ -55,23 +52,6 @@ export interface RegionCheckOptions {
    */
   readonly keys?: boolean | 'if-possible' | undefined
   readonly adminLogin?: boolean | undefined
-}
-
-/**
- * The result of trying a `--current-password` on one cluster. It's only recorded if the password
- * differs from what the applications in that Region get.
- */
-export interface GivenPasswordResult {
-  readonly user: HsmUserRef
-  readonly utility: UtilityName
-  /**
-   * The user listings of the targets that accepted the password (`right`), and of the targets that
-   * refused it, lack the user or have locked the user (`wrong`).
-   */
-  readonly right: readonly UserListing[]
-  readonly wrong: readonly UserListing[]
-  /** The message for the finding, or null if all targets accepted the password. */
-  readonly fault: string | Message | null
 }
 
 /** The keys that a user, such as `CU:app_crypto`, sees on one cluster. */

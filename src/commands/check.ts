@@ -4,7 +4,6 @@ import { readinessOf } from '../check/findings.js'
 import { EXIT } from '../common/errors.js'
 import { BaseCommand } from '../ui/base-command.js'
 import {
-  currentPasswordFlag,
   familiesArg,
   fileFlag,
   formatFlag,
@@ -39,7 +38,6 @@ export default class Check extends BaseCommand {
   static override flags = {
     keys: Flags.boolean({ summary: 'Compare the keys of the clusters; needs CloudHSM CLI' }),
     'admin-login': Flags.boolean({ summary: "Try the admin's password too" }),
-    'current-password': currentPasswordFlag,
     retry: retryFlag,
     'role-name': Flags.string({
       summary: 'Assume this role in the account of each role-arn',
@@ -63,7 +61,6 @@ export default class Check extends BaseCommand {
       retry: flags.retry,
       keys: flags.keys,
       adminLogin: flags['admin-login'],
-      currentPasswords: flags['current-password'],
     })
     const report = { checkedAt: new Date().toISOString(), families }
     await this.writeReport(report, {

@@ -62,10 +62,7 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   const alike = groupBy(all, ({ region, message }) => `${region} ${message.headline}`)
   return {
     checks: [...alike.values()].map(([first]) => first),
-    next: [
-      'No login was tried. To try the password in each Region, run this. If neither lockstep nor a secret has the password yet, add --current-password prompt:',
-      family.commandLine('check'),
-    ],
+    next: ['No login was tried. To try the password in each Region:', family.commandLine('check')],
   }
 }
 

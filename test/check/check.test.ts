@@ -1,15 +1,11 @@
 import { describe, expect, test } from '@jest/globals'
-import {
-  type CheckOptions,
-  checkFamilies,
-  checkFamily,
-  type FamilyCheck,
-} from '../../src/check/check-family.js'
+import { checkFamilies, checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import type { RegionCheckOptions } from '../../src/check/region-health.js'
 import { isoTime } from '../../src/common/clock.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { Families } from '../../src/family/families.js'
-import { type PasswordSource, PROMPT } from '../../src/family/password-source.js'
+import type { PasswordSource } from '../../src/family/password-source.js'
 import type { Member } from '../../src/family/settings.js'
 import { readStatus } from '../../src/regions/status.js'
 import { renderCheck } from '../../src/ui/views/check.js'
@@ -109,49 +105,8 @@ describe('logins', () => {
     expect(world.state(US)?.revision).toBe(revision)
   })
 
-  test('without a secret or a rotation, only --current-password can show that a family is ready', async () => {
-    const world = new World({ secrets: 'none' })
-    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
-    expect((await check(world)).state).toBe('unknown')
-    expect((await check(world, { currentPasswords })).state).toBe('ready')
-  })
-
-  test("a typed password is tried without a state, and doesn't vouch for another served one", async () => {
-    const world = await rotated()
-    world.hsms.setPassword(USER, OTHER)
-    deleteSecret(world, STATE)
-    const result = await checkTyped(world, OTHER)
-    expect(result.regions.map(({ accepted }) => accepted)).toEqual([true, true, true])
-    expect(result.regions.map(({ state }) => state)).not.toContain('ready')
-    expect(works(result)).toEqual([null, null, null])
-  })
-
-  test('a mistyped --current-password is reported, and stays out of the state', async () => {
-    const world = new World()
-    expect(summary(await checkTyped(world, OTHER))).toContain(`error LOGIN_REFUSED ${EU}`)
-    expect(world.state(EU)).toBeNull()
-  })
-
-  test.each<[string, (world: World) => unknown, number]>([
-    ['a rotation has replaced', (world) => world.change('rotate', adopting(world)), 0],
-    ['was changed by hand', (world) => world.hsms.setPassword(USER, OTHER), 1],
-    [
-      'the state has too, but the HSM refuses',
-      async (world) => {
-        await world.change('repair', adopting(world))
-        world.hsms.setPassword(USER, OTHER)
-      },
-      1,
-    ],
-  ])("scheduled checks don't lock a user with a stored password that %s", async (_, outdate, cost) => {
-    const world = new World({ clusters: [SOURCE], secrets: 'none' })
-    await outdate(world)
-    for (let run = 0; run < 6; run++)
-      expect((await check(world, adopting(world))).state).not.toBe('ready')
-    expect(failedLogins(world)).toBe(cost)
-    await checkTyped(world, FIRST_PASSWORD)
-    await check(world, { ...adopting(world), retry: true })
-    expect(failedLogins(world)).toBe(cost + 2)
+  test("without a secret or a rotation, a check can't tell whether a family is ready", async () => {
+    expect((await check(new World({ secrets: 'none' }))).state).toBe('unknown')
   })
 
   test("a Region whose admin is locked or missing works, but isn't ready", async () => {
@@ -485,7 +440,7 @@ test("the metrics report an overdue password, and nothing about a lost Region's 
   expectScreen('check-emf.txt', renderEmf(report))
 })
 
-function check(world: World, options?: CheckOptions): Promise<FamilyCheck> {
+function check(world: World, options?: RegionCheckOptions): Promise<FamilyCheck> {
   return world.run((family) => checkFamily(family, options))
 }
 
@@ -519,14 +474,4 @@ function emptySecret(world: World, Name: string): void {
 function setAdminSource(world: World, adminPassword: PasswordSource): void {
   const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
   world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
-}
-
-function checkTyped(world: World, password: Secret): Promise<FamilyCheck> {
-  world.typed.push(password)
-  return check(world, { currentPasswords: [{ user: null, source: PROMPT }] })
-}
-
-/** Returns a `--current-password` with a stored copy of the first password. */
-function adopting(world: World): Pick<CheckOptions, 'currentPasswords'> {
-  return { currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }] }
 }

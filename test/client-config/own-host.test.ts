@@ -12,7 +12,6 @@ import { expectScreen } from '../helpers/screens.js'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 
 const [A, B] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb']
-const CHECK = 'check --current-password env:APP'
 
 let fleet: RunningFleet
 let environment: { restore(): void }
@@ -32,7 +31,7 @@ describe('with CMU', () => {
   ])('an HSM whose server has %s works, also in a generated config', async (_, keys) => {
     const { source, clone } = await setUp('hsm1.medium')
     await writeCmuConfig({ hostname: source.eniIp }, { hostname: clone.eniIp, ...keys })
-    expect(await run(CHECK)).toMatchObject({ exitCode: 0 })
+    expect(await run('check')).toMatchObject({ exitCode: 0 })
 
     await run('config:generate --out', path('merged.cfg'))
     const { stdout } = await startProgram(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], {
@@ -94,7 +93,7 @@ describe('with CMU', () => {
 
   test.each([
     ['rotate:start --yes', 3],
-    [CHECK, 3],
+    ['check', 3],
     ['doctor', 6],
   ])('%s blames a CMU without -hpswd, and costs no user a failed login', async (command, expected) => {
     const { source } = await setUp('hsm1.medium')
@@ -158,7 +157,7 @@ describe('with CloudHSM CLI', () => {
   test('a host that has no CMU uses CloudHSM CLI for hsm1.medium', async () => {
     await setUpWithMutualTls('hsm1.medium')
     delete process.env['LOCKSTEP_CMU']
-    expect(await run(CHECK)).toMatchObject({ exitCode: 0 })
+    expect(await run('check')).toMatchObject({ exitCode: 0 })
   })
 })
 
@@ -177,7 +176,14 @@ async function setUp(hsmType: string) {
     version: 1,
     behaviour: { ownerCertificateChecked: true },
     families: [{ name: 'payments', users, clusters }],
-    secrets: clusters.map(({ region }) => ({ name: 'state', region })),
+    secrets: clusters.flatMap(({ region }) => [
+      { name: 'state', region },
+      {
+        name: 'app',
+        region,
+        value: JSON.stringify({ username: 'app_crypto', password: 'TEST-old-1' }),
+      },
+    ]),
   })
   const payments = {
     source: `us-east-1/${A}`,
@@ -187,6 +193,7 @@ async function setUp(hsmType: string) {
     'client-config': 'host.cfg',
     'search-regions': ['us-east-1'],
     state: 'secretsmanager:state',
+    secret: 'app',
   }
   await writeFile(path('lockstep.yaml'), JSON.stringify({ version: 2, families: { payments } }))
   await writeFile(path('ca.crt'), clusterCertificate('payments'))
@@ -195,7 +202,6 @@ async function setUp(hsmType: string) {
     ...fleet.env,
     LOCKSTEP_FILE: path('lockstep.yaml'),
     ADMIN: 'TEST-admin-1',
-    APP: 'TEST-old-1',
   })
   const [source, , , clone] = (await fleet.state()).hsms
   if (!source || !clone) throw new Error('the fleet lacks an HSM')
@@ -230,7 +236,7 @@ async function writeCmuConfig(...servers: object[]): Promise<void> {
 /** `check` can't tell, and `doctor` has one problem, which is this host's. */
 async function expectHostFault(file: string): Promise<void> {
   const message = expect.stringContaining(`can't read ${file}`)
-  expect(await run(CHECK)).toMatchObject({ exitCode: 3, stdout: message })
+  expect(await run('check')).toMatchObject({ exitCode: 3, stdout: message })
   const { checks }: Diagnosis = JSON.parse((await run('doctor --json')).stdout)
   expect(checks.filter(({ code }) => code !== null)).toMatchObject([{ region: null, message }])
 }

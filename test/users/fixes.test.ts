@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { appendFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, jest, test } from '@jest/globals'
@@ -14,7 +13,6 @@ const CMU = 'hsm1.medium'
 const CLI = 'hsm2m.medium'
 const HSMS = ['hsm-aaaaaaaaaa2', 'hsm-aaaaaaaaaa3', 'hsm-bbbbbbbbbb2', 'hsm-bbbbbbbbbb3']
 const CLUSTERS = `--cluster ${US}/${A} --cluster ${EU}/${B}`
-const CHECK = 'check --current-password prompt'
 
 const APP = { type: 'CU', name: 'app', password: 'TEST-app-1' }
 const BATCH = { type: 'CU', name: 'batch', password: 'TEST-batch-1' }
@@ -125,61 +123,16 @@ describe('users list', () => {
   })
 })
 
-describe('check --current-password after init', () => {
-  test('a sync fixes the first HSM, and neither it nor a mistyped admin creates a state', async () => {
-    await start(CMU, { 0: [CHANGED] })
-    await lockstep(`init main --user app ${CLUSTERS} --file own.yaml`)
-    const screen = await lockstep(`${CHECK} --file own.yaml`)
-    expectScreen(
-      'check-desynchronized.txt',
-      screen.replaceAll(/\d{4}-[\d-]+( \d\d:\d\d)?/g, 'DATE'),
-    )
+test('a wrong passphrase is asked for again, and after three it is reported once', async () => {
+  await start(CMU, {})
+  await lockstep(`init main --user app ${CLUSTERS}`)
+  await lockstep('repair --current-password prompt')
+  askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
+  expect((await run('check')).exitCode).toBe(0)
+  for (let tries = 0; tries < 3; tries++)
     askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
-    await paste(screen)
-    expect(await wrongHsms()).toEqual([])
-    expect(existsSync(join(fleet.dir, 'main.state'))).toBe(false)
-  })
-
-  test.each<[string, string, Drift]>([
-    ['two users', CMU, { 0: [CHANGED], 1: [CHANGED], 3: [{ ...BATCH, absent: true }] }],
-    ['a password under another ID', CMU, { 2: [{ ...CHANGED, id: 9 }] }],
-    ['a user whom the check itself locks', CMU, { 2: [{ ...CHANGED, failures: 4 }] }],
-    ["one HSM's password", CLI, { 0: [CHANGED] }],
-  ])('its commands fix %s (%s)', async (_, hsmType, drift) => {
-    await start(hsmType, drift)
-    await lockstep(`init main --user app,batch ${CLUSTERS}`)
-    await paste(await lockstep(CHECK))
-    expect(await wrongHsms()).toEqual([])
-    expect(await lockstep(CHECK)).toContain('main is ready')
-  })
-
-  test('the last command fixes an only cluster, which CloudHSM CLI sees refuse as a whole', async () => {
-    await start(CLI, { 0: [CHANGED] })
-    await lockstep(`init main --user app ${CLUSTERS}`)
-    await lockstep(commandsOf(await lockstep(`${CHECK} --skip ${EU}`)).at(-1) ?? '')
-    expect(await wrongHsms()).toEqual([])
-  })
-
-  test('a wrong passphrase is asked for again, and after three it is reported once', async () => {
-    await start(CMU, {})
-    await lockstep(`init main --user app ${CLUSTERS}`)
-    await lockstep('repair --current-password prompt')
-    askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
-    expect((await run('check')).exitCode).toBe(0)
-    for (let tries = 0; tries < 3; tries++)
-      askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
-    const { exitCode, stdout, stderr } = await run('status')
-    expect([exitCode, stdout, stderr.match(/Error/g)?.length]).toEqual([3, '', 1])
-  })
-
-  test('after a typo, the last command only checks again', async () => {
-    await start(CMU, {})
-    await lockstep(`init main --user app ${CLUSTERS}`)
-    askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
-    expect(await lockstep(commandsOf(await lockstep(CHECK)).at(-1) ?? '')).toContain(
-      'main is ready',
-    )
-  })
+  const { exitCode, stdout, stderr } = await run('status')
+  expect([exitCode, stdout, stderr.match(/Error/g)?.length]).toEqual([3, '', 1])
 })
 
 test("users sync takes AWS's user ID and server IDs", async () => {
