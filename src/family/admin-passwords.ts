@@ -4,6 +4,7 @@ import { cached } from '../common/maps.js'
 import type { Login } from '../common/password.js'
 import type { Secret } from '../common/secret.js'
 import { shortenList } from '../common/text.js'
+import type { Target } from '../hsm/target.js'
 import {
   type AdminPasswordFlag,
   type PasswordSource,
@@ -17,6 +18,13 @@ import type { Member } from './settings.js'
  */
 export type AdminCluster = Omit<Member, 'role'>
 
+/** Whether a target has accepted an admin's login. */
+interface AdminAnswer {
+  readonly target: Target
+  readonly login: Login
+  readonly isAccepted: boolean
+}
+
 /**
  * What the families of one command remember together about admins. Sharing it means that the
  * command asks for each password only once, and that only one family tries a wrong password.
@@ -29,6 +37,8 @@ export class AdminMemory {
    * try.
    */
   readonly refused = new Map<ClusterId, Login[]>()
+  /** Every answer to an admin's login. Unlike the fields above, it outlasts a typo. */
+  readonly answers: AdminAnswer[] = []
 }
 
 /**
@@ -72,6 +82,11 @@ export class AdminPasswords {
    */
   refusedOn(clusterId: ClusterId): Login[] {
     return cached(this.memory.refused, clusterId, () => [])
+  }
+
+  /** The answers to the admins' logins during this command. Callers add to this shared list. */
+  get answers(): AdminAnswer[] {
+    return this.memory.answers
   }
 
   /** Reads the password of a cluster's admin. It throws as `readPassword` does. */

@@ -102,7 +102,7 @@ async function listRegion(family: OpenFamily, region: RegionName): Promise<reado
   if (!(clusters instanceof LockstepError)) return clusters
   if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
   throw clusters.withHints(
-    `To list users or generate a config without that Region, add --skip ${region}.`,
+    `To go on without that Region, add --skip ${region}, or for a sync, name the other clusters with --cluster.`,
   )
 }
 

@@ -1,6 +1,6 @@
-import { CommandLine, type Hint } from '../common/errors.js'
+import { CommandLine } from '../common/errors.js'
 import { type HsmUserRef, normalizeUserType } from '../common/hsm-user.js'
-import { shellWord, shortenList } from '../common/text.js'
+import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 
 /**
@@ -31,16 +31,10 @@ interface Capabilities {
   readonly copyTakesApproval: boolean
   /** The names of AWS's commands, for plans and hints. */
   readonly commands: Readonly<Record<'setPassword' | 'copyUser' | 'changeMfa', string>>
-  /**
-   * Returns hints with the utility's commands, for a change that a person must make by hand.
-   * @param purpose the start of the first hint's sentence, such as "To create it"
-   */
-  byHand(
-    action: ManualAction,
-    user: HsmUserRef,
-    targetIds: readonly string[],
-    purpose: string,
-  ): Hint[]
+  /** Completes "Run this …", for a command that must reach only one target. */
+  readonly manualMode: string
+  /** Builds the utility's own command, for a change to one target that a person must make. */
+  manualCommand(action: ManualAction, user: HsmUserRef, targetId: string): CommandLine
 }
 
 /** What a person may have to do to a user with AWS's utility. */
@@ -60,17 +54,15 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
       copyUser: 'syncUser',
       changeMfa: 'changePswd -2fa or registerQuorumPubKey',
     },
-    byHand(action, { type, name }, targetIds, purpose) {
+    manualMode: "in CMU's server mode",
+    manualCommand(action, { type, name }) {
       const who = `${normalizeUserType(type)} ${shellWord(name)}`
       const command = {
         create: `createUser ${who} -hpswd`,
         'change-password': `changePswd ${who} -hpswd`,
         delete: `deleteUser ${who}`,
       }[action]
-      return [
-        `${purpose}, as an admin in CMU's server mode on ${shortenList(targetIds)}:`,
-        new CommandLine(command),
-      ]
+      return new CommandLine(command)
     },
   },
   'cloudhsm-cli': {
@@ -86,12 +78,10 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
       copyUser: 'user replicate',
       changeMfa: 'user change-mfa or user change-quorum',
     },
-    byHand(action, { type, name }, targetIds, purpose) {
+    manualMode: 'in CloudHSM CLI',
+    manualCommand(action, { type, name }, targetId) {
       const who = `--username ${shellWord(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
-      return [
-        `${purpose}, as an admin in CloudHSM CLI:`,
-        ...targetIds.map((id) => new CommandLine(`user ${action} ${who} --cluster-id ${id}`)),
-      ]
+      return new CommandLine(`user ${action} ${who} --cluster-id ${targetId}`)
     },
   },
 }

@@ -69,8 +69,6 @@ function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
     new Message(`syncUser can't copy ${formatUser(row)} to ${formatTarget(target)}`, reason),
-    [
-      'Name other HSMs with --to. Or list the user in lockstep.yaml and rotate it, which works by name.',
-    ],
+    ['Name other HSMs with --to. Where the user exists, "users set-password" works by name.'],
   )
 }

@@ -53,12 +53,12 @@ export function requireAdmin(
       .filter(({ type }) => normalizeUserType(type) === 'CO')
       .map(({ name }) => name)
     throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, [
-      `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}. With "users sync", use --admin.`,
+      `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}. With the "users" commands, use --admin.`,
     ])
   }
   if (isLocked(listing, admin)) {
     throw new LockstepError('ADMIN_REFUSED', `${formatUser(admin)} is locked on ${where}`, [
-      'Another admin must unlock this admin with AWS\'s utility. If you have set second-admin, "rotate admin" can do that.',
+      'Another admin must unlock this admin, with "users unlock --admin". If you have set second-admin, "rotate admin" does that.',
     ])
   }
   const requiredSigners = [

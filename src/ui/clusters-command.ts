@@ -27,7 +27,8 @@ export const searchRegionFlag = regionFlag({
   delimiter: ',',
 })
 
-interface ClusterFlags {
+/** The values of `clusterFlags` and `--file`. */
+export interface ClusterFlags {
   readonly cluster: readonly ClusterRef[] | undefined
   readonly profile: readonly string[] | undefined
   readonly file: string | undefined

@@ -1,21 +1,38 @@
+import pLimit from 'p-limit'
 import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { chooseUtility } from '../client-config/installation.js'
 import { inactiveError, inactiveHsms } from '../clusters/active.js'
 import { type Cluster, formatClusterRef } from '../clusters/cluster.js'
-import { CommandLine, type LockstepError } from '../common/errors.js'
+import {
+  CommandLine,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../common/errors.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
+import type { Secret } from '../common/secret.js'
 import { Skip } from '../common/skip.js'
 import { shellWord } from '../common/text.js'
 import { chooseClusters, type NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
-import type { HsmClient } from '../hsm/hsm-client.js'
+import { type PasswordSource, readPassword, type WhichPassword } from '../family/password-source.js'
+import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.js'
 import { openClient } from '../hsm/open-client.js'
 import { activeTargets, type Target } from '../hsm/target.js'
 import type { Transcript } from '../hsm/transcript.js'
-import type { FixScope } from '../regions/advice/fix-user.js'
+import type { CommandScope } from '../regions/advice/set-password.js'
+
+const UTILITIES_AT_ONCE = 8
 
 /** The clusters that a `users` command works on, with the utility that reaches them. */
-export interface OpenClones extends FixScope {
+export interface OpenClones extends CommandScope {
+  /**
+   * All families of lockstep.yaml, plus the `admins` of each. Any of their states may hold a user's
+   * password.
+   */
+  readonly families: readonly OpenFamily[]
   readonly aws: OpenFamily['aws']
   readonly operator: Operator
   readonly client: HsmClient
@@ -26,6 +43,10 @@ export interface OpenClones extends FixScope {
   readonly targets: readonly Target[]
   /** An error for each HSM that is neither ACTIVE nor skipped. These HSMs aren't in `targets`. */
   readonly inactive: readonly LockstepError[]
+  /** The clusters that are cold, or in a skipped Region. */
+  readonly omitted: readonly ClusterId[]
+  /** Reads a user's password. A secret is looked up in the Region of the first cluster. */
+  readPassword(source: PasswordSource, which: WhichPassword): Promise<Secret>
 }
 
 interface ClonesOptions {
@@ -45,7 +66,7 @@ export async function openClones(
 ): Promise<OpenClones> {
   const { aws, operator } = from
   const family = 'settings' in from ? from : null
-  const { clusters, listed } = await chooseClusters(from, skip)
+  const { clusters, listed, omitted } = await chooseClusters(from, skip)
   const client = family
     ? await family.openClient(clusters)
     : await openClient({
@@ -70,6 +91,13 @@ export async function openClones(
     return new CommandLine('lockstep', command, ...flags, ...refs, ...profiles)
   }
 
+  function read(source: PasswordSource, which: WhichPassword): Promise<Secret> {
+    const [{ region, profile, roleArn }] = clusters
+    if (family) return family.readPassword(source, which, region)
+    const scope = { region, profile: profile ?? undefined, roleArn }
+    return readPassword(source, { ...which, operator, aws, scope })
+  }
+
   return {
     family,
     families,
@@ -82,6 +110,42 @@ export async function openClones(
     targets,
     inactive,
     skip,
+    omitted,
     commandLine,
+    readPassword: read,
   }
+}
+
+/**
+ * Lists the users of every target, without a login. Each target gets its own session, so that a
+ * target that doesn't answer can't keep the others from being listed.
+ * @returns the listings, and the reasons why HSMs are missing from them
+ * @throws {LockstepError} the first error, if no target answers
+ */
+export async function listEachTarget(
+  clones: OpenClones,
+): Promise<{ listings: UserListing[]; errors: LockstepError[] }> {
+  const { client, operator, targets, inactive } = clones
+  const results = await forEachTarget(clones, targets, async (target) => ({
+    target,
+    users: await readUsers(client, target, operator.signal),
+  }))
+  const listings = withoutErrors(results)
+  const errors = [...results.filter((result) => result instanceof LockstepError), ...inactive]
+  if (listings.length === 0 && errors[0]) throw errors[0]
+  return { listings, errors }
+}
+
+/**
+ * Works on several targets at once, and returns the result or the error of each.
+ * @throws {LockstepError} `INTERRUPTED`
+ */
+export async function forEachTarget<T>(
+  { operator }: OpenClones,
+  targets: readonly Target[],
+  work: (target: Target) => Promise<T>,
+): Promise<(T | LockstepError)[]> {
+  const results = await pLimit(UTILITIES_AT_ONCE).map(targets, (target) => orError(work(target)))
+  throwIfInterrupted(operator.signal)
+  return results
 }

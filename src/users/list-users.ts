@@ -1,23 +1,14 @@
-import pLimit from 'p-limit'
 import { serverIdOf } from '../client-config/host-config.js'
-import {
-  type Hint,
-  LockstepError,
-  orError,
-  throwIfInterrupted,
-  withoutErrors,
-} from '../common/errors.js'
-import { formatUser, type HsmUser } from '../common/hsm-user.js'
-import { readUsers, type UserListing } from '../hsm/hsm-client.js'
-import { mayBeLocked, rowsByUser } from '../hsm/listed-users.js'
-import { type HsmLocation, locationOf } from '../hsm/target.js'
-import type { OpenClones } from './clones.js'
-import { suggestForListings } from './differences.js'
-
-/** One run suggests fixes for at most this many users. */
-export const MAX_FIXES = 10
-
-const UTILITIES_AT_ONCE = 8
+import type { Hint, LockstepError } from '../common/errors.js'
+import { formatUser, type HsmUser, isReserved, sameName, sameUser } from '../common/hsm-user.js'
+import { groupBy } from '../common/maps.js'
+import { counted } from '../common/text.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import type { UserListing } from '../hsm/hsm-client.js'
+import { canLogIn, mayBeLocked, rowsByUser } from '../hsm/listed-users.js'
+import { formatTarget, type HsmLocation, locationOf } from '../hsm/target.js'
+import { listEachTarget, type OpenClones } from './clones.js'
+import { stepForUser, verifyStep } from './next-step.js'
 
 /** The users of cloned clusters. No listing shows passwords, so those aren't compared. */
 export interface UserReport {
@@ -34,26 +25,18 @@ export interface UserReport {
   readonly differing: readonly string[]
   /** The reasons why HSMs are missing from `listings`. */
   readonly errors: readonly LockstepError[]
-  /** Hints on how to fix the differences. */
+  /** Sentences about the differences that lockstep leaves alone, and about further steps. */
+  readonly remarks: readonly string[]
+  /** The one next step. */
   readonly next: readonly Hint[]
 }
 
 /**
- * Lists and compares the users, without logging in. Each target gets its own session, so that a
- * target that doesn't answer can't keep the others from being listed.
+ * Lists and compares the users, without logging in.
  * @throws {LockstepError} the first error, if no target answers
  */
 export async function listUsers(clones: OpenClones): Promise<UserReport> {
-  const { client, operator, targets, inactive } = clones
-  const results = await pLimit(UTILITIES_AT_ONCE).map(targets, async (target) => {
-    const users = await orError(readUsers(client, target, operator.signal))
-    return users instanceof LockstepError ? users : { target, users }
-  })
-  throwIfInterrupted(operator.signal)
-  const listings = withoutErrors(results)
-  const errors = [...results.filter((result) => result instanceof LockstepError), ...inactive]
-  if (listings.length === 0 && errors[0]) throw errors[0]
-
+  const { listings, errors } = await listEachTarget(clones)
   const differing = rowsByUser(listings)
     .filter(
       (rows) =>
@@ -62,6 +45,21 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
         listings.some((listing) => mayBeLocked(listing, rows[0])),
     )
     .map(([first]) => first)
+  // A name that has two roles needs only one step.
+  const names = groupBy(differing, ({ name }) => name.toLowerCase())
+  const remarks: string[] = []
+  const fixable: HsmUser[] = []
+  for (const [listed] of names.values()) {
+    const user = commonestRow(listed, listings)
+    const remark = remarkOn(clones, user, listings)
+    if (remark === null) fixable.push(user)
+    else remarks.push(remark)
+  }
+  const [first, ...later] = fixable
+  if (first && later.length > 0)
+    remarks.push(
+      `The step below is for ${first.name}. Afterward, list the users again, for ${counted(later.length, 'more user')}.`,
+    )
   return {
     listings: listings.map(({ target, users }) => ({
       ...locationOf(target),
@@ -70,26 +68,75 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
     })),
     differing: differing.map(formatUser),
     errors,
-    next: await suggestFixes(clones, differing.slice(0, MAX_FIXES), listings),
+    remarks,
+    next: first ? await fixStep(clones, first, listings) : lastStep(clones, listings, errors),
   }
 }
 
-/**
- * Returns the hints for these users, without duplicates. Duplicates occur if a name has two roles,
- * or if a single repair would fix several users.
- */
-async function suggestFixes(
+/** Returns a sentence for a difference that no next step would remove, and otherwise null. */
+function remarkOn({ utility }: OpenClones, user: HsmUser, listings: UserListing[]): string | null {
+  const { name } = user
+  if (isReserved(user)) return `AWS manages ${name}, so leave it as it is.`
+  if (!listings.every((listing) => canLogIn(listing, user))) return null
+  if (findRow(listings, name, (row) => row.userId !== user.userId))
+    return `lockstep can't change the ID of ${name}, and rotates it by name anyway.`
+  if (findRow(listings, name, (row) => Boolean(row.loginFailureCount))) return null
+  return `lockstep can't change the MFA or quorum key of ${name}. Use AWS's ${capabilitiesOf(utility).commands.changeMfa}.`
+}
+
+/** Returns the step for a user who has another role, is missing or locked, or has failed logins. */
+async function fixStep(
   clones: OpenClones,
-  users: readonly HsmUser[],
-  listings: readonly UserListing[],
+  user: HsmUser,
+  listings: UserListing[],
 ): Promise<Hint[]> {
-  const fixes = new Map<string, Hint[]>()
-  for (const user of users) {
-    const hints = await suggestForListings(clones, user, listings)
-    fixes.set(hints.join(), hints)
+  const { name } = user
+  const otherRole = findRow(listings, name, (row) => !sameUser(row, user))?.target
+  if (otherRole) {
+    const { manualMode, manualCommand } = capabilitiesOf(clones.utility)
+    return [
+      `${name} has another role on ${formatTarget(otherRole)}. If that user is wrong and owns no keys, delete it there, as an admin ${manualMode}:`,
+      manualCommand('delete', { name, type: user.type === 'CU' ? 'CO' : 'CU' }, otherRole.id),
+    ]
   }
-  // Put remarks without a command first, so that the output ends with a command.
-  return [...fixes.values()].sort((a, b) => Number(a.length > 1) - Number(b.length > 1)).flat()
+  const right = listings.filter((listing) => canLogIn(listing, user))
+  const wrong = listings.filter((listing) => !right.includes(listing))
+  if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
+  const purpose = `An HSM that counts failed logins of ${name} may have another password. To find out`
+  return verifyStep(clones, user, purpose)
+}
+
+/** Returns the step for listings in which there is nothing to fix. */
+function lastStep(clones: OpenClones, listings: UserListing[], errors: LockstepError[]): Hint[] {
+  const { family, skip, commandLine } = clones
+  if (errors.length > 0)
+    return [
+      'Once every HSM answers, list the users again:',
+      commandLine('users list', ...skip.flags),
+    ]
+  const users = listings[0]?.users.filter((user) => user.type === 'CU' && !isReserved(user)) ?? []
+  const user =
+    users.find((row) => family?.settings.users.some((own) => sameUser(own, row))) ?? users[0]
+  return user ? verifyStep(clones, user, `To try the password of a user, such as ${user.name}`) : []
+}
+
+/**
+ * Returns a row with the role and ID that most targets list for this name. In a tie, the source
+ * wins.
+ */
+function commonestRow(user: HsmUser, listings: readonly UserListing[]): HsmUser {
+  const rows = listings.flatMap(({ users }) => users.filter((row) => sameName(row.name, user.name)))
+  const variants = [...groupBy(rows, ({ type, userId }) => `${type} ${userId}`).values()]
+  return variants.sort((a, b) => b.length - a.length)[0]?.[0] ?? user
+}
+
+/** Finds the first listing in which a row with this name passes the test. */
+function findRow(
+  listings: readonly UserListing[],
+  name: string,
+  test: (row: HsmUser) => boolean,
+): UserListing | undefined {
+  return listings.find(({ users }) => users.some((row) => sameName(row.name, name) && test(row)))
 }
 
 /**

@@ -1,10 +1,12 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
+import { Secret } from '../../src/common/secret.js'
 import type { Signers } from '../../src/hsm/approvals/signers.js'
 import { readStatus } from '../../src/regions/status.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { openClones } from '../../src/users/clones.js'
+import { setPassword } from '../../src/users/set-password.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
@@ -197,6 +199,16 @@ describe('users sync', () => {
     expect((await errorOf(syncToEurope(world))).code).toBe('APPROVAL_NEEDED')
     expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
+})
+
+test('users set-password is signed for each cluster', async () => {
+  const world = new World({ ...SIGNED, hooks: false, secrets: 'none' })
+  const password = new Secret('TEST-other-1')
+  const request = { user: { type: 'CU', name: USER }, password: world.sourceOf(password) } as const
+  await world.run(async (family) =>
+    setPassword(await openClones(family), { ...request, confirm: async () => true }),
+  )
+  expect([tokens(world), world.hsms.accept(USER, password)]).toEqual([3, true])
 })
 
 function tokens(world: World): number {

@@ -13,7 +13,7 @@ const AT_A_TERMINAL = { asksForCurrent: true }
 
 test("the admin's password gets two tries at a prompt, and typos don't block a job", async () => {
   const world = await rotated()
-  world.typed.push(TYPO, TYPO, ADMIN_PASSWORD)
+  world.typed.push(TYPO, new Secret('TEST-mistyped-too'), ADMIN_PASSWORD)
   expect((await errorOf(changeAtPrompt(world))).hints.join()).not.toMatch(/admin-password|retry/)
   expect((await world.change('repair')).outcome).toBe('done')
 })
@@ -109,7 +109,7 @@ test('an empty answer changes the other alternating user, so that plan is shown 
 
 test('that second plan gives the admin no further tries', async () => {
   const world = new World({ alternate: true, secrets: 'empty' })
-  world.typed.push(TYPO, NOTHING, TYPO, TYPO, TYPO)
+  world.typed.push(TYPO, NOTHING, ...[1, 2, 3].map((number) => new Secret(`TEST-typo-${number}`)))
   await errorOf(changeAtPrompt(world, 'rotate', AT_A_TERMINAL))
   expect(world.calls.matching({ user: ADMIN, outcome: 'login-refused' })).toHaveLength(2)
 })

@@ -1,4 +1,4 @@
-import { appendFile } from 'node:fs/promises'
+import { appendFile, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, jest, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
@@ -23,6 +23,7 @@ const USERS = [ADMIN, OFFICER, APP, BATCH]
 const MISSING = { ...APP, absent: true }
 const LOCKED = { ...APP, failures: 5 }
 const CHANGED = { ...APP, password: 'TEST-other-1' }
+const OUTDATED_ADMIN = { ...ADMIN, password: 'TEST-outdated-1' }
 const NO_ADMIN = { ...ADMIN, absent: true }
 
 /** What differs from `USERS` on each of `HSMS`, by its index. */
@@ -30,11 +31,12 @@ type Drift = Record<number, object[]>
 
 let fleet: RunningFleet
 const home = process.cwd()
-jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
+const askYesNo = jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
 const askSecret = jest.spyOn(TerminalOperator.prototype, 'askSecret').mockImplementation(answer)
 
 afterAll(runUtilitiesInProcess())
 afterEach(async () => {
+  jest.clearAllMocks()
   process.chdir(home)
   delete process.env['LOCKSTEP_CMU_CONFIG']
   delete process.env['WRONG']
@@ -47,17 +49,17 @@ describe('users list', () => {
     ['a user that one HSM lacks', CLI, { 3: [MISSING] }],
     ['a user that only the clone has', CLI, { 0: [MISSING], 1: [MISSING] }],
     ['a user and the admin that a clone lacks', CMU, { 2: [MISSING, NO_ADMIN], 3: [MISSING] }],
-    ['a user that one HSM has locked', CMU, { 1: [LOCKED] }],
+    ['a user that every HSM has locked', CMU, { ...HSMS.map(() => [LOCKED]) }],
+    ['a locked admin', CLI, { 3: [{ ...ADMIN, failures: 5 }] }],
   ])('without lockstep.yaml, its commands fix %s (%s)', async (_, hsmType, drift) => {
     await start(hsmType, drift)
-    await paste(await lockstep(`users list ${CLUSTERS}`))
+    await follow(`users list ${CLUSTERS}`, 'the same users')
     expect(await wrongHsms()).toEqual([])
-    expect(await lockstep(`users list ${CLUSTERS}`)).toContain('the same users')
   })
 
   test('a missing user is copied from its own cluster, whose password may differ', async () => {
     await start(CMU, { 0: [CHANGED], 1: [MISSING], 3: [MISSING] })
-    await paste(await lockstep(`users list ${CLUSTERS}`))
+    await follow(`users list ${CLUSTERS}`, 'the same users')
     expect(await wrongHsms()).toEqual(HSMS.slice(0, 2))
   })
 
@@ -76,23 +78,24 @@ describe('users list', () => {
     expect(await wrongHsms()).toEqual([])
   })
 
-  test("its commands fix a locked user that lockstep.yaml doesn't list", async () => {
-    await start(CMU, { 1: [LOCKED] })
-    await lockstep(`init main --user batch ${CLUSTERS}`)
-    const [init = ''] = commandsOf(await lockstep('users list'))
-    await lockstep(init)
-    // Now that the user has its own file, a second init would fail.
-    await paste(await lockstep('users list'))
-    expect(await lockstep('users list')).toContain('the same users')
+  test.each([
+    CMU,
+    CLI,
+  ])('unlocking a user takes two commands and four answers, and leaves no file (%s)', async (hsmType) => {
+    await start(hsmType, { 1: [LOCKED] })
+    const files = await readdir('.')
+    await paste(await lockstep(`users list ${CLUSTERS}`))
+    expect(await wrongHsms()).toEqual([])
+    expect(
+      (await fleet.state()).hsms.flatMap(({ users }) => users).filter(({ locked }) => locked),
+    ).toEqual([])
+    expect(askYesNo).toHaveBeenCalledTimes(1)
+    expect(askSecret.mock.calls.map(([, options]) => options?.twice)).toEqual([true, false])
+    expect(await readdir('.')).toEqual(files)
   })
 
-  test('a user that every HSM has locked gets no tick', async () => {
-    await start(CMU, { ...HSMS.map(() => [LOCKED]) })
-    expect(await lockstep(`users list ${CLUSTERS}`)).toMatch(/! CU:app .*changePswd CU app/s)
-  })
-
-  test('a missing user is to be created by hand if no admin could copy it', async () => {
-    await start(CMU, { 3: [MISSING, { ...ADMIN, failures: 5 }, { ...OFFICER, failures: 5 }] })
+  test('a missing user is to be created by hand if another user has its ID', async () => {
+    await start(CMU, { 3: [MISSING, { ...APP, name: 'other', id: 4 }] })
     expect(await lockstep(`users list ${CLUSTERS}`)).toContain('createUser CU app')
   })
 
@@ -112,7 +115,6 @@ describe('users list', () => {
     ['cloudhsm-cli', CLI],
   ])("what lockstep can't fix gets the commands of %s", async (utility, hsmType) => {
     const clone = [
-      { ...ADMIN, failures: 5 },
       { ...OFFICER, twoFactor: true },
       MISSING,
       { ...APP, type: 'CO', id: 4 },
@@ -120,6 +122,85 @@ describe('users list', () => {
     ]
     await start(hsmType, { 0: [{ ...BATCH, id: 9 }], 2: clone, 3: clone })
     expectScreen(`users-by-hand-${utility}.txt`, await lockstep(`users list ${CLUSTERS}`))
+  })
+})
+
+describe('users verify', () => {
+  test.each<[string, string, Drift]>([
+    ["the first HSM's password", CMU, { 0: [CHANGED] }],
+    ['a password under another ID', CMU, { 2: [{ ...CHANGED, id: 9 }] }],
+    ['a user who is missing on one HSM, and locked on another', CMU, { 1: [MISSING], 2: [LOCKED] }],
+    ["one HSM's password", CLI, { 0: [CHANGED] }],
+  ])('its steps fix %s (%s)', async (_, hsmType, drift) => {
+    await start(hsmType, drift)
+    const verify = `users:verify --user app ${CLUSTERS}`
+    expect((await run(verify)).exitCode).toBe(6)
+    await follow(verify, /(\d) of \1 /)
+    expect(await wrongHsms()).toEqual([])
+  })
+
+  test('after a typo, the last command only verifies again, and no password is shown', async () => {
+    await start(CMU, {})
+    askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
+    const { stdout } = await run(`users:verify --user app --json ${CLUSTERS}`)
+    expect(stdout).not.toContain('TEST-')
+    expect(JSON.parse(stdout).next.at(-1)).toBe(`lockstep users verify --user app ${CLUSTERS}`)
+  })
+
+  test("it couldn't tell if an HSM doesn't answer", async () => {
+    await start(CMU, {})
+    await fleet.fault('unreachable', `--hsm=${HSMS[1]}`)
+    expect((await run(`users:verify --user app ${CLUSTERS}`)).exitCode).toBe(3)
+  })
+})
+
+describe("an admin's password that is outdated on one HSM", () => {
+  const ROTATE = 'rotate:start --current-password prompt'
+
+  test.each([
+    [ROTATE, CMU],
+    [ROTATE, CLI],
+    ['users:unlock --user batch', CMU],
+  ])('%s costs one failed login, and its step repairs the admin (%s)', async (line, hsmType) => {
+    await start(hsmType, { 3: [OUTDATED_ADMIN] })
+    await lockstep(`init main --user app ${CLUSTERS}`)
+    const { stderr } = await run(line)
+    expect(await failedLogins()).toEqual([0, 0, 0, 1])
+    expect(askSecret.mock.calls.filter(([question]) => question.includes('admin'))).toHaveLength(1)
+    await lockstep(onlyCommandOf(stderr))
+    expect(await wrongHsms()).toEqual([])
+    expect((await run(line)).exitCode).toBe(0)
+  })
+
+  test("on the first HSM, the same password isn't tried twice, and the steps repair the admin", async () => {
+    await start(CMU, { 0: [OUTDATED_ADMIN] })
+    const { stderr } = await run(`users:unlock --user batch ${CLUSTERS}`)
+    expect(await failedLogins()).toEqual([1, 0, 0, 0])
+    await paste(await lockstep(onlyCommandOf(stderr)))
+    expect(await wrongHsms()).toEqual([])
+  })
+
+  test('after the step, a stored password needs no --retry, even while a Region is lost', async () => {
+    await start(CMU, { 1: [OUTDATED_ADMIN] })
+    const main = {
+      source: `${US}/${A}`,
+      destinations: [`${EU}/${B}`],
+      users: ['app'],
+      state: 'file:state',
+      'admin-password': `command:echo ${ADMIN.password}`,
+    }
+    await writeFile('lockstep.yaml', JSON.stringify({ version: 2, families: { main } }))
+    await fleet.fault('region-lost', `--region=${EU}`)
+    const repair = `repair --current-password prompt --skip ${EU}`
+    await lockstep(onlyCommandOf((await run(repair)).stderr))
+    await lockstep(repair)
+    expect(await wrongHsms()).toEqual([])
+  })
+
+  test("without another admin, the step is AWS's own command", async () => {
+    await start(CMU, { 1: [OUTDATED_ADMIN, { ...OFFICER, absent: true }] })
+    const { stderr } = await run(`users:unlock --user batch ${CLUSTERS}`)
+    expect(stderr).toContain('\n  changePswd CO admin -hpswd\n')
   })
 })
 
@@ -183,15 +264,33 @@ async function lockstep(line: string): Promise<string> {
   return stdout.trimEnd()
 }
 
-/** Runs all commands of a screen as they are printed. */
+/** Runs the next step of a screen as it's printed. The screen must end with it. */
 async function paste(screen: string): Promise<void> {
-  for (const command of commandsOf(screen)) await lockstep(command)
+  const command = onlyCommandOf(screen)
+  expect(screen.endsWith(command)).toBe(true)
+  await lockstep(command)
 }
 
-/** Returns the commands of a screen, which must end with one. */
-function commandsOf(screen: string): string[] {
-  expect(screen).toMatch(/\n +lockstep .*$/)
-  return screen.match(/(?<=^ +lockstep ).*/gm) ?? []
+/** Runs a command and its next step in turn, until its screen says that all is well. */
+async function follow(line: string, allIsWell: string | RegExp): Promise<void> {
+  for (let steps = 0; steps <= 3; steps++) {
+    const screen = await lockstep(line)
+    if (screen.match(allIsWell)) return
+    await paste(screen)
+  }
+  throw new Error("the steps haven't fixed it")
+}
+
+function onlyCommandOf(screen: string): string {
+  const commands = screen.match(/(?<=^ +lockstep ).*/gm) ?? []
+  expect({ screen, commands }).toMatchObject({ commands: [expect.any(String)] })
+  return commands[0] ?? ''
+}
+
+/** Asks the simulator how many failed logins of the admin each of `HSMS` has counted. */
+async function failedLogins(): Promise<(number | undefined)[]> {
+  const { hsms } = await fleet.state()
+  return hsms.map(({ users }) => users.find(({ name }) => name === ADMIN.name)?.failures)
 }
 
 /** Asks the simulator which HSMs lack one of the passwords of `USERS`. */

@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
-import { renderSyncPlan, renderSyncResult, renderUsers } from '../../src/ui/views/users.js'
+import { renderSyncPlan, renderSyncResult } from '../../src/ui/views/user-change.js'
+import { renderUsers } from '../../src/ui/views/users.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { type SyncRequest, syncUser } from '../../src/users/sync-user.js'
@@ -63,6 +64,7 @@ describe('users sync', () => {
       ...renderSyncPlan(result.plan),
       '',
       ...renderSyncResult(result),
+      ...result.next,
     ])
   })
 

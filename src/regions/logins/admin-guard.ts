@@ -4,7 +4,6 @@ import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { type Operator, rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { MistypedPassword } from '../../common/second-try.js'
-import type { Secret } from '../../common/secret.js'
 import type { OpenFamily } from '../../family/family.js'
 import { asksForPassphrase } from '../../family/settings.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
@@ -28,13 +27,19 @@ import {
   refusalScopeOf,
   refusedError,
 } from './login.js'
+import {
+  type AdminScope,
+  outdatedAdminError,
+  requireOtherPassword,
+  scopeOfRun,
+} from './outdated-admin.js'
 
 /** What an admin's login needs to know about a cluster. The cluster needn't belong to a family. */
 interface AdminLoginCluster extends ClusterWithState {
   readonly targets: readonly Target[]
 }
 
-/** The context of a login. `family` is null if `users sync` runs without a family. */
+/** The context of a login. `family` is null if a `users` command runs without a family. */
 interface LoginScope {
   readonly family: OpenFamily | null
   readonly operator: Operator
@@ -83,11 +88,7 @@ export class AdminGuard {
     const adminState = await readAdminState(family, cluster)
     if (adminState === null) {
       this.requireAllowed(cluster)
-      const password = await family.adminPasswords.read(cluster)
-      const isTyped = family.adminPasswords.isTyped(cluster)
-      const loginScope = { family, operator: family.operator }
-      await sendAdminLogins(loginScope, session, cluster, { targets, password, isTyped })
-      return { user: cluster.admin, password }
+      return sendAdminLogins(scopeOfRun(family, cluster), session, cluster, targets)
     }
 
     const listings = await readListings(session, targets)
@@ -148,30 +149,34 @@ export class AdminGuard {
 }
 
 /**
- * Logs a cluster's admin in on these targets. If a stored password is refused, the state records
+ * Logs a cluster's admin in on these targets, and stops at the first refusal. If a stored password
+ * is refused, the state records
  * the refusal until all targets of the cluster accept the admin. The refusal of a typed password
  * isn't recorded, because a typo must not block other runs.
  * @throws {LockstepError} `ADMIN_REFUSED`
  */
 export async function sendAdminLogins(
-  loginScope: LoginScope,
+  scope: AdminScope,
   session: HsmSession,
   cluster: AdminLoginCluster,
-  {
-    targets,
-    password,
-    isTyped,
-  }: { targets: readonly Target[]; password: Secret; isTyped: boolean },
-): Promise<void> {
-  const { family, operator } = loginScope
-  const login = { user: cluster.admin, password }
-  const refusing = await logInEach(operator, session, targets, login)
-  if (refusing) {
-    family?.adminPasswords.refusedOn(cluster.clusterId).push(login)
-    if (!isTyped) await recordAdminLogin(family, cluster, refusing)
-    throw adminRefusedError(loginScope, cluster, isTyped, refusedError(refusing, login).text)
+  targets: readonly Target[],
+): Promise<Login> {
+  const { family, operator, adminPasswords } = scope
+  const login = { user: cluster.admin, password: await adminPasswords.read(cluster) }
+  const isTyped = adminPasswords.isTyped(cluster)
+  if (isTyped) requireOtherPassword(scope, targets, login)
+  for (const target of targets) {
+    const isAccepted = await logIn(operator, session, target, login)
+    adminPasswords.answers.push({ target, login, isAccepted })
+    if (isAccepted) continue
+    adminPasswords.refusedOn(cluster.clusterId).push(login)
+    if (!isTyped) await recordAdminLogin(family, cluster, target)
+    const { text } = refusedError(target, login)
+    const outdated = await outdatedAdminError(scope, session, { target, targets, login, text })
+    throw outdated ?? adminRefusedError(scope, cluster, isTyped, text)
   }
   if (targets.length === cluster.targets.length) await recordAdminLogin(family, cluster, null)
+  return login
 }
 
 /**
@@ -230,10 +235,13 @@ export function adminRefusedError(
     cluster.state ? `${warning} lockstep won't try the stored password again by itself.` : warning,
     ...rerunHints(operator, 'To type the password instead', `--admin-password ${scope}prompt`),
   ]
-  if (family) {
-    const retry =
-      operator.rerun?.('--retry') ?? family.commandLine('check', '--admin-login --retry')
-    hints.push('After you have corrected the stored password, try it once more:', retry)
+  const retry = operator.rerun?.('--retry')
+  // The `users` commands have no --retry, and a typed password that works clears the refusal.
+  if (family && retry !== null) {
+    hints.push(
+      'After you have corrected the stored password, try it once more:',
+      retry ?? family.commandLine('check', '--admin-login --retry'),
+    )
   }
   return new LockstepError('ADMIN_REFUSED', message, hints)
 }
@@ -263,7 +271,7 @@ function noAdminError(family: OpenFamily, cluster: AdminLoginCluster): LockstepE
  * failed logins together could lock the admin.
  * @param refusing the target that has refused, or null if the whole cluster has accepted the admin
  */
-async function recordAdminLogin(
+export async function recordAdminLogin(
   family: OpenFamily | null,
   cluster: AdminLoginCluster,
   refusing: Target | null,

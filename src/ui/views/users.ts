@@ -1,24 +1,34 @@
-// The screens of `users list` and `users sync`.
+// The screens of `users list` and `users verify`.
 
-import { hsmIdsOf } from '../../clusters/cluster.js'
-import { distinctHints } from '../../common/errors.js'
+import { distinctHints, type LockstepError } from '../../common/errors.js'
 import { canonicalUser, findUser, formatUser, type HsmUser } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { counted, shortenList } from '../../common/text.js'
 import { rowsByUser } from '../../hsm/listed-users.js'
-import { isCluster, type Target } from '../../hsm/target.js'
-import { MAX_FIXES, type UserReport } from '../../users/list-users.js'
-import { type SyncPlan, type SyncResult, writtenTargets } from '../../users/sync-user.js'
+import { hasSeveralHsms, isCluster } from '../../hsm/target.js'
+import type { UserReport } from '../../users/list-users.js'
+import { isWrong, type LoginOutcome, type Verification } from '../../users/verify-user.js'
 import { indented, type Line, marked } from '../lines.js'
-import { joinText, marks, paint, type Text } from '../style.js'
+import { joinText, marks, paint, type Text, type Tone } from '../style.js'
 import { columns, type Row, renderTable } from '../table.js'
+
+/** The most users for which a listing names the HSMs that disagree. */
+const MAX_DETAILS = 10
+
+const OUTCOMES: Record<LoginOutcome, Text> = {
+  accepted: 'accepted',
+  refused: paint('failed', 'refused'),
+  locked: paint('failed', 'locked'),
+  missing: paint('failed', 'missing'),
+  'no-answer': paint('unknown', 'no answer'),
+}
 
 type Listings = UserReport['listings']
 
 /**
  * Renders a row for each user and a column for each cluster. HSMs that disagree are named below.
  */
-export function renderUsers({ listings, differing, errors, next }: UserReport): Line[] {
+export function renderUsers({ listings, differing, errors, remarks, next }: UserReport): Line[] {
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
   const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
@@ -31,7 +41,7 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
   ])
   const details = users
     .filter((user) => differs.has(formatUser(user)))
-    .slice(0, MAX_FIXES)
+    .slice(0, MAX_DETAILS)
     .flatMap((user) => clusters.flatMap((cluster) => variantRows(cluster, user)))
   return [
     paint(
@@ -48,71 +58,41 @@ export function renderUsers({ listings, differing, errors, next }: UserReport): 
     '',
     ...renderTable(['  USER', ...titles], rows),
     '',
+    ...renderErrors(errors, 'Not listed'),
+    verdictOn(differing, errors.length === 0),
+    ...columns(details),
+    ...remarks,
+    ...next,
+  ]
+}
+
+/** Renders a line for each target that `users verify` has tried, and the next step. */
+export function renderVerification({ user, logins, refusals, errors, next }: Verification): Line[] {
+  const accepting = logins.filter(({ outcome }) => outcome === 'accepted')
+  const clusters = logins.filter(({ target }) => isCluster(target))
+  const total = counted(logins.length, clusters.length > 0 ? 'cluster' : 'HSM')
+  let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
+  if (logins.some(isWrong)) tone = 'failed'
+  const words = refusals.flatMap(({ text }) => text.details)
+  const caveat =
+    "CloudHSM CLI logs in to a whole cluster, so its answer may not speak for each of the cluster's HSMs."
+  return [
+    marked(tone, `${accepting.length} of ${total} accepted the password of ${user}`),
+    ...columns(logins.map(({ target, outcome }) => [target.region, target.id, OUTCOMES[outcome]])),
+    ...new Map(words.map((line) => [String(line), line])).values(),
+    ...renderErrors(errors, 'Not verified'),
+    ...(clusters.some(({ target }) => hasSeveralHsms(target)) ? [caveat] : []),
+    ...next,
+  ]
+}
+
+function renderErrors(errors: readonly LockstepError[], label: string): Line[] {
+  return [
     ...errors.flatMap(({ text }) => [
-      marked('failed', `Not listed: ${text.headline}`),
+      marked('failed', `${label}: ${text.headline}`),
       ...indented(text.details),
     ]),
     ...distinctHints(errors),
-    verdictOn(differing, errors.length === 0),
-    ...columns(details),
-    ...next,
-  ]
-}
-
-/** Renders what a sync will do to each HSM. */
-export function renderSyncPlan(plan: SyncPlan): Line[] {
-  const { command, user, from, to, account, simulated, notes } = plan
-  const hasServerIds = Object.values(plan.serverIds).some((serverId) => serverId !== null)
-  const actions = {
-    create: 'create',
-    overwrite: paint('warning', isCluster(from) ? 'create if missing; may overwrite' : 'overwrite'),
-    keep: 'has the user already',
-  }
-  const hsms = hsmIdsOf(writtenTargets(to))
-  const overwrites = to.some(({ action }) => action === 'overwrite')
-  const warnings = overwrites
-    ? ["The password that is overwritten is lost, and you can't roll back.", ...notes]
-    : notes
-  return [
-    paint(
-      'heading',
-      `Copy ${formatUser(user)}, with its password, to ${counted(hsms.length, 'HSM')}`,
-    ),
-    ...columns([
-      ...hsmRows(plan, from, 'source'),
-      ...to.flatMap(({ target, action }) => hsmRows(plan, target, actions[action])),
-    ]),
-    '',
-    ...columns([
-      ['Command', command],
-      ...(hasServerIds ? [['Server IDs', `as in ${plan.clientConfig}`]] : []),
-      ['At the source', describeUser(user)],
-      [
-        'Account',
-        joinText([...(simulated ? [paint('warning', 'SIMULATOR')] : []), account ?? 'not known']),
-      ],
-      ...warnings.map((note) => [paint('warning', 'Note'), note]),
-    ]),
-  ]
-}
-
-/**
- * Renders the result of a sync for each HSM. For an existing user it says only "success reported",
- * because the user is listed the same whether or not its password was copied.
- */
-export function renderSyncResult({ plan, sent, error, next }: SyncResult): Line[] {
-  const rows = plan.to.flatMap(({ target, action }) => {
-    if (sent[target.id] === undefined) return hsmRows(plan, target, 'not sent')
-    if (sent[target.id] === 'unknown')
-      return hsmRows(plan, target, paint('unknown', 'password not known'))
-    return hsmRows(plan, target, action === 'create' ? 'created' : 'success reported')
-  })
-  return [
-    error === null
-      ? marked('ok', `${plan.command} reported success for ${formatUser(plan.user)}`)
-      : marked('failed', `${formatUser(plan.user)} wasn't copied to every HSM`),
-    ...columns(rows),
-    ...next,
   ]
 }
 
@@ -124,11 +104,7 @@ function verdictOn({ length }: readonly string[], isComplete: boolean): Line {
       'ok',
       'These HSMs list the same users. Their passwords may still differ: only a login can tell.',
     )
-  const verdict = `Found ${counted(length, 'missing, locked or differing user')}.`
-  return marked(
-    'warning',
-    length > MAX_FIXES ? `${verdict} Fix these ${MAX_FIXES}, and list again.` : verdict,
-  )
+  return marked('warning', `Found ${counted(length, 'missing, locked or differing user')}.`)
 }
 
 /** Returns the table cell of each user of a cluster, keyed by `canonicalUser`. */
@@ -163,7 +139,7 @@ function variantRows(cluster: Listings, user: HsmUser): Row[] {
  * Describes a user for a table cell. CloudHSM CLI merges a cluster's HSMs into one row, so its rows
  * can say that an attribute is inconsistent, but not on which HSMs.
  */
-function describeUser(row: HsmUser | undefined): Text {
+export function describeUser(row: HsmUser | undefined): Text {
   if (row === undefined) return paint('failed', 'missing')
   const words: Text[] = row.inconsistent.map((attribute) =>
     paint(
@@ -184,11 +160,7 @@ function hsmNames(listings: Listings): string[] {
   return listings.flatMap(({ hsmIds, serverId }) => hsmIds.map((id) => nameHsm(id, serverId)))
 }
 
-function hsmRows({ serverIds }: SyncPlan, target: Target, text: Text): Row[] {
-  const { id, region, clusterId, hsms } = target
-  return hsms.map(({ hsmId }) => [region, clusterId, nameHsm(hsmId, serverIds[id]), text])
-}
-
-function nameHsm(hsmId: string, serverId: number | null = null): string {
+/** Adds an HSM's server ID to its name, if it has one. */
+export function nameHsm(hsmId: string, serverId: number | null = null): string {
   return serverId === null ? hsmId : `${hsmId} (server ${serverId})`
 }

@@ -1,12 +1,10 @@
-// Resolves the `--from`, `--to` and `--user` flags of `users sync` to targets and a user.
+// Resolves the `--from`, `--to` and `--user` flags of the `users` commands to targets and a user.
 
 import { LOCATIONS } from '../client-config/installation.js'
-import { requireActive } from '../clusters/active.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.js'
 import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { looksLikeLocation } from '../common/ids.js'
-import { Skip } from '../common/skip.js'
 import { shortenList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { UserListing } from '../hsm/hsm-client.js'
@@ -19,15 +17,11 @@ const FROM_HINT = '--from must name a place that has the user, and --to one that
 /**
  * Returns the targets that a value of `--from` or `--to` names. The value is a Region or a cluster.
  * With CMU, it can also be an HSM or a server ID.
- * @throws {LockstepError} `USAGE` if no target matches, `CLUSTER_UNUSABLE` if a write could miss an
- *   HSM
+ * @throws {LockstepError} `USAGE` if no target matches
  */
 export function findTargets(clones: OpenClones, name: string): Target[] {
-  const { utility, clusters, targets } = clones
+  const { utility, targets } = clones
   const { title, target, hasServerIds } = capabilitiesOf(utility)
-  const waitHint = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
-  for (const cluster of clusters) requireActive(cluster, Skip.NOTHING, waitHint)
-
   if (hasServerIds && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
   const wanted = parseClusterRef(name)?.clusterId ?? name
   const found = targets.filter(
@@ -37,17 +31,14 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
   )
   if (found.length > 0) return found
   const shown = looksLikeLocation(name) ? name : 'that place'
-  const hints: Hint[] = [
-    `In --from and --to, name one of these: ${shortenList(targets.map(({ id }) => id))}`,
-  ]
+  const hints: Hint[] = [`Name one of these: ${shortenList(targets.map(({ id }) => id))}`]
   if (target === 'HSM')
     hints.push(
       "To see each HSM's ID and address:",
       new CommandLine('lockstep clusters list --verbose'),
     )
-  else
-    hints.unshift(`${title} replicates between whole clusters, and has no server IDs or user IDs.`)
-  throw new LockstepError('USAGE', `can't copy from or to ${shown}`, hints)
+  else hints.unshift(`${title} works on whole clusters, and has no server IDs or user IDs.`)
+  throw new LockstepError('USAGE', `can't find ${shown} among these ${target}s`, hints)
 }
 
 /**
@@ -77,6 +68,16 @@ function findServer({ utility, host, targets, commandLine }: OpenClones, serverI
 }
 
 /**
+ * Returns the first row that these targets have for a user.
+ * @throws {LockstepError} `USER_NOT_FOUND`
+ */
+export function requireUser(listings: readonly UserListing[], user: HsmUserRef): HsmUser {
+  const [row] = listings.flatMap(({ users }) => findUser(users, user) ?? [])
+  if (row !== undefined) return row
+  throw notFound(listings, user)
+}
+
+/**
  * Returns the first of these targets that has the user, with the user's row there.
  * @throws {LockstepError} `USER_NOT_FOUND`, `USER_NOT_ROTATABLE`
  */
@@ -95,8 +96,8 @@ export function findOrigin(
       ['Copy the user from another cluster.'],
     )
   }
-  const searched = shortenList(targetIdsOf(listings))
   if (typeof user === 'number') {
+    const searched = shortenList(targetIdsOf(listings))
     const hasIds = listings[0]?.users.some(({ userId }) => userId !== null)
     const names = listings[0]?.users.map(({ name, userId }) =>
       userId === null ? name : `${name} (ID ${userId})`,
@@ -106,8 +107,13 @@ export function findOrigin(
       `The users there are ${shortenList(names ?? [], ', ', 20)}.`,
     ])
   }
-  throw new LockstepError('USER_NOT_FOUND', `found no user ${formatUser(user)} on ${searched}`, [
-    ...similarUsers(user, listings[0]?.users ?? []),
-    FROM_HINT,
-  ])
+  throw notFound(listings, user).withHints(FROM_HINT)
+}
+
+function notFound(listings: readonly UserListing[], user: HsmUserRef): LockstepError {
+  return new LockstepError(
+    'USER_NOT_FOUND',
+    `found no user ${formatUser(user)} on ${shortenList(targetIdsOf(listings))}`,
+    similarUsers(user, listings[0]?.users ?? []),
+  )
 }

@@ -1,17 +1,22 @@
-import { LockstepError } from '../common/errors.js'
-import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { type Hint, LockstepError, orError } from '../common/errors.js'
+import { formatUser, type HsmUserRef, isReserved, sameName, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
+import { rerunHints } from '../common/operator.js'
 import { shortenList } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import { adminOf, type OpenFamily } from '../family/family.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
-import type { HsmSession } from '../hsm/hsm-client.js'
+import type { RequiredSigners } from '../hsm/approvals/signers.js'
+import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
+import { describeMissingOrLocked, lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import type { Target } from '../hsm/target.js'
+import { adminFlags } from '../regions/advice/set-password.js'
 import {
   AdminGuard,
   adminRefusedError,
   isAdminRefused,
+  recordAdminLogin,
   sendAdminLogins,
 } from '../regions/logins/admin-guard.js'
 import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
@@ -21,7 +26,7 @@ import { unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { OpenClones } from './clones.js'
 
-/** The flags of `users sync` that override the admin of lockstep.yaml, or the admin's password. */
+/** The flags of the `users` commands that override the admin of lockstep.yaml, or the admin's password. */
 export interface AdminOptions {
   /** Defaults to the family's admin or, without a family, to the user named `admin`. */
   readonly admin?: HsmUserRef | undefined
@@ -33,10 +38,10 @@ export interface AdminOptions {
 }
 
 /**
- * Logs in as the admin on each cluster of one `users sync`. If the clusters belong to a family, a
+ * Logs in as the admin on each cluster of one `users` command. If the clusters belong to a family, a
  * refused login is recorded in its state. The methods throw `LockstepError`.
  */
-export class SyncAdmins {
+export class ActingAdmins {
   readonly #passwords: AdminPasswords
   readonly #states = new Map<RegionName, StoredState>()
 
@@ -70,6 +75,39 @@ export class SyncAdmins {
     const adminPassword = member?.admin.name === admin.name ? member.adminPassword : PROMPT
     const identity = { profile: listed?.profile ?? undefined, roleArn: listed?.roleArn }
     return { clusterId, region, ...identity, admin, adminPassword }
+  }
+
+  /** @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin */
+  requireOrdinaryUser(user: HsmUserRef, listings: readonly UserListing[]): void {
+    if (isReserved(user))
+      throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${formatUser(user)}`)
+    if (!listings.some(({ target }) => sameName(this.clusterOf(target).admin.name, user.name)))
+      return
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${formatUser(user)} is the acting admin, and can't be changed by itself`,
+      this.#otherAdminStep(user, listings) ?? ['Name another admin with --admin.'],
+    )
+  }
+
+  /**
+   * Checks that the admin can change a user on the target of `listing`, and returns who must sign.
+   * @param all the listings of all targets on which the admin must log in
+   */
+  requireAdmin(
+    listing: UserListing,
+    quorum: number,
+    user: HsmUserRef,
+    all: readonly UserListing[],
+  ): RequiredSigners[] {
+    const { admin } = this.clusterOf(listing.target)
+    const fault = describeMissingOrLocked([listing], admin)
+    const step = fault && this.#otherAdminStep(user, all)
+    if (fault && step) {
+      const code = lacksUser(listing.users, admin) ? 'USER_NOT_FOUND' : 'ADMIN_REFUSED'
+      throw new LockstepError(code, fault, step)
+    }
+    return requireAdmin(listing, admin, quorum, this.clones.family?.settings.signers)
   }
 
   /**
@@ -113,11 +151,35 @@ export class SyncAdmins {
       if (this.#withAdminState) {
         await new AdminGuard(this.#withAdminState, false).logIn(session, cluster, targets)
       } else {
-        const password = await this.#passwords.read(cluster)
-        const isTyped = this.#passwords.isTyped(cluster)
-        await sendAdminLogins(this.clones, session, cluster, { targets, password, isTyped })
+        const scope = { ...this.clones, adminPasswords: this.#passwords }
+        await sendAdminLogins(scope, session, cluster, targets)
       }
     }
+  }
+
+  /** Lets a person type the admins' passwords again, after a typo. */
+  forgetPasswords(): void {
+    this.#passwords.forget()
+    this.clones.family?.adminPasswords.forget()
+  }
+
+  /**
+   * If this user is an admin whose password was just set and verified on a target, lets other
+   * commands try that admin's stored password again. If the state can't be written, they still
+   * ask for `--retry`.
+   */
+  async forgetRefusalOf(user: HsmUserRef, target: Target): Promise<void> {
+    if (user.type === 'CU') return
+    const cluster = { ...this.#withState(target), admin: user }
+    await orError(recordAdminLogin(this.clones.family, cluster, null))
+  }
+
+  /** Returns this command with an admin who can act, or null if there is none, or one was named. */
+  #otherAdminStep(user: HsmUserRef, listings: readonly UserListing[]): Hint[] | null {
+    const { family, operator } = this.clones
+    const [flag] = adminFlags(family, user, listings) ?? []
+    if (flag === undefined || this.options.admin) return null
+    return rerunHints(operator, 'To log in as another admin', flag)
   }
 
   /**

@@ -1,0 +1,41 @@
+import { PROMPT } from '../../family/password-source.js'
+import { clusterFlags } from '../../ui/clusters-command.js'
+import { familyArg, fileFlag, skipFlag, transcriptFlag } from '../../ui/flags.js'
+import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../ui/users-command.js'
+import { renderPasswordPlan, renderPasswordResult } from '../../ui/views/user-change.js'
+import { setPassword } from '../../users/set-password.js'
+
+const VIEWS = {
+  question: 'Set the password?',
+  plan: renderPasswordPlan,
+  result: renderPasswordResult,
+}
+
+export default class UsersSetPassword extends UsersCommand {
+  static override summary = "Set a user's password on every HSM, which also unlocks the user."
+  static override description =
+    "It runs changePswd or user change-password as an admin, and verifies each write by a login. To only unlock a user, give the password that its applications use. It creates no user, stores no password, and needs no lockstep.yaml. If lockstep rotates the user's password, use lockstep repair instead."
+  static override examples = [
+    'lockstep users set-password --user app_batch',
+    'lockstep users set-password --user CO:admin --to eu-west-1 --admin second_officer',
+  ]
+  static override args = { family: familyArg }
+  static override flags = {
+    ...clusterFlags,
+    user: userFlag({ summary: 'Change this user; CO:NAME for an admin', required: true }),
+    password: passwordFlag(),
+    ...userChangeFlags,
+    skip: skipFlag,
+    file: fileFlag,
+    transcript: transcriptFlag,
+  }
+
+  async run(): Promise<object> {
+    const { args, flags } = await this.parse(UsersSetPassword)
+    const { user, password = PROMPT, to, admin, 'admin-password': adminPasswords } = flags
+    const clones = await this.openClones(args.family, flags, { changesUser: true })
+    return this.changeUser(flags, VIEWS, (confirm) =>
+      setPassword(clones, { user, password, to, admin, adminPasswords, confirm }),
+    )
+  }
+}

@@ -1,0 +1,36 @@
+import { EXIT } from '../../common/errors.js'
+import { PROMPT } from '../../family/password-source.js'
+import { clusterFlags } from '../../ui/clusters-command.js'
+import { familyArg, fileFlag, skipFlag, transcriptFlag } from '../../ui/flags.js'
+import { passwordFlag, UsersCommand, userFlag } from '../../ui/users-command.js'
+import { renderVerification } from '../../ui/views/users.js'
+import { isWrong, type Verification, verifyUser } from '../../users/verify-user.js'
+
+export default class UsersVerify extends UsersCommand {
+  static override summary = "Try a user's password on every HSM, and show which ones accept it."
+  static override description =
+    "It logs in once on each HSM, or with CloudHSM CLI on each cluster, so a wrong password costs one failed login there. It needs no admin and no lockstep.yaml. It exits with 0 if all accept the password, with 6 if one doesn't, and with 3 if it couldn't tell."
+  static override examples = [
+    'lockstep users verify --user app_crypto',
+    'lockstep users verify payments --user CO:admin --password file:admin-password',
+  ]
+  static override args = { family: familyArg }
+  static override flags = {
+    ...clusterFlags,
+    user: userFlag({ summary: 'Log in as this user; CO:NAME for an admin', required: true }),
+    password: passwordFlag(),
+    skip: skipFlag,
+    file: fileFlag,
+    transcript: transcriptFlag,
+  }
+
+  async run(): Promise<Verification> {
+    const { args, flags } = await this.parse(UsersVerify)
+    const { user, password = PROMPT } = flags
+    const result = await verifyUser(await this.openClones(args.family, flags), { user, password })
+    this.print(...renderVerification(result))
+    if (result.logins.some(isWrong)) process.exitCode = EXIT.doneWithIssues
+    else if (result.errors.length > 0) process.exitCode = EXIT.nothingChanged
+    return result
+  }
+}

@@ -1,0 +1,112 @@
+// Tells an admin's password that is outdated on some HSMs from a typo. Asking again would only cost
+// another failed login, so these errors aren't `MistypedPassword`s.
+
+import { chooseUtility } from '../../client-config/installation.js'
+import { hsmIdsOf } from '../../clusters/cluster.js'
+import { LockstepError, Message, orError } from '../../common/errors.js'
+import { formatUser } from '../../common/hsm-user.js'
+import type { Operator } from '../../common/operator.js'
+import type { Login } from '../../common/password.js'
+import { Skip } from '../../common/skip.js'
+import { shortenList } from '../../common/text.js'
+import type { AdminPasswords } from '../../family/admin-passwords.js'
+import type { OpenFamily } from '../../family/family.js'
+import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
+import { targetIdsOf } from '../../hsm/listed-users.js'
+import { formatTarget, type Target } from '../../hsm/target.js'
+import { type CommandScope, setPasswordStep, userFlag } from '../advice/set-password.js'
+import { includesLogin } from '../slots.js'
+
+/** What an admin's login needs to know about its command. */
+export interface AdminScope extends CommandScope {
+  readonly operator: Operator
+  readonly adminPasswords: AdminPasswords
+}
+
+/** A login that `target` has just refused. `targets` are all of that cluster that were to be tried. */
+interface Refusal {
+  readonly target: Target
+  readonly targets: readonly Target[]
+  readonly login: Login
+  readonly text: Message
+}
+
+/**
+ * Returns the scope of a family's run, for a login on one cluster. What the run leaves out, the
+ * commands that it suggests must skip: the Regions that it hasn't listed, and that cluster's other
+ * HSMs.
+ */
+export function scopeOfRun(
+  family: OpenFamily,
+  { clusterId, targets }: { clusterId: string; targets: readonly Target[] },
+): AdminScope {
+  const { settings, operator, adminPasswords } = family
+  const seen = family.seenClusters()
+  const regions = new Set(settings.members.map(({ region }) => region))
+  const own = seen.filter((cluster) => cluster.clusterId === clusterId)
+  const skip = new Skip(
+    [...regions].filter((region) => !seen.some((cluster) => cluster.region === region)),
+    hsmIdsOf(own).filter((hsmId) => !hsmIdsOf(targets).includes(hsmId)),
+  )
+  const utility = chooseUtility(settings, own)
+  const commandLine = family.commandLine.bind(family)
+  return { family, operator, adminPasswords, utility, skip, commandLine }
+}
+
+/**
+ * Returns the error that names the repair of this admin, if another target has accepted the same
+ * login during this command. Otherwise it may be a typo, and the result is null.
+ */
+export async function outdatedAdminError(
+  scope: AdminScope,
+  session: HsmSession,
+  { target, targets, login, text }: Refusal,
+): Promise<LockstepError | null> {
+  const [accepting] = answeredWith(scope, login, true).filter(({ id }) => id !== target.id)
+  if (accepting === undefined) return null
+  const message = text.withDetails(
+    `${formatTarget(accepting)} has accepted the same password, so it's no typo.`,
+  )
+  // The cluster's remaining HSMs weren't tried, and may refuse too.
+  const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
+  const [first, ...others] = listed instanceof LockstepError ? [] : listed
+  if (first === undefined) return new LockstepError('ADMIN_REFUSED', message)
+  const where = shortenList(targetIdsOf([first, ...others]))
+  const purpose = `Unless ${login.user.name} has another password there on purpose, replace it on ${where} with the one that was accepted`
+  const step = setPasswordStep(scope, login.user, [first, ...others], purpose)
+  return new LockstepError('ADMIN_REFUSED', message, step)
+}
+
+/**
+ * Checks that a person hasn't typed the same password again that one of these targets has just
+ * refused. That happens if the first target is the one whose password is outdated.
+ * @throws {LockstepError} `ADMIN_REFUSED`
+ */
+export function requireOtherPassword(
+  scope: AdminScope,
+  targets: readonly Target[],
+  login: Login,
+): void {
+  const refusing = answeredWith(scope, login, false).find((target) =>
+    targets.some(({ id }) => id === target.id),
+  )
+  if (refusing === undefined) return
+  throw new LockstepError(
+    'ADMIN_REFUSED',
+    new Message(
+      `${formatTarget(refusing)} has just refused this password of ${formatUser(login.user)}`,
+      "You typed the same password twice, so lockstep didn't try it again.",
+    ),
+    [
+      "To see whether other HSMs accept it, at one failed login on each that doesn't:",
+      scope.commandLine('users verify', userFlag(login.user), ...scope.skip.flags),
+    ],
+  )
+}
+
+/** Returns the targets that have accepted, or that have refused, this login during the command. */
+function answeredWith({ adminPasswords }: AdminScope, login: Login, isAccepted: boolean): Target[] {
+  return adminPasswords.answers
+    .filter((answer) => answer.isAccepted === isAccepted && includesLogin([answer.login], login))
+    .map(({ target }) => target)
+}

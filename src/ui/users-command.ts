@@ -1,0 +1,104 @@
+import { Flags } from '@oclif/core'
+import { EXIT, LockstepError } from '../common/errors.js'
+import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
+import {
+  type AdminPasswordFlag,
+  hideFromChildren,
+  type PasswordSource,
+  parsePasswordSource,
+} from '../family/password-source.js'
+import type { UserPlan, UserResult } from '../users/change-user.js'
+import { type OpenClones, openClones } from '../users/clones.js'
+import { type ClusterFlags, ClustersCommand } from './clusters-command.js'
+import { renderError } from './errors.js'
+import { adminPasswordFlag, dryRunFlag, verboseFlag, yesFlag } from './flags.js'
+import type { Line } from './lines.js'
+
+/** Makes `--user`. */
+export const userFlag = Flags.custom<HsmUserRef>({
+  helpValue: 'NAME',
+  parse: async (text) => parseUser(text),
+})
+
+/** Makes `--password`, which says where the user's password comes from. */
+export const passwordFlag = Flags.custom<PasswordSource>({
+  summary:
+    "Read the user's password from prompt (the default), env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+  helpValue: 'SOURCE',
+  parse: async (text) => hideFromChildren(parsePasswordSource(text)),
+})
+
+/** The flags of the commands that change a user. */
+export const userChangeFlags = {
+  to: Flags.string({
+    summary: 'Change only this Region, cluster, HSM or server ID; by default all',
+    helpValue: 'PLACE',
+    multiple: true,
+    multipleNonGreedy: true,
+    delimiter: ',',
+  }),
+  admin: userFlag({
+    summary: "Log in as this admin; by default the family's, or admin",
+    parse: async (text) => ({ type: 'CO', name: parseUser(text).name }),
+  }),
+  'admin-password': adminPasswordFlag,
+  yes: yesFlag,
+  'dry-run': dryRunFlag,
+  verbose: verboseFlag,
+}
+
+/** How a command that changes a user shows its plan and its result. */
+interface ChangeViews<Plan extends UserPlan> {
+  readonly question: string
+  plan(plan: Plan): Line[]
+  result(result: UserResult<Plan>): Line[]
+}
+
+/** The base class of the `users` commands. */
+export abstract class UsersCommand extends ClustersCommand {
+  /**
+   * Finds the clusters, and opens the families that may manage their users. A mistake in another
+   * family's settings stops only a command that changes a user, since that family's state may have
+   * the user's password.
+   */
+  protected async openClones(
+    name: string | undefined,
+    flags: ClusterFlags & { readonly 'admin-password'?: readonly AdminPasswordFlag[] | undefined },
+    { changesUser } = { changesUser: false },
+  ): Promise<OpenClones> {
+    const from = await this.openClusters(name, flags, { adminPasswords: flags['admin-password'] })
+    const others = this.openOtherFamilies(from, flags.file)
+    const otherFamilies = await (changesUser ? others : others.catch(() => []))
+    return openClones(from, { skip: this.skip, transcript: this.transcript, otherFamilies })
+  }
+
+  /** Runs a change, and shows its plan, its result, its error and last its next step. */
+  protected async changeUser<Plan extends UserPlan>(
+    flags: { readonly yes: boolean; readonly 'dry-run': boolean },
+    views: ChangeViews<Plan>,
+    change: (confirm: (plan: Plan) => Promise<boolean>) => Promise<UserResult<Plan>>,
+  ): Promise<UserResult<Plan> | { plan: Plan }> {
+    const result = await change(async (plan) => {
+      if (flags['dry-run']) return false
+      this.operator.note(...views.plan(plan), '')
+      return flags.yes || this.operator.askYesNo(views.question)
+    })
+    if (flags['dry-run']) {
+      this.print(...views.plan(result.plan))
+      return { plan: result.plan }
+    }
+    if (result.outcome === 'declined') this.cancel()
+    else this.print(...views.result(result))
+    if (result.error !== null) this.operator.note(...renderError(result.error))
+    if (result.outcome === 'partial') process.exitCode = EXIT.doneWithIssues
+    this.print(...result.next)
+    return result
+  }
+}
+
+/** @throws {LockstepError} `USAGE`, without quoting the text, which may be a misplaced password */
+export function parseUser(text: string): HsmUserRef {
+  const user = parseUserRef(text)
+  if (user !== null) return user
+  throw new LockstepError('USAGE', 'expected a user, such as app_crypto or CO:admin')
+}

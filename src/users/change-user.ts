@@ -1,0 +1,182 @@
+// What `users sync` and `users set-password` share: a plan, a question, the admin's login, and then
+// one write after another.
+import { isDeepStrictEqual } from 'node:util'
+import { accountOf } from '../aws/arn.js'
+import { findCaller } from '../aws/aws.js'
+import { serverIdOf } from '../client-config/host-config.js'
+import { type Hint, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
+import { rerunHints } from '../common/operator.js'
+import { withSecondTry } from '../common/second-try.js'
+import type { HsmSession, WriteOptions } from '../hsm/hsm-client.js'
+import { SessionPool } from '../hsm/session-pool.js'
+import { locationOf, type Target, type TargetId } from '../hsm/target.js'
+import { ActingAdmins, type AdminOptions } from './acting-admins.js'
+import type { OpenClones } from './clones.js'
+
+/** What the operator is shown and asked to confirm. */
+export interface UserPlan extends PlanContext {
+  /** AWS's command, such as `syncUser`. */
+  readonly command: string
+  /** The user's row. In a sync, it's that of `from`. */
+  readonly user: HsmUser
+  /** The source of a sync. */
+  readonly from?: Target
+  /** `keep` means that the target gets no write. */
+  readonly to: readonly {
+    readonly target: Target
+    readonly action: 'create' | 'overwrite' | 'keep'
+  }[]
+}
+
+/** The facts of a plan that don't depend on the command. */
+interface PlanContext {
+  /**
+   * Each target's server ID in the host's client config, or null if it has none there.
+   * `clientConfig` is the path of that file.
+   */
+  readonly serverIds: Readonly<Record<TargetId, number | null>>
+  readonly clientConfig: string
+  /** The AWS account of the first target, or null if STS didn't say. */
+  readonly account: string | null
+  readonly simulated: boolean
+  readonly notes: readonly string[]
+}
+
+/**
+ * What is known about each target that a write was sent to:
+ * - `unknown`: the write failed or got no answer, or the login after it was refused
+ * - `confirmed`: the utility reported success, which doesn't prove that the password arrived
+ * - `verified`: the utility reported success, and a login with the password succeeded
+ * - `accepted`: the write was refused because the user is logged in, but that login succeeded
+ */
+type Sent = Record<TargetId, 'unknown' | 'confirmed' | 'verified' | 'accepted'>
+
+/** The result of a change. If an error occurs before the first write, it's thrown instead. */
+export interface UserResult<Plan extends UserPlan = UserPlan> {
+  readonly outcome: 'done' | 'partial' | 'declined'
+  readonly plan: Plan
+  readonly sent: Sent
+  readonly error: LockstepError | null
+  /** The next step, if there is anything to do. */
+  readonly next: readonly Hint[]
+}
+
+/** What every command that changes a user is given. */
+export interface UserRequest<Plan extends UserPlan = UserPlan> extends AdminOptions {
+  /** Shows the plan, and returns whether to carry it out. */
+  confirm(plan: Plan): Promise<boolean>
+}
+
+/** The steps in which one command differs from the other. */
+interface UserChange<Plan extends UserPlan> {
+  /** Plans without a login, and throws at the first obstacle. The session reaches all targets. */
+  plan(sessions: SessionPool, admins: ActingAdmins): Promise<{ plan: Plan; session: HsmSession }>
+  /** Runs once after the plan is confirmed, and returns the function that changes one target. */
+  prepare(plan: Plan): Promise<(write: Write<Plan>) => Promise<void>>
+}
+
+/** One write to one target, on which the admin is logged in. */
+export interface Write<Plan extends UserPlan = UserPlan> {
+  readonly plan: Plan
+  readonly target: Target
+  readonly session: HsmSession
+  readonly admins: ActingAdmins
+  /** For the session's method. They mark the target as `unknown` just before the write is sent. */
+  readonly options: WriteOptions
+  readonly sent: Sent
+}
+
+/**
+ * Plans a change, asks, and changes one target after another. It stops at the first failure.
+ * @throws {LockstepError} only if no HSM has changed
+ */
+export async function changeUser<Plan extends UserPlan>(
+  clones: OpenClones,
+  request: UserRequest<Plan>,
+  change: UserChange<Plan>,
+): Promise<Omit<UserResult<Plan>, 'next'>> {
+  const { client, operator } = clones
+  const sessions = new SessionPool(client, operator)
+  const admins = new ActingAdmins(clones, request)
+  try {
+    const { plan } = await change.plan(sessions, admins)
+    await sessions.close()
+    if (!(await request.confirm(plan))) return { outcome: 'declined', plan, sent: {}, error: null }
+    const write = await change.prepare(plan)
+
+    const session = await withSecondTry(operator, async (typo) => {
+      if (typo) admins.forgetPasswords()
+      // After a typo, the admin may still be logged in on some HSMs.
+      await sessions.close()
+      const targets = [plan.from ?? [], writtenTargets(plan)].flat()
+      for (const target of targets) await admins.readPassword(target)
+      // Plan again, because the confirmation and the password prompts may have taken hours.
+      const now = await change.plan(sessions, admins)
+      requireSamePlan(clones, plan, now.plan)
+      await admins.logIn(now.session, targets)
+      return now.session
+    })
+
+    const sent: Sent = {}
+    for (const target of writtenTargets(plan)) {
+      const options = writeOptions(clones, plan.user, target, sent)
+      const error = await orError(write({ plan, target, session, admins, options, sent }))
+      if (error && Object.keys(sent).length === 0) throw error
+      if (error) return { outcome: 'partial', plan, sent, error }
+    }
+    return { outcome: 'done', plan, sent, error: null }
+  } finally {
+    await sessions.close()
+  }
+}
+
+/** Returns the targets that get a write. */
+export function writtenTargets({ to }: Pick<UserPlan, 'to'>): Target[] {
+  return to.filter(({ action }) => action !== 'keep').map(({ target }) => target)
+}
+
+/** Collects the facts that both plans show, and adds to the command's own notes. */
+export async function planContext(
+  { aws, host, targets, families }: OpenClones,
+  admins: ActingAdmins,
+  first: Target,
+  notes: readonly string[],
+): Promise<PlanContext> {
+  const scope = admins.clusterOf(first)
+  const unchecked =
+    "There is no lockstep.yaml here, so lockstep couldn't check whether it rotates this user. If it does, use lockstep repair instead."
+  return {
+    serverIds: Object.fromEntries(targets.map((target) => [target.id, serverIdOf(host, target)])),
+    clientConfig: host.path,
+    account: accountOf(await findCaller(aws, scope)),
+    simulated: await aws.isSimulated(scope),
+    notes: families.length === 0 ? [...notes, unchecked] : notes,
+  }
+}
+
+function requireSamePlan({ operator }: OpenClones, confirmed: UserPlan, now: UserPlan): void {
+  const [before, after] = [confirmed, now].map(({ user, from, to }) => [
+    [formatUser(user), user.userId],
+    from,
+    to,
+  ])
+  if (isDeepStrictEqual(before, after)) return
+  const hints = rerunHints(operator, 'To see the new plan')
+  throw new LockstepError('IN_USE', 'the users have changed since the plan', hints)
+}
+
+function writeOptions(
+  { operator }: OpenClones,
+  user: HsmUserRef,
+  target: Target,
+  sent: Sent,
+): WriteOptions {
+  return {
+    async beforeSend(command) {
+      throwIfInterrupted(operator.signal)
+      sent[target.id] = 'unknown'
+      operator.report({ type: 'write', command, user: formatUser(user), ...locationOf(target) })
+    },
+  }
+}

@@ -1,0 +1,141 @@
+// A user is *managed* if a family's state or secret has its password. The `users` commands don't
+// change such a user, and take their next step from the family.
+import { type Hint, LockstepError, orError } from '../common/errors.js'
+import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import type { Skip } from '../common/skip.js'
+import type { OpenFamily } from '../family/family.js'
+import type { SyncDestination } from '../hsm/copy-rules.js'
+import type { Target } from '../hsm/target.js'
+import { promptFlag } from '../regions/advice/choose-password.js'
+import {
+  historyOf,
+  type Region,
+  readableRegions,
+  readRegions,
+  readValidState,
+  servedLogins,
+} from '../regions/region.js'
+import { readSecrets } from '../regions/secrets/served-secret.js'
+import { includesLogin, loginsOf } from '../regions/slots.js'
+import { hasUser, isKnown, wantedGeneration } from '../state/history.js'
+import type { OpenClones } from './clones.js'
+
+/** What a `users` command has seen of one user. */
+export interface Seen {
+  readonly user: HsmUserRef
+  /** Whether the user is missing, locked or refused somewhere, or a person wants to change it. */
+  readonly needsFix: boolean
+  /** The login that `users verify` has tried, and whether any target has accepted it. */
+  readonly tried?: { readonly login: Login; readonly isProved: boolean } | undefined
+}
+
+/**
+ * Checks that a write wouldn't replace a password that a family manages. It could undo a rotation,
+ * or give a skipped Region a password that its applications don't have.
+ * @param from the source of a sync
+ * @throws {LockstepError} `USER_NOT_ROTATABLE`, or the error of a state or secret that can't be
+ *   read
+ */
+export async function requireUnmanaged(
+  { families, skip }: OpenClones,
+  user: HsmUserRef,
+  to: readonly SyncDestination[],
+  from?: Target,
+): Promise<void> {
+  for (const family of families) {
+    const holder = await findHolder(family, user, to, from)
+    if (holder === null) continue
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${holder} has the password of ${formatUser(user)}`,
+      await stepOfFamily(family, skip, { user, needsFix: true }),
+    )
+  }
+}
+
+/**
+ * Finds the family that manages a user on any of these targets. A family that lists the user, but
+ * whose state or secret can't be read, counts as managing it.
+ */
+export async function findManager(
+  { families }: OpenClones,
+  user: HsmUserRef,
+  targets: readonly Target[],
+): Promise<OpenFamily | null> {
+  const to = targets.map((target) => ({ target, action: 'overwrite' as const }))
+  for (const family of families) if (await orError(findHolder(family, user, to))) return family
+  return null
+}
+
+/** Returns the next step for a user that this family manages, or none if nothing is to be done. */
+export async function stepOfFamily(family: OpenFamily, skip: Skip, seen: Seen): Promise<Hint[]> {
+  const { user, needsFix, tried } = seen
+  const allRegions = await orError(readRegions(family, skip))
+  const regions = allRegions instanceof LockstepError ? [] : readableRegions(allRegions)
+  if (tried?.isProved && isNewToFamily(family, regions, tried.login)) {
+    return [
+      "lockstep doesn't have this password. If your applications use it, make it the current one, which replaces the password on every HSM and in the secrets:",
+      family.repairCommand(skip, promptFlag(family, user)),
+    ]
+  }
+  if (!needsFix) return []
+  if (tried && !tried.isProved) {
+    return [
+      `Your password may be mistyped or outdated. To try the one that lockstep has for ${user.name}:`,
+      family.commandLine('check', ...skip.flags),
+    ]
+  }
+  if (isStandby(family, regions, user)) {
+    return [
+      `Applications don't use ${user.name} now, so only a rotation unlocks or creates it, which gives it a new password and switches them to it:`,
+      family.commandLine('rotate start', ...skip.flags),
+    ]
+  }
+  return [
+    `To set the current password of ${user.name} on every HSM, which replaces any other, and unlocks or creates the user:`,
+    family.repairCommand(skip),
+  ]
+}
+
+/** Names the state or secret that has a user's password for these targets, or returns null. */
+async function findHolder(
+  family: OpenFamily,
+  user: HsmUserRef,
+  to: readonly SyncDestination[],
+  from?: Target,
+): Promise<string | null> {
+  const { name, users, members, regions } = family.settings
+  const own = to.filter(({ target }) =>
+    members.some(({ clusterId }) => clusterId === target.clusterId),
+  )
+  if (own.length === 0 || !users.some((listed) => sameUser(listed, user))) return null
+
+  for (const region of regions) {
+    const actions = own.filter(({ target }) => target.region === region).map(({ action }) => action)
+    if (actions.length === 0 && region !== from?.region) continue
+    const state = await readValidState(family, region)
+    if (hasUser(state.document, user)) return `the state of ${name}`
+    // Before the first rotation, only a secret says which password applications use.
+    const secrets = actions.includes('overwrite') ? await readSecrets(family, region) : []
+    const serving = secrets.find(({ login }) => login && sameUser(login.user, user))
+    if (serving) return serving.secret.name
+  }
+  return null
+}
+
+/** Tells whether a repair would have to be given this password, and could take it. */
+function isNewToFamily({ settings }: OpenFamily, regions: Region[], login: Login): boolean {
+  if (regions.length === 0 || settings.repairedBy !== 'repair') return false
+  const history = historyOf(regions)
+  if (hasUser(history, login.user)) return !isKnown(history, login)
+  return !regions.some((region) => includesLogin(servedLogins(settings, region), login))
+}
+
+/** Tells whether this is the alternating user that applications aren't using. */
+function isStandby({ settings }: OpenFamily, regions: Region[], user: HsmUserRef): boolean {
+  if (!settings.alternate) return false
+  const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
+  const [active] = [...wanted, ...regions.flatMap((region) => servedLogins(settings, region))]
+  return active !== undefined && !sameUser(active.user, user)
+}

@@ -1,0 +1,100 @@
+// Chooses the one next step of the `users` commands: a sentence, and a command to paste.
+import type { Hint } from '../common/errors.js'
+import { findUser, type HsmUserRef } from '../common/hsm-user.js'
+import { shortenList } from '../common/text.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import { wouldCopyFix } from '../hsm/copy-rules.js'
+import type { UserListing } from '../hsm/hsm-client.js'
+import { lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
+import { formatTarget } from '../hsm/target.js'
+import { adminFlags, setPasswordStep, userFlag } from '../regions/advice/set-password.js'
+import type { OpenClones } from './clones.js'
+import { findManager, type Seen, stepOfFamily } from './managed-users.js'
+
+/** A user, with the targets on which it seems right, and those where it's missing, locked or refused. */
+interface Difference extends Pick<Seen, 'user' | 'tried'> {
+  readonly right: readonly UserListing[]
+  readonly wrong: readonly UserListing[]
+}
+
+/** Returns the step that tries a user's password on every target. */
+export function verifyStep(clones: OpenClones, user: HsmUserRef, purpose: string): Hint[] {
+  return [`${purpose}:`, clones.commandLine('users verify', userFlag(user), ...clones.skip.flags)]
+}
+
+/**
+ * Returns the step for a user: its family's if it has one, or else a sync if that would cure it,
+ * or else `users set-password`. Returns none if nothing is to be done.
+ */
+export async function stepForUser(clones: OpenClones, difference: Difference): Promise<Hint[]> {
+  const { user, tried, right, wrong } = difference
+  const needsFix = wrong.length > 0
+  const targets = (needsFix ? wrong : right).map(({ target }) => target)
+  const family = await findManager(clones, user, targets)
+  if (family) return stepOfFamily(family, clones.skip, { user, needsFix, tried })
+
+  const [first, ...others] = wrong
+  if (first === undefined) return []
+  const sync = syncStep(clones, difference, wrong)
+  if (sync) return sync
+  // `users set-password` creates no user, so the targets that lack the user come first.
+  const lacking = wrong.filter(({ users }) => lacksUser(users, user))
+  if (lacking[0])
+    return syncStep(clones, difference, lacking) ?? createStep(clones, user, lacking[0])
+
+  const where = right.length > 0 ? shortenList(targetIdsOf(wrong)) : 'every HSM'
+  if (wrong.every((listing) => mayBeLocked(listing, user))) {
+    const purpose = `To unlock ${user.name} on ${where}, replace its password there with the one that it should have`
+    return setPasswordStep(clones, user, [first, ...others], purpose, 'users unlock')
+  }
+  const purpose = `If you gave the password that ${user.name} should have, set it on ${where}, which replaces the password there`
+  const set = setPasswordStep(clones, user, [first, ...others], purpose)
+  if (right.length > 0) return set
+  // People paste the last command, so that is the one that replaces nothing.
+  const retry = 'If you may have mistyped it, try again, but about five failed logins lock a user'
+  return [...set, ...verifyStep(clones, user, retry)]
+}
+
+/** Returns the step that copies the user to `wrong`, or null if no sync would cure it there. */
+function syncStep(
+  { family, utility, skip, commandLine }: OpenClones,
+  difference: Difference,
+  wrong: readonly UserListing[],
+): Hint[] | null {
+  const { user, tried } = difference
+  const from = wrong[0] && chooseSource(difference, wrong[0])
+  const row = from && findUser(from.users, user)
+  if (!from || !row) return null
+  // Without a login, a target that has a better source is left to a later step.
+  const to = tried ? wrong : wrong.filter((listing) => chooseSource(difference, listing) === from)
+  const admin = adminFlags(family, user, [from, ...to])
+  if (admin === null || !to.every((listing) => wouldCopyFix(utility, listing, row))) return null
+  const onlyCreates = to.every(({ users }) => lacksUser(users, user))
+  // A sync has no --skip, so a command that has one is better if it can do the job.
+  if (skip.names.length > 0 && !onlyCreates) return null
+
+  const ids = targetIdsOf(to)
+  const sentence = onlyCreates
+    ? `Unless ${user.name} is missing on purpose, copy it to ${shortenList(ids)}:`
+    : `If you gave the password that ${user.name} should have, copy the user to ${shortenList(ids)}, which replaces the password there:`
+  const places = `--from ${from.target.id} --to ${ids}`
+  return [sentence, commandLine('users sync', userFlag(user), places, ...admin)]
+}
+
+/**
+ * Picks the target to copy a user from. Prefers the same cluster, and then an HSM without failed
+ * logins, because another clone or an HSM with failed logins may have a different password.
+ */
+function chooseSource({ user, right }: Difference, to: UserListing): UserListing | undefined {
+  const siblings = right.filter(({ target }) => target.clusterId === to.target.clusterId)
+  const candidates = siblings.length > 0 ? siblings : right
+  return candidates.find(({ users }) => !findUser(users, user)?.loginFailureCount) ?? candidates[0]
+}
+
+function createStep({ utility }: OpenClones, user: HsmUserRef, { target }: UserListing): Hint[] {
+  const { manualMode, manualCommand } = capabilitiesOf(utility)
+  return [
+    `A sync can't copy ${user.name} to ${formatTarget(target)}, so create it there, as an admin ${manualMode}:`,
+    manualCommand('create', user, target.id),
+  ]
+}

@@ -1,0 +1,175 @@
+// The `users set-password` command, also called `users unlock`: writes a password that a person
+// gives, and verifies it by a login.
+import { requireActive } from '../clusters/active.js'
+import { type Hint, LockstepError, Message, Quotation } from '../common/errors.js'
+import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import { shellWord, shortenList } from '../common/text.js'
+import type { PasswordSource } from '../family/password-source.js'
+import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import { type HsmSession, isRefusedAsLoggedIn, readListings } from '../hsm/hsm-client.js'
+import { lacksUser, requireRotatable } from '../hsm/listed-users.js'
+import type { SessionPool } from '../hsm/session-pool.js'
+import { formatTarget } from '../hsm/target.js'
+import { userFlag } from '../regions/advice/set-password.js'
+import type { ActingAdmins } from './acting-admins.js'
+import {
+  changeUser,
+  planContext,
+  type UserPlan,
+  type UserRequest,
+  type UserResult,
+  type Write,
+  writtenTargets,
+} from './change-user.js'
+import type { OpenClones } from './clones.js'
+import { findTargets, requireUser } from './find-targets.js'
+import { requireUnmanaged } from './managed-users.js'
+import { verifyStep } from './next-step.js'
+import { tryLogin } from './verify-user.js'
+
+/** What `users set-password` was asked to do. */
+export interface SetPasswordRequest extends UserRequest {
+  readonly user: HsmUserRef
+  readonly password: PasswordSource
+  /** Regions or clusters, or with CMU also HSMs or server IDs. Defaults to all targets. */
+  readonly to?: readonly string[] | undefined
+}
+
+/**
+ * Sets and verifies a user's password on one target after another. It passes over the targets that
+ * lack the user, and stops at the first target that doesn't end up accepting the password.
+ * @throws {LockstepError} only if no HSM has changed
+ */
+export async function setPassword(
+  clones: OpenClones,
+  request: SetPasswordRequest,
+): Promise<UserResult> {
+  const result = await changeUser(clones, request, {
+    plan: (sessions, admins) => planWrites(clones, request, sessions, admins),
+    async prepare({ user }) {
+      const label = `the password to set for ${formatUser(user)}`
+      const password = await clones.readPassword(request.password, { label, user, isNew: true })
+      return (write) => setAndVerify(clones, write, { user, password })
+    },
+  })
+  if (result.outcome === 'declined') return { ...result, next: [] }
+  const hasSkipped = request.to === undefined && clones.skip.names.length > 0
+  const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
+  const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
+  return { ...result, outcome, next: nextStep(clones, request, result) }
+}
+
+async function planWrites(
+  clones: OpenClones,
+  request: SetPasswordRequest,
+  sessions: SessionPool,
+  admins: ActingAdmins,
+): Promise<{ plan: UserPlan; session: HsmSession }> {
+  const named = request.to?.flatMap((name) => findTargets(clones, name))
+  const targets = clones.targets.filter((target) => named?.includes(target) ?? true)
+  for (const cluster of clones.clusters) {
+    if (named?.some(({ clusterId }) => clusterId === cluster.clusterId) ?? true)
+      requireActive(cluster, clones.skip)
+  }
+
+  const session = await sessions.get('admin', targets)
+  const listings = await readListings(session, targets)
+  const user = requireUser(listings, request.user)
+  const having = listings.filter(({ users }) => !lacksUser(users, user))
+  const to = listings.map((listing) => ({
+    target: listing.target,
+    action: having.includes(listing) ? ('overwrite' as const) : ('keep' as const),
+  }))
+  admins.requireOrdinaryUser(user, listings)
+  await requireUnmanaged(clones, user, to)
+  if (having[0] === undefined) {
+    throw new LockstepError('USER_NOT_FOUND', `${formatUser(user)} is missing on some HSMs`, [
+      'This command creates no user. To see where it is missing:',
+      clones.commandLine('users list', ...clones.skip.flags),
+    ])
+  }
+
+  const signers: RequiredSigners[] = []
+  for (const listing of having) {
+    requireRotatable(listing, user)
+    const quorum = await session.quorum(listing.target)
+    signers.push(...admins.requireAdmin(listing, quorum.change, user, having))
+  }
+  await admins.checkStates(writtenTargets({ to }))
+  const notes = [
+    `Applications that use another password will lock ${user.name}.`,
+    ...describeOmitted(clones, request),
+    ...describeRequiredSigners(signers, 1),
+  ]
+  const command = capabilitiesOf(clones.utility).commands.setPassword
+  const context = await planContext(clones, admins, having[0].target, notes)
+  return { plan: { command, user, to, ...context }, session }
+}
+
+function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordRequest): string[] {
+  const names = [...omitted, ...skip.hsms]
+  if (to !== undefined || names.length === 0) return []
+  return [`These are skipped or have no HSMs, and won't get the password: ${shortenList(names)}.`]
+}
+
+/**
+ * Sends the write, and then logs in. An application that is logged in blocks even a write that
+ * would change nothing, as when a user is locked on only some HSMs. So after that refusal too, one
+ * login decides whether the target has the password.
+ */
+async function setAndVerify(clones: OpenClones, write: Write, login: Login): Promise<void> {
+  const { target, session, admins, options, sent } = write
+  const where = formatTarget(target)
+  const user = formatUser(login.user)
+  await session.prepareWrites?.(target)
+  const answer = await session.setPassword(target, login.user, login.password, options)
+  if (answer.kind === 'done') sent[target.id] = 'confirmed'
+  else if (!isRefusedAsLoggedIn(answer)) {
+    const headline = `${where} didn't confirm the change of ${user}`
+    throw new LockstepError('WRITE_FAILED', new Message(headline, new Quotation(answer.text)))
+  }
+
+  const { outcome, refusal } = await tryLogin(clones, target, login)
+  if (outcome === 'accepted') {
+    sent[target.id] = answer.kind === 'done' ? 'verified' : 'accepted'
+    return admins.forgetRefusalOf(login.user, target)
+  }
+  sent[target.id] = 'unknown'
+  if (answer.kind === 'done')
+    throw refusal ?? new LockstepError('LOGIN_REFUSED', `${user} is ${outcome} on ${where}`)
+  const message = new Message(
+    `${user} is logged in on ${where}`,
+    new Quotation(answer.text),
+    refusal !== undefined &&
+      'A login with your password has failed there too, and about five failed logins lock a user.',
+  )
+  throw new LockstepError('USER_LOGGED_IN', message)
+}
+
+function nextStep(
+  clones: OpenClones,
+  { admin }: SetPasswordRequest,
+  { plan, sent, error }: Omit<UserResult, 'next'>,
+): Hint[] {
+  const { user } = plan
+  const written = writtenTargets(plan)
+  const left = written.filter(({ id }) => sent[id] !== 'verified' && sent[id] !== 'accepted')
+  if (left.length === 0) {
+    if (written.length === clones.targets.length) return []
+    return verifyStep(clones, user, 'To see whether the other HSMs accept this password too')
+  }
+
+  const flags = [userFlag(user)]
+  if (left.length < clones.targets.length) flags.push(`--to ${left.map(({ id }) => id)}`)
+  if (admin) flags.push(`--admin ${shellWord(admin.name)}`)
+  const needsLogout = error?.code === 'USER_LOGGED_IN' || error?.code === 'LOGIN_REFUSED'
+  const start = needsLogout
+    ? `Stop whatever logs in as ${user.name}, and then set`
+    : 'To finish, set'
+  return [
+    `${start} the same password on the remaining HSMs, which replaces the one there:`,
+    clones.commandLine('users set-password', ...flags, ...clones.skip.flags),
+  ]
+}

@@ -1,0 +1,135 @@
+// The `users verify` command: tries a password that a person gives, once on each target.
+import { type Hint, LockstepError, orError, withoutErrors } from '../common/errors.js'
+import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { Login } from '../common/password.js'
+import { shortenList } from '../common/text.js'
+import type { PasswordSource } from '../family/password-source.js'
+import type { UserListing } from '../hsm/hsm-client.js'
+import {
+  describeMissingOrLocked,
+  lacksUser,
+  mayBeLocked,
+  targetIdsOf,
+} from '../hsm/listed-users.js'
+import { formatTarget, type Target } from '../hsm/target.js'
+import { logIn, refusedError } from '../regions/logins/login.js'
+import { forEachTarget, listEachTarget, type OpenClones } from './clones.js'
+import { requireUser } from './find-targets.js'
+import { stepForUser, verifyStep } from './next-step.js'
+
+/** What became of a login. With CMU, `locked` is a guess from the number of failed logins. */
+export type LoginOutcome = 'accepted' | 'refused' | 'locked' | 'missing' | 'no-answer'
+
+/** The result of `users verify`. It contains no password. */
+export interface Verification {
+  /** Such as `CU:app_crypto`. */
+  readonly user: string
+  readonly logins: readonly { readonly target: Target; readonly outcome: LoginOutcome }[]
+  /** What the utility said about the logins that were refused. */
+  readonly refusals: readonly LockstepError[]
+  /** The reasons why HSMs gave no answer, or weren't tried. */
+  readonly errors: readonly LockstepError[]
+  /** The next step, if there is anything to do. */
+  readonly next: readonly Hint[]
+}
+
+/** A login on one target, with the users that the target listed just before it. */
+interface TriedLogin extends UserListing {
+  readonly outcome: LoginOutcome
+  readonly refusal?: LockstepError
+}
+
+/**
+ * Reads a password, and logs in with it once on each target. It records nothing, and reads a
+ * family's state only to choose the next step.
+ * @throws {LockstepError} before any login, if no target answers or has the user
+ */
+export async function verifyUser(
+  clones: OpenClones,
+  request: { readonly user: HsmUserRef; readonly password: PasswordSource },
+): Promise<Verification> {
+  // List first, so that a mistyped name is found before the prompt.
+  const { listings, errors: unlisted } = await listEachTarget(clones)
+  const { type, name } = requireUser(listings, request.user)
+  const user = { type, name }
+  requireNoMfa(listings, user)
+  warnOfLock(clones, listings, user)
+  const label = `the password of ${formatUser(user)}`
+  const login = { user, password: await clones.readPassword(request.password, { label, user }) }
+
+  const results = await forEachTarget(
+    clones,
+    listings.map(({ target }) => target),
+    (target) => tryLogin(clones, target, login),
+  )
+  const answers = withoutErrors(results)
+  const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
+  const right = answers.filter(({ outcome }) => outcome === 'accepted')
+  const wrong = answers.filter(isWrong)
+  const tried = { login, isProved: right.length > 0 }
+  let next = await stepForUser(clones, { user, tried, right, wrong })
+  if (next.length === 0 && errors.length > 0)
+    next = verifyStep(clones, user, 'Once every HSM answers, verify the password again')
+  return {
+    user: formatUser(user),
+    logins: clones.targets.map((target) => ({
+      target,
+      outcome: answers.find((answer) => answer.target === target)?.outcome ?? 'no-answer',
+    })),
+    refusals: answers.flatMap(({ refusal }) => refusal ?? []),
+    errors,
+    next,
+  }
+}
+
+/** Tells whether a target has answered, and doesn't accept the login. */
+export function isWrong({ outcome }: { outcome: LoginOutcome }): boolean {
+  return outcome !== 'accepted' && outcome !== 'no-answer'
+}
+
+/**
+ * Logs in on one target and out again, in a session of its own. No login is sent if the target
+ * lists the user as missing or locked on any HSM, since a cluster might accept it all the same.
+ * @throws {LockstepError} if the target neither accepts nor refuses the login
+ */
+export async function tryLogin(
+  { client, operator }: OpenClones,
+  target: Target,
+  login: Login,
+): Promise<TriedLogin> {
+  const { user } = login
+  const session = await client.open([target], operator.signal)
+  try {
+    const listing = { target, users: await session.listUsers(target) }
+    if (describeMissingOrLocked([listing], user))
+      return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
+    if (await logIn(operator, session, target, login)) {
+      await orError(session.logout())
+      return { ...listing, outcome: 'accepted' }
+    }
+    const outcome = mayBeLocked(listing, user) ? 'locked' : 'refused'
+    return { ...listing, outcome, refusal: refusedError(target, login) }
+  } finally {
+    await session.close()
+  }
+}
+
+/** A login without the second factor may count as a failed one, whatever the password is. */
+function requireNoMfa(listings: readonly UserListing[], user: HsmUserRef): void {
+  const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
+  if (withMfa === undefined) return
+  throw new LockstepError(
+    'USER_NOT_ROTATABLE',
+    `${formatUser(user)} has MFA on ${formatTarget(withMfa.target)}`,
+    ["A password alone can't log in, so use AWS's utility for this user."],
+  )
+}
+
+function warnOfLock({ operator }: OpenClones, listings: UserListing[], user: HsmUserRef): void {
+  const atRisk = listings.filter(
+    (listing) => mayBeLocked(listing, user) && !describeMissingOrLocked([listing], user),
+  )
+  if (atRisk.length === 0) return
+  const message = `${user.name} is locked on ${shortenList(targetIdsOf(atRisk))}, or one more failed login may lock it there.`
+  operator.report({ type: 'warning', message })
+}

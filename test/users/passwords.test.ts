@@ -1,0 +1,181 @@
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import { PROMPT } from '../../src/family/password-source.js'
+import { renderPasswordPlan, renderPasswordResult } from '../../src/ui/views/user-change.js'
+import { renderVerification } from '../../src/ui/views/users.js'
+import { openClones } from '../../src/users/clones.js'
+import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
+import { verifyUser } from '../../src/users/verify-user.js'
+import { errorOf } from '../helpers/errors.js'
+import { expectScreen } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
+import {
+  ADMIN,
+  ADMIN_PASSWORD,
+  AP,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const BATCH = { type: 'CU', name: 'app_batch' } as const
+const OWN_USER = { type: 'CU', name: USER } as const
+const OTHER = new Secret('TEST-other-1')
+
+describe('users verify', () => {
+  test('each HSM gets one line, and at most one login', async () => {
+    const world = newWorld({ clusters: [{ region: US, hsms: 5 }] })
+    const [, refusing = '', locked, lacking, silent = ''] = world.hsms
+      .in(US)
+      .map(({ hsmId }) => hsmId)
+    world.hsms.setPassword(BATCH.name, OTHER, refusing)
+    world.hsms.lock(BATCH.name, locked)
+    world.hsms.deleteUser(BATCH.name, lacking)
+    world.hsms.setReachable(silent, false)
+    expectScreen('users-verify.txt', renderVerification(await verify(world, FIRST_PASSWORD)))
+    expect(world.calls.matching({ name: 'login' })).toHaveLength(3)
+  })
+
+  test("a cluster on which one HSM has locked the user isn't called accepting", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.lock(BATCH.name, 'hsm-aaaaaaaaaab')
+    expectScreen(
+      'users-verify-clusters.txt',
+      renderVerification(await verify(world, FIRST_PASSWORD)),
+    )
+  })
+
+  test("a family's user is verified although the state is damaged", async () => {
+    const world = newWorld()
+    for (const region of [US, EU, AP]) world.cloud.write(region, STATE, 'damaged')
+    const { logins } = await verify(world, FIRST_PASSWORD, OWN_USER)
+    expect(logins.map(({ outcome }) => outcome)).toEqual(Array(4).fill('accepted'))
+  })
+
+  test.each([
+    ['was changed by hand', OTHER, undefined, 'repair payments --current-password prompt'],
+    ['one Region refuses', FIRST_PASSWORD, EU, 'repair payments'],
+    ['no HSM accepts', FIRST_PASSWORD, undefined, 'check payments'],
+  ])("for a family's password that %s, the step is the family's", async (_, typed, place, step) => {
+    const world = newWorld()
+    await world.change('repair')
+    world.hsms.setPassword(USER, OTHER, place)
+    const { next } = await verify(world, typed, OWN_USER)
+    expect(next.slice(1).map(String)).toEqual([`lockstep ${step}`])
+  })
+
+  test('a user who has MFA gets no login', async () => {
+    const world = newWorld({
+      clusters: [{ region: US, hsms: 1, users: [{ ...BATCH, twoFactor: true }] }],
+    })
+    expect((await errorOf(verify(world, FIRST_PASSWORD))).code).toBe('USER_NOT_ROTATABLE')
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+})
+
+describe('users set-password', () => {
+  test("it writes once to each HSM, logs in only afterward, and doesn't create the user", async () => {
+    const world = newWorld()
+    world.hsms.lock(BATCH.name, US)
+    world.hsms.deleteUser(BATCH.name, AP)
+    const result = await set(world)
+    const names = world.calls.matching({ user: BATCH.name }).map(({ name }) => name)
+    expect(names.join()).toBe(Array(3).fill('setPassword,login').join())
+    expect([US, EU, AP].map((region) => accepts(world, OTHER, region))).toEqual([true, true, false])
+    expect(result.outcome).toBe('partial')
+    expectScreen('users-set-password.txt', [
+      ...renderPasswordPlan(result.plan),
+      '',
+      ...renderPasswordResult(result),
+      ...result.next,
+    ])
+  })
+
+  test('a skipped Region keeps its password', async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.setLost(EU)
+    expect((await set(world, {}, [EU])).outcome).toBe('partial')
+    expect([accepts(world, OTHER, AP), accepts(world, FIRST_PASSWORD, EU)]).toEqual([true, true])
+  })
+
+  test.each([
+    'cmu',
+    'cloudhsm-cli',
+  ] as const)('with %s, applications that are logged in elsewhere stop a new password, but not an unlock', async (utility) => {
+    const world = newWorld({ utility })
+    world.applications.start(US, [{ user: BATCH, password: FIRST_PASSWORD }])
+    world.hsms.lock(BATCH.name, EU)
+    expect((await set(world)).error?.code).toBe('USER_LOGGED_IN')
+    expect(world.calls.hsmWrites).toHaveLength(1)
+    expect((await set(world, { password: world.sourceOf(FIRST_PASSWORD) })).outcome).toBe('done')
+    expect(accepts(world, FIRST_PASSWORD)).toBe(true)
+  })
+
+  test.each([
+    ['deny', 'unknown'],
+    ['drop-after', 'unknown'],
+    ['signal', 'confirmed'],
+  ] as const)('after the fault %s, the HSM is only called %s, and no more is sent', async (fault, known) => {
+    const world = newWorld()
+    world.calls.at({ name: 'setPassword', region: EU }, fault)
+    const { outcome, sent, next } = await set(world)
+    expect([outcome, ...Object.values(sent)]).toEqual(['partial', 'verified', 'verified', known])
+    expect(accepts(world, FIRST_PASSWORD, AP)).toBe(true)
+    expect(String(next.at(-1))).toMatch(/set-password .* --to hsm-b\w+,hsm-c\w+$/)
+  })
+
+  test("a reported success doesn't count if the login is refused", async () => {
+    const world = newWorld()
+    world.calls.onArrived = () => world.hsms.setPassword(BATCH.name, FIRST_PASSWORD)
+    const { error, sent } = await set(world)
+    expect([error?.code, ...Object.values(sent)]).toEqual(['LOGIN_REFUSED', 'unknown'])
+  })
+
+  test("after a typo in the admin's password, only that is asked for again", async () => {
+    const world = newWorld()
+    world.typed.push(OTHER, new Secret('TEST-mistyped'), ADMIN_PASSWORD)
+    await set(world, { password: PROMPT, adminPasswords: [{ clusterId: null, source: PROMPT }] })
+    expect(accepts(world, OTHER)).toBe(true)
+  })
+
+  test.each<[string, SetPasswordRequest['user'], string]>([
+    ["a user whose password the family's secret has", OWN_USER, 'USER_NOT_ROTATABLE'],
+    ['the acting admin', { type: 'CO', name: ADMIN }, 'USER_NOT_ROTATABLE'],
+    ["AWS's own user", { type: 'AU', name: 'app_user' }, 'USER_NOT_ROTATABLE'],
+    ['a user who has MFA', BATCH, 'USER_NOT_ROTATABLE'],
+    ['a mistyped user', { type: 'CU', name: 'app_bach' }, 'USER_NOT_FOUND'],
+  ])('%s is refused before any login', async (_, user, code) => {
+    const world = newWorld({
+      clusters: [{ region: US, hsms: 1, users: [{ ...BATCH, twoFactor: true }] }],
+    })
+    expect((await errorOf(set(world, { user }))).code).toBe(code)
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
+  })
+})
+
+/** The HSMs also have `BATCH`, which isn't the family's. */
+function newWorld(layout: Layout = {}): World {
+  const users = [USER, BATCH.name] as const
+  return new World({ utility: 'cmu', users, settings: { users: [OWN_USER] }, ...layout })
+}
+
+function verify(world: World, password: Secret, user: SetPasswordRequest['user'] = BATCH) {
+  return world.run(async (family) =>
+    verifyUser(await openClones(family), { user, password: world.sourceOf(password) }),
+  )
+}
+
+function set(world: World, request: Partial<SetPasswordRequest> = {}, skip: string[] = []) {
+  const usual = { user: BATCH, password: world.sourceOf(OTHER), confirm: async () => true }
+  return world.run(async (family) =>
+    setPassword(await openClones(family, { skip: skipping(...skip) }), { ...usual, ...request }),
+  )
+}
+
+function accepts(world: World, password: Secret, place?: string): boolean {
+  return world.hsms.accept(BATCH.name, password, place)
+}
