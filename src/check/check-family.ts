@@ -4,6 +4,7 @@ import { requireClones } from '../clusters/clones.js'
 import { formatCluster, requireDistinctAddresses } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
 import {
+  type Hint,
   hasCode,
   LockstepError,
   orError,
@@ -19,12 +20,22 @@ import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
-import { type Status, statusOf } from '../regions/status.js'
+import { followedBy } from '../regions/next-step.js'
+import { statusOf } from '../regions/read-status.js'
+import type { Status } from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
-import { type Finding, Findings, type Readiness, readinessOf, worstFirst } from './findings.js'
+import {
+  type Finding,
+  Findings,
+  findHindrances,
+  type Readiness,
+  readinessOf,
+  withStep,
+  worstFirst,
+} from './findings.js'
 import { checkKeys } from './keys.js'
-import type { RegionCheckOptions, RegionHealth } from './region-health.js'
+import { type RegionCheckOptions, type RegionHealth, regionsOf, seenIn } from './region-health.js'
 import { checkSecrets } from './secrets.js'
 
 /** The result of checking a family. It contains no password. Times are UTC, ISO 8601. */
@@ -34,6 +45,8 @@ export interface FamilyCheck {
   readonly regions: readonly RegionCheck[]
   /** Sorted by severity, worst first. */
   readonly findings: readonly Finding[]
+  /** The one next step, in the form of an error's hints. Empty if there is nothing to do. */
+  readonly next: readonly Hint[]
   /** The family's users, such as `CU:app_crypto`. */
   readonly users: readonly string[]
   /**
@@ -75,12 +88,6 @@ export interface RegionCheck {
    */
   readonly backupAt: string | null
 }
-
-/**
- * How long a password may be due before it's reported as overdue, so that a daily job has time to
- * rotate it.
- */
-const GRACE_MS = 25 * 60 * 60 * 1000
 
 /**
  * Checks several families. A family that can't be opened is reported as `unknown`, and doesn't stop
@@ -125,22 +132,21 @@ export async function checkFamily(
   const clusters = withoutErrors(answers.map(({ listed }) => listed)).flat()
   await shared.tryOrAdd(() => requireClones(clusters))
   await shared.tryOrAdd(() => requireDistinctAddresses(clusters))
-  const isAllSilent = answers.every(({ listed }) => hasCode(listed, 'AWS_UNREACHABLE'))
   const checked = await waitForAll(
     answers.map(({ name, listed }) =>
-      checkRegion(family, name, { ...options, listed, peers: clusters, isAllSilent }),
+      checkRegion(family, name, { ...options, listed, peers: clusters }),
     ),
   )
   throwIfInterrupted(operator.signal)
 
-  const regions = checked.flatMap(({ region }) => region ?? [])
-  const status = statusOf(family, new Map(regions.map((region) => [region.name, region])), skip)
+  const regions = regionsOf(checked)
+  const status = statusOf(family, regions, skip)
   const keys = checked.flatMap((health) => health.keys)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
   const [restorePoints, simulated] = await Promise.all([
     waitForAll(checked.map(checkBackups)),
     answering[0] && orError(family.aws.isSimulated(family.scopeOf(answering[0]))),
-    waitForAll(checked.map((health) => checkSecrets(health, regions))),
+    waitForAll(checked.map((health) => checkSecrets(health, [...regions.values()]))),
     shared.tryOrAdd(() => searchClones(family, answering, shared)),
   ])
   throwIfInterrupted(operator.signal)
@@ -150,13 +156,15 @@ export async function checkFamily(
   checkCoverage(checked, skip, shared)
 
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
+  const next = stepAfterCheck(family, checked, findings, skip)
   return {
     family: settings.name,
     state: readinessOf(findings),
     regions: settings.regions.map((name) =>
       summarizeRegion(name, checked, shared, restorePoints.flat()),
     ),
-    findings,
+    findings: withStep(findings, next),
+    next,
     users: settings.users.map(formatUser),
     password:
       status.passwordSince === null
@@ -169,6 +177,24 @@ export async function checkFamily(
     ],
     simulated: simulated === true,
   }
+}
+
+function stepAfterCheck(
+  family: OpenFamily,
+  checked: readonly RegionHealth[],
+  findings: readonly Finding[],
+  skip: Skip,
+): readonly Hint[] {
+  const { obstacle, shortcoming } = findHindrances(findings)
+  const again = [
+    'When you have fixed that, check again:',
+    family.operator.rerun?.() ?? family.commandLine('check', ...skip.flags),
+  ]
+  return statusOf(family, regionsOf(checked), skip, {
+    ...seenIn(checked),
+    obstacle: obstacle && followedBy(obstacle.next, again),
+    shortcoming: shortcoming && followedBy(shortcoming.next, again),
+  }).next
 }
 
 /**
@@ -196,7 +222,7 @@ async function searchClones(
       'error',
       'CLONE_NOT_LISTED',
       `${formatCluster(clone)} is a clone that lockstep.yaml doesn't list, so rotations miss it`,
-      ['Add it to "destinations" or "cold" in lockstep.yaml. Then:', family.commandLine('repair')],
+      ['Add it to "destinations" or "cold" in lockstep.yaml.'],
     )
   }
   for (const { clusterId, originId, message } of unseenOrigins) {
@@ -212,14 +238,8 @@ async function searchClones(
   }
 }
 
-function checkState(
-  family: OpenFamily,
-  { state, dueAt, regions }: Status,
-  findings: Findings,
-): void {
-  const { everyMs = 0 } = family.settings
-  // If a Region lacks the latest password, its own finding says what to do.
-  const next = state === 'current' ? ['To rotate:', family.commandLine('rotate start')] : []
+function checkState(family: OpenFamily, status: Status, findings: Findings): void {
+  const { state, dueAt, isOverdue, regions } = status
   const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
   if (state === 'empty')
     findings.add(
@@ -234,8 +254,8 @@ function checkState(
       'NOT_IN_REGION',
       'lockstep keeps its passwords in a folder, so a failover needs this host or a current copy of that folder',
     )
-  if (dueAt !== null && family.clock.now() > Date.parse(dueAt) + Math.min(GRACE_MS, everyMs / 2))
-    findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, next)
+  if (dueAt !== null && isOverdue)
+    findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`)
 }
 
 /**
@@ -301,6 +321,7 @@ function uncheckedFamily(family: string, { code, text, hints }: LockstepError): 
     state: 'unknown',
     regions: [],
     findings: [finding],
+    next: hints,
     users: [],
     password: null,
     notChecked: [],

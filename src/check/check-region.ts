@@ -1,13 +1,12 @@
 import { describeSingleHsm } from '../clusters/active.js'
 import type { Cluster } from '../clusters/cluster.js'
-import { type Hint, LockstepError, Message } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { promptFlag } from '../regions/advice/choose-password.js'
 import { noKeysError } from '../regions/logins/login.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/served-secret.js'
@@ -22,8 +21,6 @@ import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 interface RegionCheckRequest extends RegionCheckOptions {
   /** The result of `listClusters` for this Region. If it's an error, nothing else is checked. */
   readonly listed: readonly Cluster[] | LockstepError
-  /** True if no Region answers. The fault is then more likely with this host than with AWS. */
-  readonly isAllSilent?: boolean
   /** The clusters that decide which utility is used. Defaults to the Region's own clusters. */
   readonly peers?: readonly Cluster[]
   /**
@@ -47,8 +44,8 @@ export async function checkRegion(
   const health = emptyHealth(family, name, request)
   const { findings } = health
   if (listed instanceof LockstepError) {
-    const hints = unreachableRegionHints(health, request)
-    findings.addError(listed.code === 'AWS_UNREACHABLE' ? listed.withHints(...hints) : listed)
+    findings.addError(listed)
+    health.isSilent = listed.code === 'AWS_UNREACHABLE'
     return health
   }
 
@@ -73,27 +70,10 @@ export async function checkRegion(
   return health
 }
 
-function unreachableRegionHints(
-  { name, commandLine }: RegionHealth,
-  request: RegionCheckRequest,
-): Hint[] {
-  if (request.isAllSilent)
-    return ["No Region answers, so check this host's network and HTTPS_PROXY first."]
-  if (request.isFailover)
-    return [
-      `If ${name} is lost, name it in --lost, and check the Regions that you have named there.`,
-    ]
-  return [`If ${name} is lost, fail over:`, commandLine('dr failover', '--lost', name)]
-}
-
-function reportUnfinished({ name, findings, commandLine }: RegionHealth, isStopped: boolean): void {
-  const detail = isStopped && 'Its applications may be stopped, or have an old password.'
-  findings.add(
-    'error',
-    'UNFINISHED_CHANGE',
-    new Message(`a password change is unfinished in ${name}`, detail),
-    ['To see how far it got, and how to continue:', commandLine('status')],
-  )
+function reportUnfinished({ name, findings }: RegionHealth, isStopped: boolean): void {
+  const detail = isStopped && 'Its applications may be stopped, or have the wrong password.'
+  const message = new Message(`a password change is unfinished in ${name}`, detail)
+  findings.add('error', 'UNFINISHED_CHANGE', message)
 }
 
 /** Tells whether the check may log in, and adds a finding if another run is at work. */
@@ -165,6 +145,7 @@ function emptyHealth(
     region: null,
     accepted: null,
     works: null,
+    isSilent: false,
     listings: [],
     keys: [],
     skip,
@@ -195,25 +176,19 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
 function reportMissingPasswords(health: RegionHealth, served: readonly Login[]): void {
   const { name, findings } = health
   const { settings } = health.family
-  const adoption = health.region?.state.document.serving ? [] : ['--current-password', 'prompt']
-  for (const [user] of emptySlots(settings, served)) {
-    if (settings.secret === undefined) {
+  for (const [first] of emptySlots(settings, served)) {
+    const user = formatUser(first)
+    if (settings.secret === undefined)
       findings.add(
         'unknown',
         'PASSWORD_UNKNOWN',
-        `lockstep has no password of ${formatUser(user)} to try in ${name}`,
-        [
-          'To give lockstep the current password, and set it on every HSM:',
-          health.commandLine('repair', promptFlag(health.family, user)),
-        ],
+        `lockstep has no password of ${user} to try in ${name}`,
       )
-    } else {
+    else
       findings.add(
         'error',
-        'SECRET_UNUSABLE',
-        `the secret of ${formatUser(user)} in ${name} is empty`,
-        ['To put the current password into it:', health.commandLine('repair', ...adoption)],
+        'PASSWORD_UNKNOWN',
+        `the secret of ${user} in ${name} has no password yet`,
       )
-    }
   }
 }

@@ -1,4 +1,11 @@
-import { type ErrorCode, type Hint, LockstepError, Message, orError } from '../common/errors.js'
+import {
+  ERROR_CODES,
+  type ErrorCode,
+  type Hint,
+  LockstepError,
+  Message,
+  orError,
+} from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
 /**
@@ -6,7 +13,7 @@ import type { RegionName } from '../common/ids.js'
  * `LockstepError` keeps that error's code.
  */
 export const FINDING_CODES = {
-  BEHIND: 'A Region serves another password than the wanted one, or may lack that.',
+  BEHIND: 'A Region has missed a change, or may have.',
   OVERDUE: 'The password is older than `every` allows.',
   SECRET_CHANGED: "A secret has a password that lockstep didn't set.",
   REPLICA_FAILED: 'AWS reports a replica of a secret as failed.',
@@ -31,8 +38,8 @@ export interface Finding {
   readonly severity: 'error' | 'unknown' | 'note'
   /** Null if the finding concerns the whole family. */
   readonly region: RegionName | null
-  /** `message` and `next` have the form of an error's message and hints. */
   readonly message: Message
+  /** The advice for this finding alone. A note may have none. */
   readonly next: readonly Hint[]
 }
 
@@ -53,6 +60,17 @@ const NOT_READY_CODES: readonly ErrorCode[] = [
   'LOGIN_REFUSED',
   'SECRET_UNUSABLE',
   'STATE_UNUSABLE',
+]
+
+/** The codes of what a change of the family cures, unless the finding has advice of its own. */
+const CURABLE: readonly Finding['code'][] = [
+  'LOGIN_REFUSED',
+  'UNFINISHED_CHANGE',
+  'BEHIND',
+  'SECRET_CHANGED',
+  'PASSWORD_UNKNOWN',
+  'OVERDUE',
+  'IN_USE',
 ]
 
 /** Collects the findings of one Region, or those of the whole family. */
@@ -101,4 +119,28 @@ export function readinessOf(findings: readonly Finding[]): Readiness {
 export function worstFirst(findings: readonly Finding[]): Finding[] {
   const order = ['error', 'unknown', 'note']
   return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
+}
+
+/**
+ * Returns the first finding that would make a change fail, and the first that only keeps the family
+ * from being ready. Notes are neither, and nor is what a change would cure.
+ */
+export function findHindrances(findings: readonly Finding[]): {
+  obstacle: Finding | undefined
+  shortcoming: Finding | undefined
+} {
+  const open = findings.filter((finding) => finding.severity !== 'note' && !isCurable(finding))
+  const obstacle = open.find(({ code }) => code in ERROR_CODES && code !== 'KEYS_MISSING')
+  return { obstacle, shortcoming: open[0] }
+}
+
+/** Gives the family's next step to the findings that have no advice of their own, except notes. */
+export function withStep(findings: readonly Finding[], step: readonly Hint[]): Finding[] {
+  return findings.map((one) =>
+    one.severity === 'note' || one.next.length > 0 ? one : { ...one, next: step },
+  )
+}
+
+function isCurable({ code, next }: Finding): boolean {
+  return CURABLE.includes(code) && next.length === 0
 }

@@ -1,21 +1,18 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
 import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
-import { type Hint, hasCode, LockstepError, Message, orError } from '../common/errors.js'
+import { hasCode, LockstepError, Message, orError } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { formatList, shortenList } from '../common/text.js'
-import { includedRegions } from '../family/skip.js'
+import { shortenList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
-import { failoverHints } from '../regions/advice/next-steps.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
-import { loginsSetByHand, readValidState } from '../regions/region.js'
+import { readValidState } from '../regions/region.js'
 import { emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
@@ -118,20 +115,18 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
 }
 
 /**
- * Adds hints to the error for HSMs that don't answer. If that is only some of the cluster's HSMs, it
- * may still work without them, but the utility refuses to continue. Otherwise its Region may be lost.
+ * Handles the error for HSMs that don't answer. If that is only some of the cluster's HSMs, it may
+ * still work without them, but the utility refuses to continue. Otherwise its Region may be lost.
  */
-function withWayPast(
-  { family, name, skip }: RegionHealth,
-  { targets }: GuardedCluster,
-  error: unknown,
-): unknown {
+function withWayPast(health: RegionHealth, { targets }: GuardedCluster, error: unknown): unknown {
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
   const { hsmIds } = error.where
-  if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length)
-    return error.withHints(...failoverHints(family, [...skip.regions, name]))
+  if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length) {
+    health.isSilent = true
+    return error
+  }
   const purpose = "To see whether the cluster's other HSMs work"
-  return error.withHints(...rerunHints(family.operator, purpose, `--skip ${hsmIds}`))
+  return error.withHints(...rerunHints(health.family.operator, purpose, `--skip ${hsmIds}`))
 }
 
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {
@@ -152,33 +147,9 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
     const fault = describeMissingOrLocked(listings, user) ?? describeRefusal(cluster, user, result)
     if (fault === null) continue
     works = false
-    health.findings.add('error', 'LOGIN_REFUSED', fault, repairHints(health))
+    health.findings.add('error', 'LOGIN_REFUSED', fault)
   }
   return works
-}
-
-/**
- * Returns the hints for a cluster that refuses the applications' password. Usually a repair fixes
- * that. But neither a plain repair nor a failover replaces a password that lockstep didn't set, so
- * in that case the hints ask the operator to choose the right password.
- */
-function repairHints({ family, region, skip, commandLine }: RegionHealth): Hint[] {
-  const [byHand] = region ? loginsSetByHand(family.settings, region, region.state.document) : []
-  if (region && byHand) {
-    return [
-      "The secret has a password that lockstep didn't set.",
-      ...choiceOfPasswordHints(family, byHand.user, region.state.document, skip),
-    ]
-  }
-  const purpose = "set the applications' password again, which also unlocks or creates the user"
-  if (skip.regions.length === 0 || includedRegions(family.settings, skip).length === 1)
-    return [`To ${purpose}:`, commandLine('repair')]
-  // A repair could also stop one of the other Regions, which a failover never does.
-  return [
-    ...failoverHints(family, skip.regions),
-    `To ${purpose}, once you can use ${formatList(skip.regions)} again:`,
-    family.commandLine('repair'),
-  ]
 }
 
 async function listKeys(

@@ -5,6 +5,7 @@ import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import type { TokenKey, UserListing } from '../hsm/hsm-client.js'
+import type { Seen } from '../regions/next-step.js'
 import type { Region } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
@@ -32,6 +33,8 @@ export interface RegionHealth {
    * check couldn't tell.
    */
   works: boolean | null
+  /** Whether the Region may be lost, because AWS or all HSMs of a cluster didn't answer. */
+  isSilent: boolean
   readonly listings: UserListing[]
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
@@ -59,4 +62,21 @@ export interface KeyListing {
   readonly user: string
   readonly cluster: Member
   readonly keys: readonly TokenKey[]
+}
+
+/** Returns what the logins in these Regions have shown, for choosing the next step. */
+export function seenIn(checked: readonly RegionHealth[]): Seen {
+  function where(test: (health: RegionHealth) => boolean | null): RegionName[] {
+    return checked.filter(test).map(({ name }) => name)
+  }
+  return {
+    working: where(({ accepted }) => accepted),
+    refusing: where(({ findings }) => findings.has('LOGIN_REFUSED')),
+    silent: where(({ isSilent }) => isSilent),
+  }
+}
+
+/** Returns the Regions whose clusters, state and secrets could be read. */
+export function regionsOf(checked: readonly RegionHealth[]): Map<RegionName, Region> {
+  return new Map(checked.flatMap(({ region }) => (region ? [[region.name, region]] : [])))
 }

@@ -3,9 +3,7 @@ import { AwsSecret, type SecretDescription } from '../aws/secret.js'
 import { Message } from '../common/errors.js'
 import { type PasswordSource, parseSecretSource } from '../family/password-source.js'
 import { adminSourcesIn } from '../family/settings.js'
-import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
-import { changeHints } from '../regions/advice/next-steps.js'
-import { historyOf, loginsSetByHand, type Region } from '../regions/region.js'
+import { historyOf, nameOfWanted, type Region } from '../regions/region.js'
 import { isUpToDate, regionStatus } from '../regions/status.js'
 import { wantedGeneration } from '../state/history.js'
 import { describeStateSecret } from '../state/secrets-manager-backend.js'
@@ -21,12 +19,12 @@ export async function checkSecrets(
 ): Promise<void> {
   const { family, name, findings } = health
   if (health.clusters === null) return
-  checkLatestPassword(health, regions)
+  checkWantedPassword(health, regions)
   for (const served of health.region?.secrets ?? []) {
     const { secret, description, isInconsistent } = served
     if (isInconsistent) {
       findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, [
-        'To bring its PIN and its other keys up to date:',
+        'To bring its PIN and its other keys up to date, which restarts the applications there:',
         health.commandLine('repair'),
       ])
     }
@@ -43,43 +41,27 @@ export async function checkSecrets(
   await findings.tryOrAdd(() => checkAdminState(health))
 }
 
-function checkLatestPassword(health: RegionHealth, regions: readonly Region[]): void {
+function checkWantedPassword(health: RegionHealth, regions: readonly Region[]): void {
   const { family, name, region, findings } = health
   const history = historyOf(regions)
   const wanted = wantedGeneration(history)
   if (region === null || wanted === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE')) return
   const { state, serves } = regionStatus(family, region, history)
   if (serves === 'other') {
-    const [byHand] = loginsSetByHand(family.settings, region, history)
     findings.add(
       'error',
       'SECRET_CHANGED',
       new Message(
-        `the applications' secret in ${name} has a password that lockstep didn't set`,
-        `Another tool, such as CloudFormation, may have overwritten the secret.`,
+        `the secret in ${name} has a password that lockstep didn't set`,
+        'If a tool such as CloudFormation has overwritten it, see "A secret was overwritten" in docs/when-it-stops.md.',
       ),
-      byHand
-        ? choiceOfPasswordHints(family, byHand.user, history, health.skip)
-        : ["To put lockstep's password into the secret:", health.commandLine('repair')],
     )
-    return
+  } else if (state === 'pending') {
+    findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`)
+  } else if (!isUpToDate(family, region, history) && !findings.has('LOGIN_REFUSED')) {
+    const password = `${nameOfWanted(regions)} password`
+    findings.add('error', 'BEHIND', `lockstep hasn't set and verified the ${password} in ${name}`)
   }
-  const allRegions = new Map(regions.map((one) => [one.name, one]))
-  const read = { family, allRegions, skip: health.skip }
-  if (state === 'pending') {
-    findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, [
-      'Finishing it may restart the applications there, so move your traffic elsewhere first.',
-      ...changeHints(read, 'finish the change', 'rotate resume', wanted),
-    ])
-    return
-  }
-  if (isUpToDate(family, region, history) || findings.has('LOGIN_REFUSED')) return
-  findings.add(
-    'error',
-    'BEHIND',
-    `lockstep hasn't set and verified the latest password in ${name}`,
-    changeHints(read, 'set it there, and give it to the applications', 'repair', wanted),
-  )
 }
 
 /**

@@ -1,5 +1,4 @@
 import { Flags } from '@oclif/core'
-import { hasCode } from '../common/errors.js'
 import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
 import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
@@ -27,12 +26,6 @@ export default class Repair extends ChangeCommand {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
     const kind = restart ? rehearsalKind({ currentPasswords }) : repairKind({ currentPasswords })
-    // The hints of `PASSWORD_UNKNOWN` suggest a repair without `--restart`, which wouldn't rehearse
-    // the hooks in most Regions.
-    return this.change(args.family, flags, kind).catch((error) => {
-      throw restart && hasCode(error, 'PASSWORD_UNKNOWN')
-        ? error.withHints('To rehearse, add --restart to that repair.')
-        : error
-    })
+    return this.change(args.family, flags, kind)
   }
 }

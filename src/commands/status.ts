@@ -1,11 +1,12 @@
 import { EXIT } from '../common/errors.js'
-import { readStatusReport, type StatusReport } from '../regions/status-report.js'
+import { readStatusReport, type StatusReport } from '../regions/read-status.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { exitCodeOf, renderError } from '../ui/errors.js'
 import { familiesArg, fileFlag, formatFlag, outFlag, skipFlag, verboseFlag } from '../ui/flags.js'
 import { paragraphs } from '../ui/lines.js'
 import { renderStatus } from '../ui/views/status.js'
 import { renderStatusPage } from '../ui/views/status-page.js'
+import { lastStep } from '../ui/views/step.js'
 
 const FORMATS = ['table', 'json', 'html'] as const
 
@@ -29,11 +30,12 @@ export default class ShowStatus extends BaseCommand {
     const { args, flags } = await this.parse(ShowStatus)
     const report = await readStatusReport(await this.openFamilies(args.family))
     const { families, errors } = report
+    this.operator.note(...errors.flatMap((error) => [...renderError(error), '']))
     await this.writeReport(report, {
-      table: () => paragraphs(families.map((status) => renderStatus(status, flags))),
+      table: () =>
+        paragraphs([...families.map((one) => renderStatus(one, flags)), lastStep(families)]),
       html: () => renderStatusPage(report),
     })
-    this.operator.note(...errors.flatMap((error) => renderError(error)))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged
     if (errors.length > 0) process.exitCode = exitCodeOf(errors[0])

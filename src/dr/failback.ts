@@ -55,6 +55,7 @@ async function failBackFamily(
     regions: [],
     findings: [],
     change,
+    next: change?.status.next ?? [],
     check: null,
   }
   if (change !== null && !hasEnded(change)) return { ...unchecked, outcome: change.outcome }
@@ -68,6 +69,8 @@ async function failBackFamily(
     outcome: check.state === 'ready' && change?.outcome !== 'partial' ? 'done' : 'partial',
     regions: check.regions.map((one) => ({ ...one, workedAt: one.works ? checkedAt : null })),
     findings: check.findings,
+    // A check says nothing about what was skipped.
+    next: check.state === 'ready' ? unchecked.next : check.next,
     check,
   }
 }

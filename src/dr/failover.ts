@@ -2,22 +2,26 @@
 
 import { checkBackups, type RestorePoint } from '../check/backups.js'
 import { checkRegion } from '../check/check-region.js'
-import { type Finding, worstFirst } from '../check/findings.js'
-import type { RegionHealth } from '../check/region-health.js'
+import { type Finding, findHindrances, withStep, worstFirst } from '../check/findings.js'
+import { type RegionHealth, regionsOf, seenIn } from '../check/region-health.js'
 import { isoTime } from '../common/clock.js'
 import {
+  type CommandLine,
   type Hint,
   LockstepError,
+  Message,
   orError,
   throwIfInterrupted,
   waitForAll,
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
-import type { Skip } from '../common/skip.js'
+import { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
+import type { Seen } from '../regions/next-step.js'
+import { statusOf } from '../regions/read-status.js'
 import { type ChangeRequest, type ChangeResult, hasEnded } from '../rotation/change.js'
 import { failoverKind } from '../rotation/kinds/failover.js'
 import { runChange } from '../rotation/run-change.js'
@@ -34,6 +38,8 @@ export interface FailoverRequest extends Omit<ChangeRequest, 'skip'> {
   readonly lost: readonly RegionName[]
   /** Called for each Region as soon as it has been checked, before anything is repaired. */
   onRegion?(region: RemainingRegion, family: string): void
+  /** Builds a `dr` command for the next step. By default, it's for one family, without a record. */
+  commandLine?(command: string, ...flags: string[]): CommandLine
 }
 
 /** A Region that is neither lost nor skipped. */
@@ -54,8 +60,6 @@ export interface RemainingRegion extends RecoveredRegion {
 export interface Failover extends Recovery {
   readonly lost: readonly RegionName[]
   readonly regions: readonly RemainingRegion[]
-  /** Hints on what the operator must do before running the failover again. */
-  readonly next: readonly Hint[]
 }
 
 /** A Region's health, with the time at which this run first saw the Region work. */
@@ -150,13 +154,16 @@ async function checkRemainingRegion(
 /**
  * Adds a note that the login used lockstep's own copy of the password. Without a secret, lockstep
  * can't see which password the applications have. If an unfinished change hasn't reached the
- * Region, the note says instead that its applications need the old password.
+ * Region, the note says instead that its applications need the previous password.
  */
 function noteOwnCopy({ family, name, region, findings }: RegionHealth): void {
   if (region && isPending(region.state.document)) {
-    const message = `${name} still has the password from before the unfinished change`
+    const message = new Message(
+      `${name} still has the password from before the unfinished change`,
+      `Applications there need that password, or they lock their user.`,
+    )
     findings.add('note', 'BEHIND', message, [
-      'Applications there need that password, or they lock their user. To write it to a file:',
+      'To write it to a file:',
       family.commandLine('password get', `--region ${name} --to file:app-password`),
     ])
   } else {
@@ -193,41 +200,68 @@ function needsRepair(health: RegionHealth): boolean {
 async function conclude(
   family: OpenFamily,
   skip: Skip,
-  { lost }: FailoverRequest,
+  request: FailoverRequest,
   checked: readonly TimedHealth[],
   repair: ChangeResult | LockstepError | null,
 ): Promise<Failover> {
-  const change = repair instanceof LockstepError ? null : repair
-  const error = repair instanceof LockstepError ? repair : (repair?.error ?? null)
-  const broken = checked.filter(needsRepair)
-  const next: Hint[] = []
-  if (error !== null && broken.length > 1)
-    next.push('If one Region is in the way, add --skip with its name to repair the others first.')
-  if (error === null && change?.outcome === 'partial' && broken.some(isStopped)) {
-    next.push(
-      "A failover can't tell which password is right for a Region that is still stopped. If you know it:",
-      family.repairCommand(skip, '--current-password prompt'),
-    )
-  }
-
-  if (family.settings.everyMs !== undefined && lost.some((one) => skip.regions.includes(one)))
-    next.push(
-      'Turn scheduled rotations off until you have failed back, or one may stop your Regions.',
-    )
-
   // Listing the backups can take long, so it comes after the logins and the repair.
   const regions = await waitForAll(
     checked.map(async (one) => summarize(one, await checkBackups(one))),
   )
-  return {
+  const failover = {
     family: family.settings.name,
     outcome: outcomeOf(checked, repair),
-    error,
-    lost: lost.filter((region) => skip.regions.includes(region)),
+    error: repair instanceof LockstepError ? repair : (repair?.error ?? null),
+    lost: request.lost.filter((region) => skip.regions.includes(region)),
     regions,
     findings: worstFirst(regions.flatMap(({ findings }) => findings)),
-    change,
-    next,
+    change: repair instanceof LockstepError ? null : repair,
+  }
+  const seen = seenInFailover(family, skip, request, checked, failover)
+  const { next } = statusOf(family, regionsOf(checked), skip, seen)
+  const warning =
+    'Turn scheduled rotations off until you have failed back, or one may stop your Regions.'
+  const isScheduled = family.settings.everyMs !== undefined && failover.lost.length > 0
+  return {
+    ...failover,
+    findings: withStep(failover.findings, next),
+    next: isScheduled ? [warning, ...next] : next,
+  }
+}
+
+/** Collects what the choice of the next step goes by. */
+function seenInFailover(
+  family: OpenFamily,
+  skip: Skip,
+  request: FailoverRequest,
+  checked: readonly RegionHealth[],
+  { outcome, error, lost, findings, change }: Omit<Failover, 'next'>,
+): Seen {
+  const { commandLine = family.commandLine.bind(family) } = request
+  const others = new Skip(
+    skip.regions.filter((region) => !lost.includes(region)),
+    skip.hsms,
+  )
+  const broken = checked.filter(needsRepair)
+  const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
+  const advice = [...(error?.hints ?? findHindrances(findings).shortcoming?.next ?? [])]
+  if (error !== null && broken.length > 1)
+    advice.unshift(
+      'If one Region is in the way, add --skip with its name to repair the others first.',
+    )
+  return {
+    ...seenIn(checked),
+    obstacle: advice,
+    failover: {
+      isDone: outcome === 'done',
+      lacksPassword:
+        error === null &&
+        (isStillStopped || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+      lost,
+      again: (...flags) =>
+        commandLine('dr failover', `--lost ${request.lost}`, ...flags, ...others.flags),
+      failback: commandLine('dr failback', `--to ${request.lost}`),
+    },
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Finding } from '../check/findings.js'
-import type { LockstepError } from '../common/errors.js'
+import type { Hint, LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { ChangeResult } from '../rotation/change.js'
 
@@ -18,6 +18,8 @@ export interface Recovery {
   readonly regions: readonly RecoveredRegion[]
   /** Sorted by severity, worst first. */
   readonly findings: readonly Finding[]
+  /** The one next step, in the form of an error's hints. */
+  readonly next: readonly Hint[]
 }
 
 /** One Region's result in a failover or failback. Times are UTC, ISO 8601. */

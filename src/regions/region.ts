@@ -1,5 +1,5 @@
 import { AwsSecret } from '../aws/secret.js'
-import type { Cluster } from '../clusters/cluster.js'
+import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
 import {
   type Hint,
   hasCode,
@@ -15,7 +15,16 @@ import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
-import { generationById, type History, isKnown, mergeHistories } from '../state/history.js'
+import { type PasswordName, rulesOfLastDecision } from '../state/decisions.js'
+import {
+  awaitsDecidedChange,
+  generationById,
+  type History,
+  isKnown,
+  mergeHistories,
+  wantedGeneration,
+} from '../state/history.js'
+import { wasRefused } from '../state/refusals.js'
 import { NewerFormat, StoredState } from '../state/stored-state.js'
 import { readSecrets, type ServedSecret } from './secrets/served-secret.js'
 import { includesLogin, loginsOf } from './slots.js'
@@ -109,7 +118,7 @@ export function damageError(
     'STATE_UNUSABLE',
     new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
     [
-      "To rebuild it from the other Regions' states:",
+      "Rebuild it from the other Regions' states. That also finishes an unfinished change, so it may stop applications:",
       family.repairCommand(Skip.NOTHING, '--take-over'),
     ],
   )
@@ -137,6 +146,29 @@ export function servedLogins(
   if (settings.secret !== undefined) return region.secrets.flatMap(({ login }) => login ?? [])
   const { document } = region.state
   return loginsOf(settings, generationById(document, document.serving))
+}
+
+/** Returns those of a Region's `servedLogins` that its state remembers as refused. */
+export function refusedLogins(settings: FamilySettings, region: Region): Login[] {
+  return servedLogins(settings, region).filter((login) =>
+    region.clusters.some((cluster) => {
+      const scope = { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) }
+      return scope.hsmIds.length > 0 && wasRefused(region.state.document, scope, login)
+    }),
+  )
+}
+
+/**
+ * Returns what screens call the password of the last decision. It's `current` once every Region has
+ * it. Until then, it's `new` in a rotation, and `previous` in a rollback.
+ */
+export function nameOfWanted(regions: readonly Region[]): PasswordName {
+  const history = historyOf(regions)
+  const wanted = wantedGeneration(history)?.id
+  const isEverywhere = regions.every(
+    ({ state: { document } }) => document.serving === wanted && !awaitsDecidedChange(document),
+  )
+  return isEverywhere ? 'current' : rulesOfLastDecision(history).passwordName
 }
 
 /**

@@ -3,9 +3,9 @@ import { isoTime } from '../common/clock.js'
 import { type Hint, LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
-import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
+import type { PasswordName } from '../state/decisions.js'
 import {
   countsAsStopped,
   type DecisionKind,
@@ -25,14 +25,13 @@ import {
   wasVerified,
 } from '../state/history.js'
 import { concernsAny } from '../state/refusals.js'
-import { type Need, nextSteps } from './advice/next-steps.js'
 import {
   damageError,
   historyOf,
+  nameOfWanted,
   type Region,
   type RegionsByName,
   readableRegions,
-  readRegions,
   servedLogins,
 } from './region.js'
 import { emptySlots, includesLogin, loginsOf } from './slots.js'
@@ -46,9 +45,9 @@ export interface Status {
   readonly state: Exclude<RegionStatus['state'], 'skipped'>
   /**
    * The generation that the last decision chose, which every Region should have. Null before the
-   * first decision.
+   * first decision. `name` is what screens call it.
    */
-  readonly wanted: GenerationStatus | null
+  readonly wanted: (GenerationStatus & { readonly name: PasswordName }) | null
   /**
    * When the oldest password was stored that a Region's applications get, or should get. Null before
    * the first decision.
@@ -56,10 +55,12 @@ export interface Status {
   readonly passwordSince: string | null
   /** When the next rotation is due: `every` after `passwordSince`. Null if either is missing. */
   readonly dueAt: string | null
+  /** Whether the rotation is so late that a daily job should have made it. */
+  readonly isOverdue: boolean
   readonly regions: readonly RegionStatus[]
   /** The decisions, oldest first. */
   readonly history: readonly DecisionStatus[]
-  /** What to do next, in the form of an error's hints. */
+  /** The next step, in the form of an error's hints. Empty if there is nothing to do. */
   readonly next: readonly Hint[]
 }
 
@@ -132,6 +133,8 @@ export interface ClusterStatus {
   readonly role: Member['role']
   /** The HSMs that AWS lists now. A cold cluster has none. */
   readonly hsms: readonly HsmId[]
+  /** Those of them that AWS has added since the password was verified. */
+  readonly joined: readonly HsmId[]
   /** What logins have verified, or null while the password isn't known. */
   readonly verified: {
     readonly generation: GenerationStatus
@@ -146,35 +149,18 @@ export interface ClusterStatus {
 
 const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
 
-/**
- * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
- * @throws {LockstepError} `USAGE` for a wrong `skip`
- */
-export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<Status> {
-  return withFailbackWarning(statusOf(family, await readRegions(family, skip), skip))
-}
+/** How long a password may be due before it's overdue, so that a daily job has time to rotate it. */
+const GRACE_MS = 25 * 60 * 60 * 1000
 
-/**
- * Adds a warning to the hints for a change that an earlier run has left unfinished. Since then, a
- * failover may have given one Region all the traffic, and lockstep can't see that.
- */
-export function withFailbackWarning(status: Status): Status {
-  const { regions, next } = status
-  const isAnyAway = regions.some(({ state }) => state === 'skipped' || state === 'unknown')
-  const isAnyPending = regions.some(({ state }) => state === 'pending')
-  if (isAnyAway || !isAnyPending || regions.some(({ inUse }) => inUse)) return status
-  const warning =
-    'Finishing the change may stop any Region. If you have failed over, fail back before that.'
-  return { ...status, next: [warning, ...next] }
-}
-
-/**
- * Computes a family's status from Regions that were already read.
- * @param skip what the command has skipped, for the hints
- */
-export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Skip): Status {
-  const { settings } = family
-  const history = historyOf(readableRegions(allRegions))
+/** Computes a family's status from Regions that were already read, except for the next step. */
+export function describeFamily(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+): Omit<Status, 'next'> {
+  const { settings, clock } = family
+  const { everyMs = 0 } = settings
+  const readable = readableRegions(allRegions)
+  const history = historyOf(readable)
   const wanted = wantedGeneration(history)
   const regions = settings.regions.map((name) => {
     const region = allRegions.get(name) ?? null
@@ -184,18 +170,16 @@ export function statusOf(family: OpenFamily, allRegions: RegionsByName, skip: Sk
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
   const passwordSince = wanted ? oldestInUse(wanted, regions) : null
+  const dueAt = passwordSince && everyMs > 0 ? Date.parse(passwordSince) + everyMs : null
   return {
     family: settings.name,
     state,
-    wanted: wanted ? generationStatus(settings, wanted) : null,
+    wanted: wanted ? { ...generationStatus(settings, wanted), name: nameOfWanted(readable) } : null,
     passwordSince,
-    dueAt:
-      passwordSince && settings.everyMs
-        ? isoTime(Date.parse(passwordSince) + settings.everyMs)
-        : null,
+    dueAt: dueAt === null ? null : isoTime(dueAt),
+    isOverdue: dueAt !== null && clock.now() > dueAt + Math.min(GRACE_MS, everyMs / 2),
     regions,
     history: describeHistory(history, hasReachedAll(allRegions, regions, wanted)),
-    next: nextSteps({ family, allRegions, skip }, needOf(state, regions, wanted?.id, skip)),
   }
 }
 
@@ -240,46 +224,6 @@ function oldestInUse(wanted: Generation, regions: readonly RegionStatus[]): stri
     serves === null || serves === 'other' ? [] : serves,
   )
   return isoTime(Math.min(...[wanted, ...served].map(({ createdAt }) => Date.parse(createdAt))))
-}
-
-function needOf(
-  state: Status['state'],
-  regions: readonly RegionStatus[],
-  wanted: string | undefined,
-  skip: Skip,
-): Need {
-  if (state === 'changing' || state === 'pending') return 'finish'
-  if (state === 'behind') {
-    const behind = regions.filter((region) => region.state === 'behind')
-    return behind.every((region) => awaitsSkippedHsm(region, wanted, skip))
-      ? 'skipped-hsms'
-      : 'repair'
-  }
-  if (state === 'empty') return 'first-rotation'
-  if (state === 'unknown') return 'unknown'
-  const hasJoined = regions.some(({ clusters }) =>
-    clusters.some((one) => joinedHsms(one).length > 0),
-  )
-  return hasJoined ? 'new-hsms' : 'nothing'
-}
-
-/**
- * Tells whether a Region may be behind only because of a skipped HSM. Its cluster stays unverified,
- * however often it's repaired without that HSM.
- */
-function awaitsSkippedHsm(
-  { serves, clusters }: RegionStatus,
-  wanted: string | undefined,
-  skip: Skip,
-): boolean {
-  const hasSkipped = clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId)))
-  const isRefused = clusters.some(({ refused }) => refused.length > 0)
-  return hasSkipped && !isRefused && serves !== 'other' && serves?.id === wanted
-}
-
-/** Returns the HSMs that AWS has added to a cluster since its password was verified. */
-export function joinedHsms({ hsms, verified }: ClusterStatus): HsmId[] {
-  return hsms.filter((hsmId) => verified !== null && !verified.hsms.includes(hsmId))
 }
 
 /** Computes a Region's status by comparing it with the generation that `history` last chose. */
@@ -378,6 +322,7 @@ function clusterStatus(
     clusterId,
     role,
     hsms: listed,
+    joined: isVerified ? listed.filter((hsmId) => !hsms.includes(hsmId)) : [],
     verified: isVerified
       ? { generation: generationStatus(settings, generation), at, hsms, approvedBy }
       : null,

@@ -1,12 +1,13 @@
-// The hints that several kinds of change share.
+// The advice of the errors that several kinds of change share.
 
 import type { Hint } from '../common/errors.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
-import { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
-import { failoverHints } from '../regions/advice/next-steps.js'
-import type { Status } from '../regions/status.js'
+import { failoverStep, typedPassword } from '../regions/next-step.js'
+import { propose, type Scene } from '../regions/proposal.js'
+import { statusOf } from '../regions/read-status.js'
+import { isUnfinished } from '../state/history.js'
 import type { Situation } from './situation.js'
 
 /** A Region that doesn't answer, or whose cluster can't be changed. */
@@ -15,18 +16,8 @@ export interface UnusableRegion {
   readonly isSilent: boolean
   /** Whether it's silent, or has no active HSM. */
   readonly mayBeLost: boolean
-  /** The hints for going on without some of its HSMs, if only those are silent. */
-  readonly skipHsmHints: readonly Hint[]
   /** What the change would do in the Regions that have no obstacle. */
   readonly others: 'none' | 'cold' | 'keep-running' | 'stop'
-}
-
-/** What a paused run knows beyond the state. */
-export interface Pause {
-  /** The Regions whose applications are stopped. */
-  readonly stopped: readonly RegionName[]
-  /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
-  readonly silent: readonly RegionName[]
 }
 
 /**
@@ -34,11 +25,11 @@ export interface Pause {
  * if the change would then stop no other Region.
  */
 export function skipOrFailoverHints(situation: Situation, unusable: UnusableRegion): Hint[] {
-  const { name, mayBeLost, skipHsmHints, others } = unusable
+  const { name, mayBeLost, others } = unusable
+  const lost = [...situation.request.skip.regions, name]
   return [
-    ...skipHsmHints,
     ...(others === 'keep-running' ? skipRegionHints(situation, name) : []),
-    ...(others !== 'none' && mayBeLost ? failoverHints(situation.family, [name]) : []),
+    ...(others !== 'none' && mayBeLost ? failoverStep(situation.family, lost) : []),
   ]
 }
 
@@ -46,37 +37,40 @@ export function skipRegionHints({ family }: Situation, region: RegionName): Hint
   return rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`)
 }
 
-/** Returns the usual closing hints: those that follow from the state, such as `rotate resume`. */
-export function usualClosingHints(
-  situation: Situation,
-  { next }: Status,
-  pause: Pause | null,
-): readonly Hint[] {
-  if (pause === null) return next
-  // If only the last logins have failed, the state shows nothing left to do.
-  const steps = next.length > 0 ? next : checkHints(situation)
-  return [...failoverHints(situation.family, pause.silent), ...steps]
-}
-
-export function checkHints({ family }: Situation): Hint[] {
-  return ['To see whether every Region works:', family.commandLine('check')]
+/** Returns the family's next step, for an error that the states or the secrets have caused. */
+export function stepOf(situation: Situation): readonly Hint[] {
+  const { family, allRegions, skip } = sceneOf(situation)
+  return statusOf(family, allRegions, skip).next
 }
 
 /**
- * Returns the hints for running a paused command again. It may stop Regions that work, so it has to
- * wait for the skipped ones. Meanwhile, a failover can start a Region that has stayed stopped.
- * @param again.verb the words before "again", such as `fail back`
+ * Returns the step that lets a person type a password which lockstep doesn't have.
+ * @param lead the sentence that says when that is right
  */
-export function repeatHints(
-  { family, request: { skip } }: Situation,
-  { stopped, silent }: Pause,
-  again: { verb: string; command: string; flags: readonly string[] },
-): Hint[] {
-  const andBack = skip.regions.length > 0 ? ` and can use ${formatList(skip.regions)}` : ''
+export function typeItHints(situation: Situation, user: HsmUserRef, lead: string): Hint[] {
+  return propose(sceneOf(situation), typedPassword(situation.family, user, lead))
+}
+
+/**
+ * Returns the step that rotates, which needs no password of the user.
+ * @param advice the sentences that say when that is right, and that it replaces the password
+ */
+export function rotateHints(situation: Situation, advice: string, ...flags: string[]): Hint[] {
+  const isUnderWay = situation.regions.some(({ region }) => isUnfinished(region.state.document))
+  const all = isUnderWay ? [...flags, '--take-over'] : flags
+  return propose(sceneOf(situation), { advice, command: 'rotate start', flags: all, sets: 'new' })
+}
+
+/** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
+export function unknownPasswordHints(situation: Situation, user: HsmUserRef): Hint[] {
   return [
-    ...(silent.length > 0 ? failoverHints(family, [...skip.regions, ...silent]) : []),
-    ...(stopped.length > 0 ? failoverHints(family, skip.regions) : []),
-    `After you have fixed the cause${andBack}, ${again.verb} again:`,
-    family.commandLine(again.command, ...again.flags, ...new Skip([], skip.hsms).flags),
+    ...rotateHints(situation, "If you don't know the password, replace it with a new one."),
+    ...typeItHints(situation, user, 'If you know the password, type it.'),
   ]
+}
+
+/** Returns what a step has to go by during a change. */
+export function sceneOf({ family, request, regions }: Situation): Scene {
+  const allRegions = new Map(regions.map(({ region }) => [region.name, region]))
+  return { family, allRegions, skip: request.skip }
 }

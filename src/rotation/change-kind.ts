@@ -2,8 +2,8 @@
 // kinds/. The plan and `converge` ask the kind, and never which kind it is.
 
 import type { Hint } from '../common/errors.js'
-import type { Status } from '../regions/status.js'
-import type { Pause, UnusableRegion } from './advice.js'
+import type { Again } from '../regions/next-step.js'
+import type { UnusableRegion } from './advice.js'
 import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
 import type { ListedRegion } from './region-condition.js'
@@ -60,6 +60,6 @@ export interface ChangeKind {
   /** Returns the hints for a Region that doesn't answer, or whose cluster can't be changed. */
   hintsForUnusableRegion(situation: Situation, unusable: UnusableRegion): Hint[]
 
-  /** Returns the hints that end the run's last screen. `pause` is null unless the run has paused. */
-  closingHints(situation: Situation, status: Status, pause: Pause | null): readonly Hint[]
+  /** Returns the command that finishes a paused run, or null if the state tells which that is. */
+  again(situation: Situation): Again | null
 }

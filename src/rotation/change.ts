@@ -6,6 +6,7 @@ import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { UtilityName } from '../common/utility.js'
 import type { Status } from '../regions/status.js'
+import type { PasswordName } from '../state/decisions.js'
 import type { ChangingKind } from '../state/document.js'
 
 /** The kinds of change. Each has its file in kinds/. */
@@ -65,9 +66,14 @@ export interface PlanSummary {
   readonly users: readonly string[]
   /**
    * Which password will be set: a `new` one, the `current` one that the state doesn't have yet, the
-   * one that each Region's applications already get (`served`), or a stored one with its date.
+   * one that each Region's applications already get (`served`), or a stored one with its date, and
+   * what screens call it.
    */
-  readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
+  readonly password:
+    | 'new'
+    | 'current'
+    | 'served'
+    | { readonly createdAt: string; readonly name: PasswordName }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
   readonly finishes: ChangingKind | null
   /** Whether a password may be set. Even without `stages`, a login that fails can make it necessary. */
@@ -94,7 +100,7 @@ export interface PlanSummary {
   readonly notes: readonly string[]
   /** The names of the other runs whose leases this run would take. */
   readonly takesOver: readonly string[]
-  /** The error that prevents the change, if any: the first Region's, or else the whole family's. */
+  /** The error that prevents the change, if any: a Region's, or else the whole family's. */
   readonly obstacle: LockstepError | null
 }
 

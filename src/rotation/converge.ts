@@ -9,7 +9,6 @@ import type { RegionName } from '../common/ids.js'
 import { typedLogins } from '../family/given-passwords.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
-import type { Pause } from './advice.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { Plan } from './plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
@@ -48,8 +47,9 @@ import { awaitLateCommands } from './steps/waits.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
-  extends Pause,
-    Pick<ChangeResult, 'error' | 'issues' | 'working' | 'undone'> {
+  extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'stopped' | 'undone'> {
+  /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
+  readonly silent: readonly RegionName[]
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
 }

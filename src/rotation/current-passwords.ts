@@ -1,7 +1,7 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
 // "serves" the passwords that its applications get: see `servedLogins`.
 
-import { type Hint, LockstepError, Message } from '../common/errors.js'
+import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
@@ -13,8 +13,8 @@ import {
   type UserSource,
 } from '../family/given-passwords.js'
 import { describeTotalLock } from '../hsm/listed-users.js'
-import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
 import { clearRefusal } from '../regions/logins/login.js'
+import { WHICH_IS_RIGHT } from '../regions/next-step.js'
 import { loginsSetByHand, servedLogins } from '../regions/region.js'
 import { includesLogin, loginFor, loginsOf, oneForEachSlot, slotsOf } from '../regions/slots.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
@@ -22,6 +22,7 @@ import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
 import { generationById, hasLogin, wantedGeneration } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
+import { typeItHints } from './advice.js'
 import {
   type GivenPasswords,
   type LoginSituation,
@@ -93,7 +94,7 @@ export function requireNotSetByHand(
   change: string,
   toSet: readonly Login[],
 ): void {
-  const { family, request, regions } = situation
+  const { family, regions } = situation
   const { settings } = family
   const history = storedHistory(situation)
   const undecided = slotsOf(settings).filter((slot) => !loginFor(slot, given.current))
@@ -108,7 +109,7 @@ export function requireNotSetByHand(
         `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
         `It's in the applications' secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      choiceOfPasswordHints(family, login.user, history, request.skip),
+      typeItHints(situation, login.user, WHICH_IS_RIGHT),
     )
   }
 }
@@ -155,8 +156,9 @@ export function currentRefusedError(
   const Refusal = isTyped ? MistypedPassword : LockstepError
   return new Refusal('LOGIN_REFUSED', message, [
     'No password has changed, but about five failed logins lock a user.',
-    ...again,
     ...otherWay,
+    // Two commands are enough of a choice.
+    ...(otherWay.filter((hint) => hint instanceof CommandLine).length > 1 ? [] : again),
   ])
 }
 

@@ -3,10 +3,10 @@ import { withSecondTry } from '../common/second-try.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
+import type { Seen } from '../regions/next-step.js'
+import { statusOf } from '../regions/read-status.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
-import { type Status, statusOf } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
-import type { Pause } from './advice.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { ChangeKind } from './change-kind.js'
 import { type ConvergeResult, converge } from './converge.js'
@@ -84,7 +84,7 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
 }
 
 function unchanged(plan: Plan): Omit<ChangeResult, 'outcome'> {
-  const status = statusAfter(plan, plan.allRegions, null)
+  const status = statusOf(plan.family, plan.allRegions, plan.request.skip)
   return { error: null, issues: [], working: [], stopped: [], undone: [], status }
 }
 
@@ -98,9 +98,12 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   if (takeover) throw takeover.withHints('To see how far it is:', family.commandLine('status'))
 
   const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
-  // If a Region's state doesn't answer, the status has the better advice.
-  const pause = error && silent.size === 0 ? ending : null
-  const status = statusAfter(plan, new Map([...allRegions, ...silent]), pause)
+  const working = ending.working.filter((name) => !silent.has(name))
+  const status = statusOf(family, new Map([...allRegions, ...silent]), request.skip, {
+    working,
+    shortcoming: issues[0]?.hints,
+    ...(error === null ? { change: 'ended' } : seenAtPause(plan, error, ending)),
+  })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
   const isPartial = request.skip.names.length > 0 || issues.length > 0 || isUnfinished
@@ -109,14 +112,14 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
     outcome: error ? 'paused' : outcome,
     error,
     issues,
-    working: ending.working.filter((name) => !silent.has(name)),
+    working,
     stopped,
     undone,
     status,
   }
 }
 
-function statusAfter(plan: Plan, allRegions: RegionsByName, pause: Pause | null): Status {
-  const status = statusOf(plan.family, allRegions, plan.request.skip)
-  return { ...status, next: plan.kind.closingHints(plan, status, pause) }
+function seenAtPause(plan: Plan, error: LockstepError, { silent }: ConvergeResult): Seen {
+  const change = error.code === 'INTERRUPTED' ? 'paused' : 'failed'
+  return { change, silent, again: plan.kind.again(plan) }
 }

@@ -4,9 +4,9 @@ import { type Hint, LockstepError } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { changeHints } from '../regions/advice/next-steps.js'
+import { statusOf } from '../regions/read-status.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
-import { type Status, statusOf, withFailbackWarning } from '../regions/status.js'
+import type { Status } from '../regions/status.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
@@ -80,14 +80,8 @@ export async function rotateIfDue(
   const isResuming = states.some(isUnfinished)
 
   function blocked(why: string): IdleResult {
-    const byHand = changeHints(
-      { family, allRegions, skip },
-      'rotate by hand',
-      'rotate start',
-      undefined,
-    )
-    const next = status.state === 'current' ? byHand : withFailbackWarning(status).next
-    return { outcome: 'blocked', reason: why, error: null, status: { ...status, next } }
+    const due = statusOf(family, allRegions, skip, { isDue: true })
+    return { outcome: 'blocked', reason: why, error: null, status: due }
   }
 
   const blocker = findBlocker(status, states)
@@ -157,10 +151,11 @@ export async function runUnlessBlocked(
  */
 function requireReadAndFree({ family, regions, next }: Status): void {
   for (const { error, inUse } of regions) {
-    if (error) throw error.withHints(...next)
+    if (error) throw new LockstepError(error.code, error.text, next)
     if (inUse) {
       throw new LockstepError('IN_USE', `${family} is in use by ${inUse.holder}`, [
         `If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`,
+        ...next,
       ])
     }
   }

@@ -2,7 +2,12 @@
 
 import type { ChangingKind, DecisionKind, RegionState } from './document.js'
 
+/** The only three words with which screens tell a user's passwords apart. */
+export type PasswordName = 'new' | 'current' | 'previous'
+
 interface DecisionRules {
+  /** What its password is called until every Region has it. */
+  readonly passwordName: PasswordName
   /** The `changing.kind` that a Region's state has while this decision is being carried out there. */
   readonly carriedOutBy: ChangingKind
   /** Whether applications count as having its password before any Region has been changed. */
@@ -19,6 +24,7 @@ interface DecisionRules {
 
 export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
   adopt: {
+    passwordName: 'current',
     carriedOutBy: 'repair',
     isInEffectAtOnce: true,
     canBeRolledBack: false,
@@ -27,6 +33,7 @@ export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
     needsSameKeys: true,
   },
   rotate: {
+    passwordName: 'new',
     carriedOutBy: 'rotate',
     isInEffectAtOnce: false,
     canBeRolledBack: true,
@@ -35,6 +42,7 @@ export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
     needsSameKeys: true,
   },
   rollback: {
+    passwordName: 'previous',
     carriedOutBy: 'rollback',
     isInEffectAtOnce: false,
     canBeRolledBack: false,

@@ -1,5 +1,5 @@
 import type { Interfaces } from '@oclif/core'
-import { EXIT, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
+import { EXIT, type Hint, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
 import type { Recovery } from '../dr/recovery.js'
@@ -11,15 +11,16 @@ import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/chang
 import type { ChangeKind } from '../rotation/change-kind.js'
 import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
-import { exitCodeOf, renderError } from './errors.js'
+import { exitCodeOf, renderProblem } from './errors.js'
 import type { changeFlags } from './flags.js'
-import { drawLines, type Line } from './lines.js'
+import { drawLines, type Line, paragraphs } from './lines.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedFlags, Recorder } from './recorder.js'
 import { renderPlan } from './views/plan.js'
 import { planQuestion } from './views/plan-wording.js'
-import { failureNotice, noticeOf, renderChange, renderPausedChange } from './views/results.js'
+import { failureNotice, noticeOf, renderChange, renderPause } from './views/results.js'
+import { type FamilyStep, lastStep } from './views/step.js'
 
 /** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
@@ -152,9 +153,15 @@ export abstract class ChangeCommand extends BaseCommand {
     }
     this.exitWithWorst([result])
     this.operator.note('')
-    if (result.error !== null) this.operator.note(...renderPausedChange(result, result.error), '')
-    this.print(...renderChange(result, this.operator.verbose))
-    if (families) this.suggestDelivery(families, result)
+    const { error, status } = result
+    const delivery = families ? this.deliveryStep(families, result) : []
+    if (error !== null)
+      this.operator.note(...paragraphs([renderPause(result, error), delivery, status.next]))
+    else {
+      // Until applications have the password, nothing else matters.
+      const step = delivery.length > 0 ? delivery : status.next
+      this.print(...paragraphs([renderChange(result, this.operator.verbose), step]))
+    }
     this.outbox.send(noticeOf(result))
     return result
   }
@@ -162,7 +169,7 @@ export abstract class ChangeCommand extends BaseCommand {
   /**
    * Ends a failover or failback: shows the families' results, sends each one's notification, and
    * sets the exit code.
-   * @param render returns the final screen. It's also called with one result, for its notification.
+   * @param render returns the final screen, without the next step. It's also called with one result, for its notification.
    */
   protected async finishRecoveries<Result extends Recovery>(
     ends: readonly FamilyOutcome<Result>[],
@@ -172,9 +179,11 @@ export abstract class ChangeCommand extends BaseCommand {
     await this.operator.endProgress()
     const shown: Result[] = []
     const notes: Line[] = []
+    const steps: (FamilyStep & Ending)[] = []
     const endings = ends.map(({ family, result }): Ending => {
       if (result instanceof LockstepError) {
-        notes.push(...renderError(result, ends.length > 1 ? `${family}: ` : ''))
+        notes.push(...renderProblem(result, ends.length > 1 ? `${family}: ` : ''))
+        steps.push({ family, outcome: 'failed', error: result, next: result.hints })
         this.outbox.send(failureNotice(result), family)
         return { outcome: 'failed', error: result }
       }
@@ -182,25 +191,28 @@ export abstract class ChangeCommand extends BaseCommand {
       if (outcome === 'declined') notes.push(`Canceled. Nothing has changed for ${family}.`)
       else if (outcome !== 'planned') {
         shown.push(result)
-        const lines = drawLines(render([result]))
+        steps.push(result)
+        const lines = drawLines([...render([result]), ...result.next])
         this.outbox.send({ outcome, code: error?.code ?? null, lines }, family)
       }
       return result
     })
-    if (shown.length > 0) {
-      this.operator.note('')
-      this.print(...render(shown))
-    }
     this.operator.note(...notes)
-    for (const { change } of shown) if (change) this.suggestDelivery(families, change)
+    const step = lastStep(worstLast(steps))
+    if (shown.length === 0) this.operator.note(...step)
+    else {
+      const deliveries = shown.map(({ change }) =>
+        change ? this.deliveryStep(families, change) : [],
+      )
+      this.operator.note('')
+      this.print(...paragraphs([render(shown), ...deliveries, step]))
+    }
     this.exitWithWorst(endings)
   }
 
   /** Sets the exit code for the worst outcome among the families. */
   protected exitWithWorst(endings: readonly Ending[]): void {
-    const codes = endings.map(({ outcome, error }) =>
-      outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome],
-    )
+    const codes = endings.map(exitCodeFor)
     process.exitCode = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.bug
   }
 
@@ -239,12 +251,12 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /**
-   * Prints the `password get` command if the family has neither a secret nor an `after-change`
+   * Returns the `password get` step if the family has neither a secret nor an `after-change`
    * hook. In that case, the operator has to give the password to the applications.
    */
-  protected suggestDelivery(families: Families, { outcome, status }: ChangeResult): void {
+  protected deliveryStep(families: Families, { outcome, status }: ChangeResult): Hint[] {
     const family = families.opened.find(({ settings }) => settings.name === status.family)
-    if (family === undefined || outcome === 'declined' || outcome === 'planned') return
+    if (family === undefined || outcome === 'declined' || outcome === 'planned') return []
     const { secret, hooks, users, alternate } = family.settings
     // A Region that is still `changing` counts too if the new password is already the one that its
     // applications must use.
@@ -255,7 +267,8 @@ export abstract class ChangeCommand extends BaseCommand {
           (state === 'changing' && serves !== 'other' && serves?.id === status.wanted?.id),
       )
       .map(({ region }) => region)
-    if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0) return
+    if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0)
+      return []
     const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
     // Name the generation, because for a few seconds after a change, a read without it may still
     // return the old password.
@@ -265,13 +278,22 @@ export abstract class ChangeCommand extends BaseCommand {
       `--to file:${status.family}-password`,
     ]
     if (changed[0] !== status.regions[0]?.region) flags.unshift(`--region ${changed[0]}`)
-    const command = family.commandLine('password get', ...flags)
-    this.print(
-      '',
+    return [
       `Applications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:`,
-      command,
-    )
+      family.commandLine('password get', ...flags),
+    ]
   }
+}
+
+/** Sorts families so that the one with the worst outcome comes last. */
+export function worstLast<End extends Ending>(endings: readonly End[]): End[] {
+  return WORST_FIRST.toReversed().flatMap((code) =>
+    endings.filter((end) => exitCodeFor(end) === code),
+  )
+}
+
+function exitCodeFor({ outcome, error }: Ending): number {
+  return outcome === 'failed' ? exitCodeOf(error) : EXIT_CODES[outcome]
 }
 
 /**

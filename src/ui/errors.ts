@@ -43,15 +43,19 @@ export function reportOf(error: unknown): ErrorReport {
   }
 }
 
+/** Renders an error for people, so that it ends with what to do. */
+export function renderError(error: unknown): Line[] {
+  return [...renderProblem(error), ...reportOf(error).hints]
+}
+
 /**
- * Renders an error for people, with its code in the last line.
+ * Renders what is wrong and the error's code, without the advice.
  * @param prefix words before the headline, such as the family's name
  */
-export function renderError(error: unknown, prefix = ''): Line[] {
-  const { code, message, hints } = reportOf(error)
+export function renderProblem(error: unknown, prefix = ''): Line[] {
+  const { code, message } = reportOf(error)
   return [
     ...labeled(paint('failed', 'Error:'), message.withPrefix(prefix)),
-    ...hints,
     paint('detail', `Code: ${code}`),
   ]
 }

@@ -64,9 +64,9 @@ export function labeled(label: Text, { headline, details }: Message): Line[] {
   return [joinText([label, headline]), ...details]
 }
 
-/** Puts an empty line between paragraphs. */
+/** Puts an empty line between paragraphs, and leaves out those without lines. */
 export function paragraphs(all: readonly (readonly Line[])[]): Line[] {
-  return all.flatMap((lines) => ['', ...lines]).slice(1)
+  return all.flatMap((lines) => (lines.length > 0 ? ['', ...lines] : [])).slice(1)
 }
 
 /** Returns the text to write to a stream, in which each line ends with a newline. */

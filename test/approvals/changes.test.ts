@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import type { Signers } from '../../src/hsm/approvals/signers.js'
-import { readStatus } from '../../src/regions/status.js'
+import { readStatus } from '../../src/regions/read-status.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { openClones } from '../../src/users/clones.js'

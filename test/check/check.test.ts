@@ -7,7 +7,7 @@ import { Secret } from '../../src/common/secret.js'
 import { Families } from '../../src/family/families.js'
 import type { PasswordSource } from '../../src/family/password-source.js'
 import type { Member } from '../../src/family/settings.js'
-import { readStatus } from '../../src/regions/status.js'
+import { readStatus } from '../../src/regions/read-status.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
@@ -159,7 +159,7 @@ describe('readiness', () => {
     ],
     [
       'has an empty secret',
-      'SECRET_UNUSABLE',
+      'PASSWORD_UNKNOWN',
       null,
       (world) => emptySecret(world, world.secretOf()),
     ],

@@ -2,7 +2,6 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { isoTime } from '../../src/common/clock.js'
-import { CommandLine } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import type { Failback } from '../../src/dr/failback.js'
@@ -11,7 +10,6 @@ import { addRun, identifyCaller, recordRun } from '../../src/dr/record.js'
 import { type DrillRecord, parseRecord } from '../../src/dr/record-schema.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
-import { readStatus } from '../../src/regions/status.js'
 import { recordIn } from '../../src/ui/output-files.js'
 import { renderDrillPage } from '../../src/ui/views/drill-page.js'
 import { renderFailbacks, renderFailovers } from '../../src/ui/views/failover.js'
@@ -19,7 +17,7 @@ import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { testWith } from '../helpers/installed.js'
 import { lockstep, startProgram } from '../helpers/lockstep.js'
-import { expectScreen, textOf } from '../helpers/screens.js'
+import { commandsIn, expectScreen, textOf } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { skipping } from '../helpers/skip.js'
 import { HSM_WRITES } from '../world/calls.js'
@@ -42,10 +40,6 @@ import { type FailoverFlags, failBackOne, failOverOne } from '../world/recovery.
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
-const NEXT = {
-  again: new CommandLine(`lockstep dr failover payments --lost ${US}`),
-  failback: new CommandLine(`lockstep dr failback payments --to ${US}`),
-}
 const MINUTE = 60_000
 const TWO_BY_TWO = [US, EU].map((region) => ({ region, hsms: 2 }))
 const COLD: Layout = {
@@ -316,7 +310,7 @@ describe('dr failover', () => {
     await loseSource(world)
     const failover = await loseSource(world, { retry: true })
     expect(works(failover)).toEqual([false, true])
-    expect(failover.regions[0]?.findings[0]?.next.map(String)).toContainEqual(
+    expect(failover.next.map(String)).toContainEqual(
       expect.stringMatching(/repair .*--current-password/),
     )
     expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
@@ -335,7 +329,7 @@ describe('dr failover', () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)
     expect(failover.outcome).not.toBe('done')
-    expectScreen('failover-cold.txt', renderFailovers([failover], NEXT))
+    expectScreen('failover-cold.txt', [...renderFailovers([failover]), '', ...failover.next])
     world.hsms.add(B)
     expect((await loseSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
@@ -344,13 +338,13 @@ describe('dr failover', () => {
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
   const failover = await loseSource(await rotated({ secrets: 'none' }))
-  expectScreen('failover-notes.txt', renderFailovers([failover], NEXT))
+  expectScreen('failover-notes.txt', [...renderFailovers([failover]), '', ...failover.next])
 })
 
-test('without a secret, a failover says which Region still has the old password', async () => {
+test('without a secret, a failover says which Region still has the previous password', async () => {
   const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
   await world.change('rotate', { pauseBefore: EU })
-  expect(textOf(renderFailovers([await loseSource(world)], NEXT))).toContain(
+  expect(textOf(renderFailovers([await loseSource(world)], true))).toContain(
     `get payments --region ${EU}`,
   )
 })
@@ -377,7 +371,7 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   }
 
   const first = await record('failover', () => loseSource(world))
-  expectScreen('failover.txt', renderFailovers([first.result], NEXT))
+  expectScreen('failover.txt', renderFailovers([first.result]))
   await world.time.pass(10 * MINUTE)
   world.hsms.add(C)
   const second = await record('failover', () => loseSource(world))
@@ -468,15 +462,14 @@ describe('dr failback', () => {
     await loseSource(world)
     world.hooks.length = 0
     const { code, hints } = await errorOf(returnSource(world, true))
-    expect([code, String(hints[1]), String(hints[3]), world.hooks]).toEqual([
+    expect([code, commandsIn(hints), world.hooks]).toEqual([
       'UNFINISHED_CHANGE',
-      'lockstep rotate rollback payments',
-      'lockstep rotate resume payments',
+      ['rollback', 'resume'].map((name) => `lockstep rotate ${name} payments --take-over`),
       [],
     ])
   })
 
-  test('after a failover, both the status and a failback that pauses name the failback', async () => {
+  test('after a failover, a failback that pauses names the failback', async () => {
     const world = await rotated({ hooks: true })
     await killInStage(world, US)
     await loseSource(world)
@@ -485,7 +478,6 @@ describe('dr failback', () => {
     expect(change?.status.next.map(String).slice(1)).toEqual([
       `lockstep dr failback payments --to ${US}`,
     ])
-    expect((await world.run(readStatus)).next[0]).toContain('fail back')
   })
 
   test.each([

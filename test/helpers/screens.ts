@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect } from '@jest/globals'
+import { CommandLine } from '../../src/common/errors.js'
 import { drawLines, type Line } from '../../src/ui/lines.js'
 import { projectPath } from './project.js'
 
@@ -21,4 +22,9 @@ export function expectScreen(file: string, screen: string | readonly Line[]): vo
     writeFileSync(path, text)
   }
   expect(text).toBe(readFileSync(path, 'utf8'))
+}
+
+/** Returns the commands among a step's or a screen's lines. */
+export function commandsIn(lines: readonly Line[]): string[] {
+  return lines.filter((line) => line instanceof CommandLine).map(String)
 }

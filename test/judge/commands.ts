@@ -1,5 +1,5 @@
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
-import type { LockstepError } from '../../src/common/errors.js'
+import type { Hint, LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import type { OpenFamily } from '../../src/family/family.js'
@@ -37,6 +37,7 @@ export interface CommandLine
 
 /** A command that has been started. */
 export interface Run extends CommandLine {
+  readonly line: CommandLine
   readonly process: Process<Claims | Error>
   /** Milliseconds since 1970. */
   readonly startedAt: number
@@ -53,6 +54,8 @@ export interface Claims {
   readonly ready: readonly string[]
   /** The Regions of which it has said that an alternating user sees keys there. */
   readonly withKeys: readonly string[]
+  /** The step with which its screen ends. */
+  readonly next: readonly Hint[]
   /** What `--json` prints, and what `notify` sends. */
   readonly shown: unknown
 }
@@ -96,6 +99,7 @@ export async function runCommand(
       return {
         ...claimsOf(null, null),
         summary: `${result.outcome}, ${result.reason}`,
+        next: result.outcome === 'blocked' ? result.status.next : [],
         shown: [result, noticeOf(result)],
       }
     }
@@ -112,13 +116,14 @@ export async function runCommand(
       const repaired = claims.repaired.filter((region) => staged.includes(region))
       return {
         ...claims,
+        next: result.next,
         repaired,
         withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
       }
     }
     case 'failover': {
       const places = { lost: skip.regions, skip: skipping(...skip.hsms) }
-      const { outcome, error, regions } = await failOverOne(family, { ...request, ...places })
+      const { outcome, error, regions, next } = await failOverOne(family, { ...request, ...places })
       const done = outcome === 'done'
       const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
       return {
@@ -128,7 +133,8 @@ export async function runCommand(
         withKeys: working,
         repaired: [],
         ready: [],
-        shown: regions,
+        next,
+        shown: [regions, next],
       }
     }
     default:
@@ -145,7 +151,7 @@ export function formatCommand(line: CommandLine, log: Log): string {
     ...current.map(
       ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
     ),
-    line.to && `--to ${line.to}`,
+    line.to?.[0] && `--to ${line.to}`,
     line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,
     line.restart && '--restart',
@@ -181,6 +187,7 @@ function claimsOf(
     // If a check follows a change, the screen shows only what the check has found.
     working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
+    next: check?.next ?? change?.status.next ?? [],
     shown: [check, change, change && noticeOf(change)],
   }
 }

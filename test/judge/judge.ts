@@ -29,6 +29,8 @@ export class Judge {
   readonly handMade: Secret[] = [FIRST_PASSWORD]
   /** When others last meddled with an HSM or its Region's secret, unless a repair has followed. */
   readonly #meddledAt = new Map<PlacedHsm, number>()
+  /** When others last meddled anywhere. */
+  lastMeddledAt = 0
   /** The run that has written each Region's newest revision. */
   readonly #writers = new Map<string, { pid: number; revision: number; at: number }>()
   /** The Regions whose applications lockstep has stopped, and not started again. */
@@ -68,6 +70,7 @@ export class Judge {
 
   /** Exception "until-repair": what others change, an HSM that is new, and one that is skipped, until the next repair. */
   excuse(place?: string): void {
+    this.lastMeddledAt = this.world.time.now()
     for (const hsm of this.world.hsms.in(place)) this.#meddledAt.set(hsm, this.world.time.now())
   }
 

@@ -10,10 +10,9 @@ import { MAX_READ_LAG_MS } from './refusals.js'
 import { EVERY_MS } from './schedule.js'
 import { MAX_HOOK_MS, type Trial } from './trial.js'
 
-/** Ends a story. Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
+/** Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
 export async function recover(trial: Trial): Promise<void> {
   const { world, layout, random, judge } = trial
-  await endFaults(trial)
   if (random.chance(0.3)) await surviveAlone(trial, random.pick(world.hsms.all).region)
   const adminsFirst = random.chance(0.5)
   if (layout.secondAdmin && adminsFirst) await finishAdmins(trial)
@@ -33,12 +32,20 @@ export async function recover(trial: Trial): Promise<void> {
 
 async function requireReady(trial: Trial): Promise<void> {
   const { world, judge } = trial
-  // Exception "hidden-refusal": if logins hide that one HSM refuses, they end by locking the user there.
-  const isHidden = world.hsms.fleet.switches.cliLoginRefusedByOne === 'success'
-  if (isHidden && world.hsms.all.some(({ region }) => !world.works(region))) return
+  if (isRefusalHidden(trial)) return
   const check = await insist(trial, { command: 'check', skip: [] })
   if (check?.ready.length !== world.settings.regions.length)
     judge.fail(4, "the family isn't ready after the last repair")
+}
+
+/** Exception "hidden-refusal": if logins hide that one HSM refuses, they end by locking the user there. */
+export function isRefusalHidden({ world, judge }: Trial): boolean {
+  const hidden = world.hsms.all.filter((hsm) => judge.accepts(hsm, world.served(hsm.region)))
+  return hidden.some(({ hsmId, region }) =>
+    world
+      .served(region)
+      .some(({ user, password }) => !world.hsms.accept(user.name, password, hsmId)),
+  )
 }
 
 /** `rotate admin` doubles a story's time, so it's mostly left out if there is nothing to finish. */
@@ -83,7 +90,7 @@ async function awaitNextRotation(trial: Trial): Promise<void> {
 }
 
 /** Late commands to HSMs and secrets are still on their way afterward, and killed runs keep their leases. */
-async function endFaults(trial: Trial): Promise<void> {
+export async function endFaults(trial: Trial): Promise<void> {
   const { world, random } = trial
   world.signingMs = () => 0
   await world.time.pass(0)
@@ -149,7 +156,7 @@ async function insist(trial: Trial, line: CommandLine): Promise<Claims | null> {
 }
 
 /** Runs a command once, after a person has done what `Admins` exempts. It returns null after a verdict. */
-async function attempt(trial: Trial, line: CommandLine): Promise<Claims | Error | null> {
+export async function attempt(trial: Trial, line: CommandLine): Promise<Claims | Error | null> {
   const { world, layout, judge } = trial
   await world.time.pass(MAX_READ_LAG_MS + 1)
   if (judge.verdict !== null) return null
@@ -179,7 +186,7 @@ function followHints(trial: Trial, line: CommandLine, hints: string): CommandLin
 }
 
 /** A person gives what a Region serves, or else a password of their own that a cluster accepts. */
-function currentLogins(trial: Trial, { skip }: CommandLine): Login[] {
+export function currentLogins(trial: Trial, { skip }: CommandLine): Login[] {
   const { world, judge } = trial
   const members = world.settings.members.filter(({ region }) => !skip.includes(region))
   const served = members.flatMap(({ region }) => world.served(region))

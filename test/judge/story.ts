@@ -1,10 +1,11 @@
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import { followAdvice } from './advice.js'
 import type { CommandLine, Run } from './commands.js'
 import { findLeak } from './leaks.js'
 import { MISHAPS } from './mishaps.js'
-import { recover } from './recovery.js'
+import { endFaults, recover } from './recovery.js'
 import { EVERY_MS } from './schedule.js'
 import { Trial } from './trial.js'
 import type { Verdict } from './verdict.js'
@@ -59,8 +60,17 @@ export interface Story {
   readonly excused: readonly string[]
 }
 
-/** Plays random commands and mishaps, and then recovers from them. A seed always gives the same story. */
+/** The two ways in which a person recovers from a story's trouble. */
+const ENDINGS = { repair: recover, advice: followAdvice }
+
+/** Plays a story with each of its endings, and stops at the first that breaks a promise. */
 export async function playStory(seed: number): Promise<Story> {
+  const first = await playWithEnding(seed, 'repair')
+  return first.verdict === null ? playWithEnding(seed, 'advice') : first
+}
+
+/** Plays random commands and mishaps, and then recovers from them. A seed always gives the same story. */
+export async function playWithEnding(seed: number, ending: keyof typeof ENDINGS): Promise<Story> {
   const trial = new Trial(seed)
   const { world, random, judge, log } = trial
   const hasJobs = world.settings.everyMs !== undefined
@@ -70,7 +80,8 @@ export async function playStory(seed: number): Promise<Story> {
   if (random.chance(0.7)) world.signingMs = () => random.pick(SIGNING_MS)
   for (let left = random.pick(SCENES); left > 0 && judge.verdict === null; left--)
     await playScene(trial)
-  if (judge.verdict === null) await recover(trial)
+  if (judge.verdict === null) await endFaults(trial)
+  if (judge.verdict === null) await ENDINGS[ending](trial)
   const leak = findLeak(world)
   if (leak !== null) judge.fail(7, leak)
   return { verdict: judge.verdict, lines: log.lines, excused: judge.restarts.excused }

@@ -1,4 +1,4 @@
-import { LockstepError } from '../../src/common/errors.js'
+import { CommandLine as Command, LockstepError } from '../../src/common/errors.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { firstLine } from '../../src/common/text.js'
@@ -27,7 +27,7 @@ export class Trial {
   readonly world: World
   readonly log: Log
   readonly judge: Judge
-  readonly #runs: Run[] = []
+  readonly runs: Run[] = []
 
   constructor(seed: number) {
     const random = new Random(seed)
@@ -46,7 +46,7 @@ export class Trial {
     calls.onArrived = (call) => {
       if (this.judge.verdict !== null) return
       this.log.arrived(call)
-      this.judge.arrived(call, this.#runs[call.pid - 1] as Run)
+      this.judge.arrived(call, this.runs[call.pid - 1] as Run)
       if (calls.all.length > MAX_CALLS) this.judge.fail(4, `run ${call.pid} never ends`)
     }
     this.log.say(JSON.stringify({ ...this.layout, readLagMs }))
@@ -62,6 +62,9 @@ export class Trial {
     const plans: PlanSummary[] = []
     const process = world.start(
       async (family) => {
+        // A job can't be given the flags with which a person decides.
+        family.operator.rerun = (flag) =>
+          line.command === 'job' ? null : new Command('again', flag)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.say(`run ${process.pid} ends: ${formatResult(result)}`)
@@ -73,9 +76,9 @@ export class Trial {
         adminPasswords: line.wrongAdmin ? [wrong] : restored,
       },
     )
-    const run: Run = { ...line, process, startedAt: world.time.now(), plans }
+    const run: Run = { ...line, line, process, startedAt: world.time.now(), plans }
     process.onEvent = (event) => judge.reported(event, run)
-    this.#runs.push(run)
+    this.runs.push(run)
     log.say(`run ${process.pid}: lockstep ${formatCommand(line, log)}`)
     return run
   }

@@ -183,7 +183,7 @@ describe('rotate admin', () => {
     expect(await world.change('rotate')).toMatchObject({ outcome: 'done' })
 
     const finished = await start(world).result()
-    expect(finished.status.wanted).toEqual(paused.status.wanted)
+    expect(finished.status.wanted?.id).toBe(paused.status.wanted?.id)
     await expectRotated(world)
     expect(failedLogins(world)).toBe(0)
   })

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import type { Login } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
-import { readStatus } from '../../src/regions/status.js'
+import { readStatus } from '../../src/regions/read-status.js'
 import { withLateCommand } from '../../src/rotation/plan/late-commands.js'
 import { emptyState, MAX_REASON_LENGTH } from '../../src/state/document.js'
 import { errorOf } from '../helpers/errors.js'
@@ -143,7 +143,7 @@ describe('a rotation', () => {
     expect((await errorOf(world.change('rotate'))).code).toBe('UNFINISHED_CHANGE')
 
     const { status } = await world.change('repair')
-    expect(status.wanted).toEqual(paused.status.wanted)
+    expect(status.wanted?.id).toBe(paused.status.wanted?.id)
     expect([...world.applications.running.keys()]).toEqual(ALL)
   })
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
-import { readStatus } from '../../src/regions/status.js'
+import { readStatus } from '../../src/regions/read-status.js'
 import { historyRows } from '../../src/ui/views/status.js'
 import { errorOf } from '../helpers/errors.js'
 import { skipping } from '../helpers/skip.js'
@@ -35,7 +35,7 @@ test('the history says whether a password was generated or given', async () => {
   const world = await rotated()
   await world.change('rotate', withNew(world, OTHER))
   expect(await historyOf(world)).toEqual([
-    'stored the existing password',
+    'took over the current password',
     'rotation to a generated password',
     'rotation to a given password, finished',
   ])

@@ -1,16 +1,15 @@
 // Promise 9: while a Region may be down, no hint leads to stopping another one.
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { CommandLine, type Hint } from '../../src/common/errors.js'
-import { readStatus } from '../../src/regions/status.js'
+import { CommandLine } from '../../src/common/errors.js'
+import { readStatus } from '../../src/regions/read-status.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen, textOf } from '../helpers/screens.js'
+import { commandsIn, expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { type ChangeName, change } from '../world/changes.js'
 import { TWO_REGIONS } from '../world/each-call.js'
 import { A, AP, EU, US, USER } from '../world/layout.js'
-import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const FAILOVER = `lockstep dr failover payments --lost ${US}`
@@ -48,16 +47,12 @@ test('for a DEGRADED cluster, --skip is offered only to a command that would sto
   expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`])
 })
 
-test('for a locked user, a check names no repair that would stop a pending Region too', async () => {
+test('for a locked user, a check names no command that would stop a pending Region now', async () => {
   const world = await rotated({ hooks: true })
   await world.change('rotate', { pauseBefore: EU })
   world.hsms.lock(USER, EU)
-  const { findings } = await world.run((family) => checkFamily(family, { skip: skipping(US) }))
-  const refusals = findings.filter(({ code }) => code === 'LOGIN_REFUSED')
-  expect(commandsIn(refusals.flatMap(({ next }) => next))).toEqual([
-    FAILOVER,
-    'lockstep repair payments',
-  ])
+  const { next } = await world.run((family) => checkFamily(family, { skip: skipping(US) }))
+  expect(commandsIn(next)).toEqual(['lockstep rotate resume payments', FAILOVER])
 })
 
 test("the status and a check don't offer to finish a rotation without a Region that may be down", async () => {
@@ -77,8 +72,7 @@ test("the status and a check don't offer to finish a rotation without a Region t
 test("a check names the failover for a Region whose HSMs don't answer", async () => {
   const world = await rotated()
   world.hsms.setReachable(US, false)
-  const { findings } = await world.run(checkFamily)
-  expect(commandsIn(findings.flatMap(({ next }) => next))).toEqual([FAILOVER])
+  expect(commandsIn((await world.run(checkFamily)).next)).toEqual([FAILOVER])
 })
 
 test('if a Region is stopped while another is skipped, the status names the failover', async () => {
@@ -86,7 +80,7 @@ test('if a Region is stopped while another is skipped, the status names the fail
   world.calls.at({ name: 'after-change', region: EU }, 'deny')
   await world.change('rotate')
   const { next } = await world.run((family) => readStatus(family, skipping(US)))
-  expect(commandsIn(next).slice(0, 2)).toEqual([FAILOVER, 'lockstep rotate resume payments'])
+  expect(commandsIn(next)).toEqual(['lockstep rotate resume payments', FAILOVER])
 })
 
 test('a plan that stops a Region while another is skipped says so first, and no hint repeats that', async () => {
@@ -96,18 +90,17 @@ test('a plan that stops a Region while another is skipped says so first, and no 
     'plan-skip.txt',
     world.plans.map((plan) => textOf(renderPlan(plan, world.settings))).join(),
   )
-  expect(commandsIn(status.next)[0]).toBe('lockstep rotate resume payments')
+  expect(commandsIn(status.next).at(-1)).toBe('lockstep rotate resume payments')
 })
 
 test.each([
   ['before-change', ['lockstep repair payments --restart']],
-  ['after-change', [FAILOVER, 'lockstep repair payments --restart']],
+  ['after-change', ['lockstep repair payments --restart', FAILOVER]],
 ])('a rehearsal that pauses in %s is repeated only with the skipped Region', async (name, commands) => {
   const world = await rotated({ hooks: true })
   world.calls.at({ name }, 'deny')
   const { status } = await world.change('repair', { restart: true, skip: skipping(US) })
   expect(commandsIn(status.next)).toEqual(commands)
-  expect(status.next).toContain(`After you have fixed the cause and can use ${US}, rehearse again:`)
 })
 
 test('a failback that leaves its Region stopped names a way to start it without the lost one', async () => {
@@ -120,11 +113,11 @@ test('a failback that leaves its Region stopped names a way to start it without 
   const { status, stopped } = await world.change('failback', failback)
   expect([stopped, commandsIn(status.next)]).toEqual([
     [EU],
-    [FAILOVER, `lockstep dr failback payments --to ${EU}`],
+    [`lockstep dr failback payments --to ${EU} --skip ${US}`],
   ])
 
   world.hsms.setReachable(EU, true)
-  await world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+  await world.change('failback', failback)
   expect(world.runs(EU)).toBe(true)
 })
 
@@ -132,7 +125,7 @@ test("the hints after a pause keep an HSM's --skip", async () => {
   const world = new World({ hooks: true })
   const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
   const { status } = await world.change('rotate', { skip: skipping(hsmId), pauseBefore: EU })
-  expect(commandsIn(status.next)[0]).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
+  expect(commandsIn(status.next).at(-1)).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
 })
 
 async function commandsAfterObstacle(world: World, action: ChangeName): Promise<string[]> {
@@ -143,8 +136,4 @@ async function commandsAfterObstacle(world: World, action: ChangeName): Promise<
   const { hints } = await errorOf(run)
   expect(hints.filter((hint) => typeof hint === 'string').join()).not.toContain(`--skip ${US}`)
   return commandsIn(hints)
-}
-
-function commandsIn(hints: readonly Hint[]): string[] {
-  return hints.filter((hint) => hint instanceof CommandLine).map(String)
 }

@@ -96,13 +96,13 @@ describe('the stages', () => {
     expect(world.state(US)).toBeNull()
   })
 
-  test('a stage ends although another Region is lost, and the pause names the failover first', async () => {
+  test('a stage ends although another Region is lost, and the pause ends with the failover', async () => {
     const world = new World({ hooks: true, settings: { bakeTimeMs: 20 * MINUTE } })
     world.calls.at({ name: 'before-change' }, () => world.setLost(AP))
     const { working, stopped, status } = await world.change('rotate')
     expect([stops(world), working, stopped]).toEqual([[US], [US, EU], []])
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'unknown'])
-    expect(String(status.next[1])).toBe(`lockstep dr failover payments --lost ${AP}`)
+    expect(String(status.next.at(-1))).toBe(`lockstep dr failover payments --lost ${AP}`)
   })
 
   test("a Region whose HSM has gone silent during an earlier stage isn't stopped", async () => {
@@ -205,7 +205,7 @@ describe('the last contact', () => {
     world.calls.at({ name: 'before-change' }, () => world.hsms.setReachable(US, false), nth)
     const { error, working, status } = await world.change('rotate')
     expect([error?.code, stops(world), working]).toEqual(['HSM_UNREACHABLE', stopped, [EU, AP]])
-    expect(String(status.next[1])).toBe(`lockstep dr failover payments --lost ${US}`)
+    expect(String(status.next.at(-1))).toBe(`lockstep dr failover payments --lost ${US}`)
   })
 
   test("a connection that was dropped while it was idle doesn't hide a lock", async () => {

@@ -2,16 +2,17 @@ import { readFileSync } from 'node:fs'
 import { beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { CommandLine, ERROR_CODES, LockstepError } from '../../src/common/errors.js'
 import type { RunEvent } from '../../src/common/operator.js'
-import { readStatus, type Status } from '../../src/regions/status.js'
+import { readStatus } from '../../src/regions/read-status.js'
+import type { Status } from '../../src/regions/status.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { exitCodeOf, renderError } from '../../src/ui/errors.js'
-import { formatFor } from '../../src/ui/lines.js'
+import { formatFor, paragraphs } from '../../src/ui/lines.js'
 import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline, planQuestion } from '../../src/ui/views/plan-wording.js'
-import { renderPausedChange } from '../../src/ui/views/results.js'
+import { renderPause } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
 import { errorOf } from '../helpers/errors.js'
@@ -64,7 +65,7 @@ describe('screens', () => {
   test("the status doesn't count an HSM as verified that has joined since", async () => {
     const world = await rotated()
     world.hsms.add(B)
-    expectScreen('status-joined.txt', renderStatus(await world.run(readStatus)))
+    expectScreen('status-joined.txt', screenOf(await world.run(readStatus)))
   })
 
   test('the status and the report show a Region that is behind, and the history', async () => {
@@ -72,7 +73,7 @@ describe('screens', () => {
     await world.change('rotate')
     await world.change('rotate', { skip: skipping(EU), reason: 'CHG-1234' })
     const status = await world.run(readStatus)
-    expectScreen('status.txt', renderStatus(status, { verbose: true }))
+    expectScreen('status.txt', screenOf(status, true))
     expectScreen(
       'status-page.txt',
       pageOf(status)
@@ -181,7 +182,7 @@ function lastPlan(world: World): PlanSummary {
 
 /** Returns what the last run leaves on a terminal. */
 function screenOfRun(world: World, result: ChangeResult): string {
-  const pause = result.error ? [...renderPausedChange(result, result.error), ''] : []
+  const end = result.error ? renderPause(result, result.error) : renderStatus(result.status)
   const progress = new Progress()
   progress.setPlan(lastPlan(world))
   const steps = world.events.flatMap((event) => progress.apply(event))
@@ -192,9 +193,12 @@ function screenOfRun(world: World, result: ChangeResult): string {
     ...steps,
     ...progress.stop(),
     '',
-    ...pause,
-    ...renderStatus(result.status),
+    ...paragraphs([end, result.status.next]),
   ])
+}
+
+function screenOf(status: Status, verbose = false): string {
+  return textOf(paragraphs([renderStatus(status, { verbose }), status.next]))
 }
 
 function pageOf(status: Status): string {

@@ -29,7 +29,7 @@ export default class FailBack extends ChangeCommand {
     const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const ends = await failBack(families, { ...request, to: flags.to })
-    await this.finishRecoveries(ends, families, renderFailbacks)
+    await this.finishRecoveries(ends, families, (all) => renderFailbacks(all, flags.verbose))
     return recorder.finish(ends)
   }
 }

@@ -34,11 +34,7 @@ export default class FailOver extends ChangeCommand {
       ([name, value]) => value && `--${name} ${shellWord(value)}`,
     )
     function commandLine(command: string, ...own: string[]): CommandLine {
-      return new CommandLine('lockstep dr', command, all ? '--all' : args.family, ...own, ...kept)
-    }
-    const commands = {
-      again: commandLine('failover', `--lost ${lost}`, ...this.skip.flags),
-      failback: commandLine('failback', `--to ${lost}`),
+      return new CommandLine('lockstep', command, all ? '--all' : args.family, ...own, ...kept)
     }
 
     const recorder = await this.startRecording('failover', flags)
@@ -48,8 +44,8 @@ export default class FailOver extends ChangeCommand {
       this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
       recorder.addStep({ family, type: 'region-checked', text })
     }
-    const ends = await failOver(families, { ...request, lost, onRegion })
-    await this.finishRecoveries(ends, families, (all) => renderFailovers(all, commands, verbose))
+    const ends = await failOver(families, { ...request, lost, onRegion, commandLine })
+    await this.finishRecoveries(ends, families, (all) => renderFailovers(all, verbose))
     return recorder.finish(ends)
   }
 }

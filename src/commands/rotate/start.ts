@@ -3,7 +3,7 @@ import { type CommandLine, LockstepError } from '../../common/errors.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { type FamilyResult, rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
-import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { ChangeCommand, type ChangeOutput, worstLast } from '../../ui/change-command.js'
 import {
   changeFlags,
   currentPasswordFlag,
@@ -12,8 +12,10 @@ import {
   reasonFlag,
   userPasswordFlag,
 } from '../../ui/flags.js'
+import { paragraphs } from '../../ui/lines.js'
 import { hasTerminal } from '../../ui/prompts.js'
-import { noticeOf, renderIdle, renderResults } from '../../ui/views/results.js'
+import { noticeOf, renderIdle, renderResults, stepOf } from '../../ui/views/results.js'
+import { lastStep } from '../../ui/views/step.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
 
@@ -108,8 +110,11 @@ export default class Start extends ChangeCommand {
     })
     await this.operator.endProgress()
     if (this.operator.progress.hasBegun) this.operator.note('')
-    this.print(...renderResults(families))
-    for (const result of families) if ('working' in result) this.suggestDelivery(chosen, result)
+    const deliveries = families.map((one) =>
+      'working' in one ? this.deliveryStep(chosen, one) : [],
+    )
+    const step = lastStep(worstLast(families).map(stepOf))
+    this.print(...paragraphs([renderResults(families), ...deliveries, step]))
     this.exitWithWorst(families)
     return { families }
   }

@@ -1,7 +1,7 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
 // It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
 
-import { type Hint, Message } from '../../common/errors.js'
+import { Message } from '../../common/errors.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
@@ -10,10 +10,8 @@ import type { Member } from '../../family/settings.js'
 import { firstAdminLogin, requireAdmins } from '../../regions/logins/admin-state.js'
 import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
-import type { Status } from '../../regions/status.js'
 import type { Generation } from '../../state/document.js'
 import { isKnown, mergeHistories, newGeneration, wantedGeneration } from '../../state/history.js'
-import { checkHints, type Pause } from '../advice.js'
 import type { ChangeRequest, ChangeResult } from '../change.js'
 import type { ChangeKind } from '../change-kind.js'
 import type { ListedRegion } from '../region-condition.js'
@@ -62,7 +60,7 @@ const ADMINS_KIND: ChangeKind = {
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
   hintsForUnusableRegion: () => [],
-  closingHints,
+  again: () => null,
 }
 
 /**
@@ -152,12 +150,4 @@ function unfinishedGeneration(situation: Situation): Generation | undefined {
   const isUnfinished = situation.regions.some(({ region }) => region.state.document.changing)
   const hasBoth = emptySlots(settings, loginsOf(settings, wanted)).length === 0
   return isUnfinished && hasBoth ? wanted : undefined
-}
-
-function closingHints(situation: Situation, { state }: Status, pause: Pause | null): Hint[] {
-  if (state === 'current') return pause ? checkHints(situation) : []
-  return [
-    "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",
-    situation.family.commandLine('rotate admin'),
-  ]
 }

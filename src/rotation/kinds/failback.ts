@@ -6,8 +6,8 @@ import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import { servedLogins } from '../../regions/region.js'
 import { isUpToDate } from '../../regions/status.js'
-import { rollbackToSuggest, wantedGeneration } from '../../state/history.js'
-import { repeatHints, skipOrFailoverHints } from '../advice.js'
+import { wantedGeneration } from '../../state/history.js'
+import { skipOrFailoverHints, stepOf } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { hasStages, regionNames } from '../plan/stages.js'
 import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
@@ -17,7 +17,6 @@ import { repairKind } from './repair.js'
 /** @param to the Regions that have returned */
 export function failbackKind(to: readonly RegionName[]): ChangeKind {
   const plain = repairKind()
-  const again = { verb: 'fail back', command: 'dr failback', flags: to.map((one) => `--to ${one}`) }
   return {
     ...plain,
     name: 'failback',
@@ -27,14 +26,19 @@ export function failbackKind(to: readonly RegionName[]): ChangeKind {
     },
     leavesAlone: (situation, listed) => isLeftAlone(situation, listed, to),
     hintsForUnusableRegion(situation, unusable) {
-      const { name, isSilent, skipHsmHints } = unusable
+      const { name, isSilent } = unusable
       if (!isSilent || !to.includes(name)) return skipOrFailoverHints(situation, unusable)
-      const wait = `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`
-      return [...skipHsmHints, wait]
+      return [
+        `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`,
+      ]
     },
     // `rotate resume` would also stop the Regions that have the traffic.
-    closingHints: (situation, { next }, pause) =>
-      pause ? repeatHints(situation, pause, again) : next,
+    again: () => ({
+      advice: 'Fail back again.',
+      command: 'dr failback',
+      flags: to.map((region) => `--to ${region}`),
+      only: to,
+    }),
   }
 }
 
@@ -74,23 +78,12 @@ function requireNoSplit(situation: Situation, to: readonly RegionName[]): void {
   )
   if (behind.length === 0) return
   const names = formatList(regionNames(behind))
-  const previous = rollbackToSuggest(history)
-  const canRollBack =
-    previous && behind.every(({ region }) => region.state.document.serving === previous.id)
-  const rollback = [
-    `To keep ${names} running, go back to the previous password:`,
-    family.commandLine('rotate rollback'),
-  ]
   throw new LockstepError(
     'UNFINISHED_CHANGE',
     new Message(
       `a failback would leave ${names} on another password than the rest`,
       `${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
     ),
-    [
-      ...(canRollBack ? rollback : []),
-      `At a time when the applications in ${names} may stop, finish the change everywhere:`,
-      family.commandLine('rotate resume'),
-    ],
+    stepOf(situation),
   )
 }

@@ -12,7 +12,7 @@ import {
   generationById,
   wantedGeneration,
 } from '../../state/history.js'
-import { skipRegionHints, type UnusableRegion, usualClosingHints } from '../advice.js'
+import { skipRegionHints, type UnusableRegion } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
 import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
@@ -45,7 +45,7 @@ export function failoverKind(): ChangeKind {
     leavesAlone: (situation, listed) => !needsFailover(situation, listed),
     notes: notesOnJob,
     hintsForUnusableRegion,
-    closingHints: usualClosingHints,
+    again: () => null,
   }
 }
 
@@ -97,9 +97,6 @@ function notesOnJob({ regions }: Situation): string[] {
 }
 
 /** A failover stops no Region that works, so it's always safe to skip one. */
-function hintsForUnusableRegion(
-  situation: Situation,
-  { name, skipHsmHints, others }: UnusableRegion,
-): Hint[] {
-  return [...skipHsmHints, ...(others === 'none' ? [] : skipRegionHints(situation, name))]
+function hintsForUnusableRegion(situation: Situation, { name, others }: UnusableRegion): Hint[] {
+  return others === 'none' ? [] : skipRegionHints(situation, name)
 }

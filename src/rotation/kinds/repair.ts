@@ -1,11 +1,10 @@
 // A repair, `repair` or `rotate resume`: sets the wanted password again in every Region. It decides
 // nothing, unless it adopts a current password, which means that it stores it as the wanted one.
 
-import { LockstepError } from '../../common/errors.js'
-import { formatUser } from '../../common/hsm-user.js'
+import { type Hint, LockstepError } from '../../common/errors.js'
+import { formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
 import type { UserPasswordFlag } from '../../family/given-passwords.js'
-import { adoptionHints, overwriteHints } from '../../regions/advice/choose-password.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../../regions/slots.js'
 import {
   generationWith,
@@ -14,7 +13,7 @@ import {
   newGeneration,
   wantedGeneration,
 } from '../../state/history.js'
-import { repeatHints, skipOrFailoverHints, usualClosingHints } from '../advice.js'
+import { rotateHints, skipOrFailoverHints, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -64,7 +63,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     leavesAlone: () => false,
     notes: () => [],
     hintsForUnusableRegion: skipOrFailoverHints,
-    closingHints: usualClosingHints,
+    again: () => null,
   }
 }
 
@@ -82,7 +81,6 @@ export function resumeKind(): ChangeKind {
 /** `repair --restart`: a repair that runs the hooks in every Region, also where the password works. */
 export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   const plain = repairKind(options)
-  const again = { verb: 'rehearse', command: 'repair', flags: ['--restart'] }
   return {
     ...plain,
     rules: { ...plain.rules, applicationsStop: 'everywhere' },
@@ -91,8 +89,12 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
       plain.requireReady(situation, given)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
-    closingHints: (situation, { next }, pause) =>
-      pause ? repeatHints(situation, pause, again) : next,
+    again: ({ family }) => ({
+      advice: 'Rehearse again.',
+      command: 'repair',
+      flags: ['--restart'],
+      ...(family.settings.hooks['before-change'] && { sets: 'any' }),
+    }),
   }
 }
 
@@ -111,7 +113,7 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `lockstep doesn't know the password of ${formatUser(user)} yet`,
-      adoptionHints(family, user),
+      unknownPasswordHints(situation, user),
     )
   }
   requireNotSetByHand(situation, given, 'repair', logins)
@@ -129,7 +131,7 @@ function requireAfterChange({ family: { settings } }: Situation): void {
  * That way neither a typo nor a write to the secret can choose the HSMs' password.
  */
 async function confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<Login[]> {
-  const { family, request, regions } = situation
+  const { regions } = situation
   const history = storedHistory(situation)
   const served = servedAnywhere(situation)
   const clusters = regions.flatMap((listed) => listed.clusters)
@@ -141,11 +143,26 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
     const otherWay = wasTyped(given, login)
-      ? overwriteHints(family, login.user, request.skip)
-      : adoptionHints(family, login.user)
+      ? setAsNewHints(situation, login.user)
+      : unknownPasswordHints(situation, login.user)
     throw currentRefusedError(situation, given, { login, message, otherWay })
   }
   return unknown
+}
+
+/** A repair can't store a password that every HSM refuses, but a rotation can set it. */
+function setAsNewHints(situation: Situation, user: HsmUserRef): Hint[] {
+  const { alternate, users } = situation.family.settings
+  const noCurrent = 'If lockstep asks for the current password, just press Enter.'
+  if (alternate)
+    return rotateHints(situation, `If no password works, replace it with a new one. ${noCurrent}`)
+  // A rotation refuses a password that is in use, so any other user gets a generated one.
+  const others = users.length > 1 ? ' The other users get generated passwords.' : ''
+  return rotateHints(
+    situation,
+    `If you're sure of the password, let it replace the one on the HSMs, which also unlocks the user.${others} ${noCurrent}`,
+    `--new-password ${users.length > 1 ? `${user.name}=` : ''}prompt`,
+  )
 }
 
 function choose(situation: Situation, given: GivenPasswords): Choice {

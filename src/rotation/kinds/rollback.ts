@@ -1,10 +1,9 @@
 // A rollback, `rotate rollback`: sets the password from before the last rotation in every Region.
 
 import { type Hint, LockstepError } from '../../common/errors.js'
-import { promptFlag } from '../../regions/advice/choose-password.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
 import { isKnown, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
-import { skipOrFailoverHints, usualClosingHints } from '../advice.js'
+import { rotateHints, skipOrFailoverHints, typeItHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { requireNotSetByHand, servedAnywhere } from '../current-passwords.js'
 import {
@@ -43,7 +42,7 @@ export function rollbackKind(): ChangeKind {
     leavesAlone: () => false,
     notes: notesOnRepetition,
     hintsForUnusableRegion: skipOrFailoverHints,
-    closingHints: usualClosingHints,
+    again: () => null,
   }
 }
 
@@ -53,7 +52,7 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
   if (emptySlots(family.settings, logins).length > 0) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
-      `${family.settings.name} has no earlier password to roll back to`,
+      `${family.settings.name} has no previous password to roll back to`,
       hintsWithoutTarget(situation),
     )
   }
@@ -62,19 +61,16 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
 
 /** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
 function hintsWithoutTarget(situation: Situation): Hint[] {
-  const { family } = situation
   const history = storedHistory(situation)
-  const earlier = servedAnywhere(situation).find((login) => !isKnown(history, login))
-  if (earlier) {
-    return [
-      "If the earlier password is the one that an applications' secret still has, type it, and lockstep sets it on every HSM:",
-      family.commandLine('repair', promptFlag(family, earlier.user)),
-    ]
-  }
-  return [
-    'If you know the earlier password, set it as the new password:',
-    family.commandLine('rotate start', '--new-password', 'prompt', '--take-over'),
-  ]
+  const served = servedAnywhere(situation).find((login) => !isKnown(history, login))
+  if (served)
+    return typeItHints(
+      situation,
+      served.user,
+      'If a secret still has the previous password, type it.',
+    )
+  const advice = 'If you know the previous password, let it replace the current one.'
+  return rotateHints(situation, advice, '--new-password prompt')
 }
 
 function choose(situation: Situation): Choice {

@@ -8,11 +8,10 @@ import { generatePassword, type Login } from '../../common/password.js'
 import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.js'
 import { PROMPT } from '../../family/password-source.js'
 import type { FamilySettings } from '../../family/settings.js'
-import { adoptionHints } from '../../regions/advice/choose-password.js'
 import { servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
-import { skipOrFailoverHints, usualClosingHints } from '../advice.js'
+import { skipOrFailoverHints, stepOf, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -64,7 +63,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     leavesAlone: () => false,
     notes: notesOnRollback,
     hintsForUnusableRegion: skipOrFailoverHints,
-    closingHints: usualClosingHints,
+    again: () => null,
   }
 }
 
@@ -96,7 +95,8 @@ function usersToSet(
  * With `alternate`, throws unless all Regions' applications have the same user. The new password is
  * for the other user, which no application may be using.
  */
-function requireOneServedUser({ family, request, regions }: Situation): void {
+function requireOneServedUser(situation: Situation): void {
+  const { family, regions } = situation
   if (!family.settings.alternate) return
   const served = regions.flatMap(({ region }) =>
     servedLogins(family.settings, region).map(({ user }) => ({ user, region: region.name })),
@@ -110,7 +110,7 @@ function requireOneServedUser({ family, request, regions }: Situation): void {
       "the Regions' applications have different users",
       `${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
     ),
-    ['First give all Regions the same user:', family.repairCommand(request.skip)],
+    stepOf(situation),
   )
 }
 
@@ -125,7 +125,7 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       "the current password is refused, so a job's first rotation couldn't be rolled back",
-      adoptionHints(family, family.settings.users[0]),
+      unknownPasswordHints(situation, family.settings.users[0]),
     )
   }
   return []

@@ -7,11 +7,13 @@ import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { lacksUser } from '../../hsm/listed-users.js'
 import { formatTarget } from '../../hsm/target.js'
-import { historyOf, readableRegions, servedLogins } from '../../regions/region.js'
+import { historyOf, nameOfWanted, readableRegions, servedLogins } from '../../regions/region.js'
 import { includesLogins, loginsOf } from '../../regions/slots.js'
+import { rulesOfLastDecision } from '../../state/decisions.js'
 import { unlessExpired } from '../../state/document.js'
 import {
   generationById,
+  hasSameDecision,
   isUnfinished,
   unfinishedKind,
   wantedGeneration,
@@ -79,8 +81,14 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
 function describePassword({ kind, allRegions, choice }: Plan): PlanSummary['password'] {
   if (kind.rules.password !== 'stored') return kind.rules.password
   const [chosen] = choice.byRegion.values()
-  const stored = generationById(historyOf(readableRegions(allRegions)), chosen?.id)
-  return stored ? { createdAt: stored.createdAt } : 'current'
+  const regions = readableRegions(allRegions)
+  const history = historyOf(regions)
+  const stored = generationById(history, chosen?.id)
+  if (stored === undefined) return 'current'
+  const name = hasSameDecision(history, choice.history)
+    ? nameOfWanted(regions)
+    : rulesOfLastDecision(choice.history).passwordName
+  return { createdAt: stored.createdAt, name }
 }
 
 /** Returns the kind of the unfinished change that this plan finishes, or null if there is none. */

@@ -8,6 +8,7 @@ import {
   type Hint,
   hasCode,
   LockstepError,
+  Message,
   orError,
   waitForAll,
   withoutErrors,
@@ -47,7 +48,7 @@ import {
 import { unlessExpired } from '../../state/document.js'
 import { hasUser, isUnfinished } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
-import type { UnusableRegion } from '../advice.js'
+import { stepOf, type UnusableRegion } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { usersInUse } from '../current-passwords.js'
 import { isUp, type ListedRegion, mustStop } from '../region-condition.js'
@@ -81,7 +82,7 @@ export interface Plan extends Draft {
   /** The Regions that have no obstacle. */
   readonly regions: readonly RegionPlan[]
   readonly obstacles: ReadonlyMap<RegionName, LockstepError>
-  /** The error that prevents the change, if any: the first Region's, or else the whole family's. */
+  /** The error that prevents the change, if any: a Region's, or else the whole family's. */
   readonly obstacle: LockstepError | null
 }
 
@@ -129,7 +130,9 @@ export async function planChange(input: PlanInput): Promise<Plan> {
     if (!(result instanceof LockstepError)) continue
     obstacles.set(name, result.withHints(...hintsForObstacle(draft, regions, name, result)))
   }
-  const [obstacle = null] = obstacles.values()
+  // What to do about a Region that may be lost comes before any other advice.
+  const errors = [...obstacles.values()]
+  const obstacle = errors.find(isSilence) ?? errors[0] ?? null
   const plan = { ...draft, regions, caller: regions[0]?.callerArn ?? '', obstacles, obstacle }
   const familyObstacle = obstacle ?? (await orError(requireFamilyReady(plan)))
   if (familyObstacle) return { ...plan, obstacle: familyObstacle }
@@ -225,20 +228,31 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
  * Throws if another run has the Region's lease, or if the change must not start over an unfinished
  * one. `--take-over` overrides both.
  */
-function requireIdle({ family, request, kind }: PlanInput, { state }: Region): void {
+function requireIdle(draft: Draft, { state }: Region): void {
+  const { family, request, kind } = draft
   const lease = unlessExpired(state.document.lease, family.clock.now())
+  const mustFinish = isUnfinished(state.document) && kind.rules.refusesUnfinished
   if (lease && !request.asksPerson && !kind.rules.takesLeases) {
-    throw new LockstepError('IN_USE', `${family.settings.name} is in use by ${lease.holder}`, [
-      `Wait until that run has ended. If it was killed, it blocks others until ${formatMinute(lease.until)}.`,
-      ...rerunHints(family.operator, 'To take over from it now', '--take-over'),
-    ])
+    const takeOver = [
+      'Wait until that run has ended.',
+      ...rerunHints(family.operator, 'If it was killed, take over from it', '--take-over'),
+    ]
+    throw new LockstepError(
+      'IN_USE',
+      new Message(
+        `${family.settings.name} is in use by ${lease.holder}`,
+        `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
+      ),
+      mustFinish ? stepOf(draft) : takeOver,
+    )
   }
-  if (isUnfinished(state.document) && kind.rules.refusesUnfinished) {
-    throw new LockstepError('UNFINISHED_CHANGE', "an earlier password change isn't finished", [
-      'To finish that change:',
-      family.commandLine('rotate resume'),
-      ...rerunHints(family.operator, 'To start over with yet another password', '--take-over'),
-    ])
+  if (mustFinish) {
+    const startOver = 'To start over with yet another password, you would have to add --take-over.'
+    throw new LockstepError(
+      'UNFINISHED_CHANGE',
+      new Message("an earlier password change isn't finished", startOver),
+      stepOf(draft),
+    )
   }
 }
 
@@ -314,16 +328,21 @@ function hintsForObstacle(
   name: RegionName,
   error: LockstepError,
 ): Hint[] {
-  const isSilent = hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
+  const isSilent = isSilence(error)
   if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return []
   const read = readableRegions(draft.allRegions).find((region) => region.name === name)
+  const skipHsms = read ? hintsForSilentHsms(draft, read, error) : []
+  if (skipHsms.length > 0) return skipHsms
   return draft.kind.hintsForUnusableRegion(draft, {
     name,
     isSilent,
     mayBeLost: isSilent || read === undefined || !hasActiveHsm(read),
-    skipHsmHints: read ? hintsForSilentHsms(draft, read, error) : [],
     others: effectOn(draft, others),
   })
+}
+
+function isSilence(error: LockstepError): boolean {
+  return hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
 }
 
 function effectOn(draft: Draft, regions: readonly RegionPlan[]): UnusableRegion['others'] {

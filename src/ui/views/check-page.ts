@@ -26,6 +26,7 @@ import {
   SEVERITIES,
   type ShownFinding,
   verdictOnRegion,
+  withOwnAdvice,
   workingRegions,
   worstLast,
 } from './check.js'
@@ -74,11 +75,11 @@ ${section('families', 'Families', table(['Family', 'State', 'Works in', 'Why'], 
 }
 
 function familyArticle(check: FamilyCheck, checkedAt: string): Content {
-  const { family, state, users, password, regions, findings, notChecked } = check
+  const { family, state, users, password, regions, findings, next, notChecked } = check
   const facts = factList([
     ['Checked', formatMinute(checkedAt)],
     ['Users', users.join(', ') || 'not known'],
-    ['Password stored', password === null ? 'not known' : describePassword(password)],
+    ['Password dates from', password === null ? 'not known' : describePassword(password)],
   ])
   const rows = regions.map((region) => [
     markup`<b>${region.region}</b>${region.clusters.map((id) => markup`<code>${id}</code>`)}`,
@@ -93,7 +94,8 @@ function familyArticle(check: FamilyCheck, checkedAt: string): Content {
 <p class="remarks">${remark}</p>
 ${facts}</header>
 ${rows.length > 0 && section(`${family}-regions`, 'Regions', table(head, rows))}
-${section(`${family}-findings`, 'Findings', findingList(findings))}
+${section(`${family}-findings`, 'Findings', findingList(withOwnAdvice(findings, next, true)))}
+${next.length > 0 && section(`${family}-next`, 'What to do next', hintList(next))}
 ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join(', ')}</p>`}
 </article>\n`
 }

@@ -2,11 +2,13 @@
 
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import type { Finding, Readiness } from '../../check/findings.js'
+import type { Hint } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatDay, formatList, formatMinute } from '../../common/text.js'
 import { indented, type Line, marked, paragraphs } from '../lines.js'
 import { paint, type Text, type Tone, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
+import { lastStep } from './step.js'
 
 /** What `check` prints as JSON. `checkedAt` is UTC, ISO 8601. */
 export interface CheckReport {
@@ -34,7 +36,8 @@ export const SEVERITIES: Record<Finding['severity'], Tone> = {
 export function renderCheck({ checkedAt, families }: CheckReport, verbose = false): Line[] {
   const when = `(checked ${formatMinute(checkedAt)})`
   const details = families.map((family) => renderFamilyCheck(family, when, verbose))
-  if (families.length === 1) return details.flat()
+  const step = lastStep(worstLast(families))
+  if (families.length === 1) return paragraphs([...details, step])
 
   // The worst families come last, because the first rows of a long table scroll off the screen.
   const rows = worstLast(families).map((family) => [
@@ -44,13 +47,12 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
     reasonOf(family),
   ])
   const ready = families.filter(({ state }) => state === 'ready')
-  const advice = verbose
-    ? []
-    : ['For all findings and what to do, name one family, or add --verbose.']
+  const advice = verbose ? [] : ['For all findings, name one family, or add --verbose.']
   return paragraphs([
     ...(verbose ? details : []),
     renderTable(['FAMILY', 'STATE', 'WORKS IN', 'WHY'], rows),
     [`${ready.length} of ${families.length} families ready ${when}`, ...advice],
+    step,
   ])
 }
 
@@ -68,18 +70,35 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
   ])
   if (rows.length > 0)
     lines.push(...renderTable(['REGION', 'STATE', 'HSMS', 'LOGIN', 'KEYS', 'LAST BACKUP'], rows))
-  if (password !== null) lines.push(`The password was stored on ${describePassword(password)}.`)
+  if (password !== null)
+    lines.push(`The current password dates from ${describePassword(password)}.`)
   if (notChecked.length > 0) lines.push(`Not checked: ${notChecked.join(', ')}`)
 
-  // A refused login is an outage. So hide the notes, and print the refusal and its fix last, where
-  // the operator sees them first.
-  const refusals = findings.filter(({ code }) => code === 'LOGIN_REFUSED')
-  const notes = findings.filter(({ severity }) => severity === 'note')
+  // A refused login is an outage. So hide the notes, and print the refusal last, where the operator
+  // sees it first.
+  const shown = withOwnAdvice(findings, check.next, verbose)
+  const refusals = shown.filter(({ code }) => code === 'LOGIN_REFUSED')
+  const notes = shown.filter(({ severity }) => severity === 'note')
   const hidden = refusals.length > 0 && !verbose ? notes : []
-  const others = findings.filter((finding) => ![...refusals, ...hidden].includes(finding))
+  const others = shown.filter((finding) => ![...refusals, ...hidden].includes(finding))
   if (hidden.length > 0) lines.push('To also see the notes, add --verbose.')
-  if (findings.length > 0) lines.push('', ...renderFindings([...others, ...refusals]))
+  if (shown.length > 0) lines.push('', ...renderFindings([...others, ...refusals]))
   return lines
+}
+
+/**
+ * Takes the advice out of findings, since a screen has only one next step. With `verbose`, they keep
+ * any advice other than that step.
+ */
+export function withOwnAdvice(
+  findings: readonly Finding[],
+  step: readonly Hint[],
+  verbose: boolean,
+): Finding[] {
+  return findings.map((finding) => {
+    const isOwn = finding.next.some((hint) => !step.includes(hint))
+    return verbose && isOwn ? finding : { ...finding, next: [] }
+  })
 }
 
 /** Renders findings as lines. Details and advice that several findings share are printed once. */
@@ -138,7 +157,7 @@ export function cellsOf({ hsms, accepted, keys, backupAt }: RegionCheck): string
   ]
 }
 
-/** Completes "The password was stored on …". */
+/** Completes "The current password dates from …". */
 export function describePassword({
   createdAt,
   dueAt,

@@ -1,28 +1,13 @@
 // The final screens of `dr failover` and `dr failback`.
 
-import { CommandLine, type Hint } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
 import type { Failover, RemainingRegion } from '../../dr/failover.js'
-import { renderError } from '../errors.js'
-import { type Line, marked, paragraphs, withMark } from '../lines.js'
-import { joinText, marks, paint, type Verdict } from '../style.js'
-import { renderFamilyCheck, renderFindings, workingRegions } from './check.js'
-import { renderChange, renderPausedChange } from './results.js'
-import { renderPause } from './status.js'
-
-/**
- * The commands to suggest after a failover. They repeat its `--all`, `--reason`, `--out` and
- * `--file`.
- */
-interface NextCommands {
-  readonly again: CommandLine
-  readonly failback: CommandLine
-}
-
-/** The codes of the findings that a failover repairs by itself. */
-const REPAIRED = ['LOGIN_REFUSED', 'UNFINISHED_CHANGE']
+import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
+import { paint, type Verdict } from '../style.js'
+import { renderFamilyCheck, renderFindings, withOwnAdvice, workingRegions } from './check.js'
+import { renderPause } from './results.js'
 
 /** Says in one line whether applications can use a Region. */
 export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
@@ -30,7 +15,7 @@ export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
   if (works)
     return {
       tone: 'ok',
-      text: `${region} works: a login with the applications' password succeeded`,
+      text: `${region} works: a login with the current password succeeded`,
     }
   if (works === false) {
     const isRefused = findings.some(({ code }) => code === 'LOGIN_REFUSED')
@@ -47,86 +32,67 @@ export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
 }
 
 /**
- * Renders the final screen of a failover. The verdicts come last, so that they don't scroll away.
- * @param verbose whether to show how to start a cold Region even if another Region has HSMs
+ * Renders the final screen of a failover, without the next step. The verdicts come last, so that they
+ * don't scroll away.
+ * @param verbose whether to show each finding's advice, and how to start a cold Region even if
+ *   another Region has HSMs
  */
-export function renderFailovers(
-  failovers: readonly Failover[],
-  { again, failback }: NextCommands,
-  verbose = false,
-): Line[] {
-  const unfinished = failovers.filter(({ outcome }) => outcome !== 'done')
+export function renderFailovers(failovers: readonly Failover[], verbose = false): Line[] {
   // A cold Region starts from a backup, and lacks newer keys. So by default, suggest starting one
   // only if no remaining Region has HSMs.
   const starts = failovers
     .filter(({ regions }) => verbose || regions.every(({ hsms }) => hsms === 0))
     .flatMap(({ regions }) => regions.map(({ start }) => start))
   const hasCold = failovers.some(({ regions }) => regions.some(({ start }) => start.length > 0))
-  // After an error, the operator must follow that error's hints. So drop the findings that repeat
-  // the error, and the hints of the findings that the failover would have repaired.
-  const findings = failovers.flatMap(({ findings, error }) =>
-    findings
-      .filter(({ code }) => code !== error?.code)
-      .map((one) => (error && REPAIRED.includes(one.code) ? { ...one, next: [] } : one)),
+  const findings = failovers.flatMap(({ findings, error, next }) =>
+    withOwnAdvice(findings, next, verbose).filter(({ code }) => code !== error?.code),
   )
-
-  const next: Hint[] = []
-  if (unfinished.length > 0 || (verbose && hasCold))
-    next.push('After you have started or fixed a Region, and before its applications start:', again)
-  if (hasCold && starts.length === 0)
-    next.push(
-      "If you need a cold Region too, get AWS's commands that start it:",
-      new CommandLine(`${again} --verbose`),
-    )
-  if (unfinished.length === 0)
-    next.push('When the lost Region is back, and before applications start there:', failback)
-
   return joinParagraphs([
     ...starts,
     renderFindings(findings),
-    ...unfinished.map((failover) => renderTrouble(failover, failovers.length > 1)),
-    next,
+    ...failovers.map((failover) => renderTrouble(failover, failovers.length > 1)),
+    hasCold && starts.length === 0
+      ? ["If you need a cold Region too, add --verbose to get AWS's commands that start it."]
+      : [],
     failovers.flatMap(renderVerdict),
   ])
 }
 
 /**
- * Renders the final screen of a failback. With several families, only those whose failback isn't
- * complete are shown in detail.
+ * Renders the final screen of a failback, without the next step. With several families, only those
+ * whose failback isn't complete are shown in detail.
  */
-export function renderFailbacks(failbacks: readonly Failback[]): Line[] {
+export function renderFailbacks(failbacks: readonly Failback[], verbose = false): Line[] {
   const shown = failbacks.filter(({ outcome }) => outcome !== 'done' || failbacks.length === 1)
   const verdicts = failbacks.map((failback) => {
-    const { family, outcome } = failback
-    const working = workingRegions(failback)
+    const { family, outcome, findings } = failback
     if (outcome === 'done')
-      return marked('ok', `The failback of ${family} is complete: you can use ${working}`)
-    const { findings, error } = failback
-    const problem = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
-    const reason = problem?.headline ?? "a Region or an HSM was skipped, or wasn't checked"
+      return marked(
+        'ok',
+        `The failback of ${family} is complete: you can use ${workingRegions(failback)}`,
+      )
     const lacking = new Set(
       findings.flatMap(({ code, region }) => (code === 'KEYS_MISSING' && region) || []),
     )
-    const sentences = [
-      `The failback of ${family} isn't complete: ${reason}. Deal with that, and fail back again.`,
-      working && `Logins work in ${working}.`,
-      lacking.size > 0 &&
-        `Don't move traffic to ${formatList([...lacking])} before the keys are there.`,
-    ]
-    return joinText([marks().warning, ...sentences.flatMap((sentence) => sentence || [])])
+    const warning = ` Don't move traffic to ${formatList([...lacking])} before the keys are there.`
+    return marked(
+      'warning',
+      `The failback of ${family} isn't complete.${lacking.size > 0 ? warning : ''}`,
+    )
   })
-  return joinParagraphs([...shown.map(renderFailback), verdicts])
+  return joinParagraphs([...shown.map((one) => renderFailback(one, verbose)), verdicts])
 }
 
-function renderFailback({ change, check, error }: Failback): Line[] {
-  if (change && error) return [...renderPausedChange(change, error), '', ...renderChange(change)]
-  return check ? renderFamilyCheck(check) : ['The repair is done, but the check was interrupted.']
+function renderFailback({ change, check, error }: Failback, verbose: boolean): Line[] {
+  if (change && error) return renderPause(change, error)
+  if (check === null) return ['The repair is done, but the check was interrupted.']
+  return renderFamilyCheck(check, '', verbose)
 }
 
-function renderTrouble({ family, change, error, next }: Failover, isNamed: boolean): Line[] {
-  const renderStop = change === null ? renderError : renderPause
-  const lines = [...(error === null ? [] : renderStop(error)), ...next]
-  return isNamed && lines.length > 0 ? [paint('heading', family), ...lines] : lines
+function renderTrouble({ family, change, error }: Failover, isNamed: boolean): Line[] {
+  if (error === null) return []
+  const label = change === null ? paint('failed', 'Error:') : paint('warning', 'Paused:')
+  return labeled(label, error.text.withPrefix(isNamed ? `${family}: ` : ''))
 }
 
 function renderVerdict(failover: Failover): Line[] {
@@ -143,7 +109,6 @@ function renderVerdict(failover: Failover): Line[] {
  * same AWS commands to start it, and pasting those commands twice would add extra HSMs.
  */
 function joinParagraphs(all: readonly (readonly Line[])[]): Line[] {
-  const filled = all.filter((lines) => lines.length > 0)
-  const alike = groupBy(filled, (lines) => JSON.stringify(lines))
+  const alike = groupBy(all, (lines) => JSON.stringify(lines))
   return paragraphs([...alike.values()].map(([first]) => first))
 }

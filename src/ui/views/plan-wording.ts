@@ -107,23 +107,26 @@ function repairWording(plan: PlanSummary, parts: Parts): Wording {
       finishing(plan, parts) ?? `Rehearse the hooks: restart the applications of ${users}`
     return { headline, question: 'Restart the applications?' }
   }
-  const password = plan.password === 'current' ? 'the current password' : 'its latest password'
-  return setting(plan, finishing(plan, parts) ?? `Repair ${users}: set ${password} on ${hsms}`)
+  return setting(
+    plan,
+    finishing(plan, parts) ?? `Repair ${users}: set the ${passwordOf(plan)} on ${hsms}`,
+  )
 }
 
 function failoverWording(plan: PlanSummary, parts: Parts): Wording {
   if (plan.stages.length === 0)
     return setting(plan, 'Take over from any other run or job, and change no password')
-  return setting(
-    plan,
-    finishing(plan, parts) ?? `Set the applications' password again in ${parts.where}`,
-  )
+  return setting(plan, finishing(plan, parts) ?? `Set the current password again in ${parts.where}`)
 }
 
 function failbackWording(plan: PlanSummary, { users, where }: Parts): Wording {
   if (plan.stages.length === 0)
     return setting(plan, 'Fail back, and change no password unless a login fails')
-  return setting(plan, `Fail back, and set the latest password of ${users} in ${where}`)
+  return setting(plan, `Fail back, and set the ${passwordOf(plan)} of ${users} in ${where}`)
+}
+
+function passwordOf({ password }: PlanSummary): string {
+  return `${typeof password === 'object' ? password.name : 'current'} password`
 }
 
 /** Returns the headline of a plan that finishes an interrupted change, or null for any other. */

@@ -114,7 +114,7 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   if (typeof plan.password === 'object')
     rows.unshift([
       'Password',
-      `the one that lockstep stored on ${formatMinute(plan.password.createdAt)}`,
+      `the ${plan.password.name} one, which dates from ${formatMinute(plan.password.createdAt)}`,
     ])
   if (plan.bakeTimeMs > 0 && plan.stages.length > 0)
     rows.push([
@@ -137,7 +137,7 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const [first, second] = stages
   if (first === undefined && plan.restartsAll)
     return 'only as long as your after-change hook takes to restart the applications'
-  if (first === undefined) return "none, unless an HSM refuses the applications' password"
+  if (first === undefined) return 'none, unless an HSM refuses the current password'
   if (isDowntimeUnknown(plan))
     return 'none in Regions whose applications already work with the password that you give'
   if (hooks['before-change']) {

@@ -1,89 +1,88 @@
 // How a change ended, worded for the final screen and for notifications.
 
-import { distinctHints, type Hint, type LockstepError } from '../../common/errors.js'
+import type { Detail, Hint, LockstepError } from '../../common/errors.js'
+import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Notice } from '../../notify/notify.js'
-import type { Status } from '../../regions/status.js'
+import type { RegionStatus, Status } from '../../regions/status.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import type { FamilyResult } from '../../rotation/rotate-all.js'
 import type { IdleResult } from '../../rotation/schedule.js'
 import { reportOf } from '../errors.js'
-import { type Line, marked, paragraphs, withMark } from '../lines.js'
-import { joinText, marks, paint, type Tone, type Verdict } from '../style.js'
+import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
+import { joinText, marks, paint, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
-import { renderPause, renderStatus, verdictOn } from './status.js'
+import { nameOf, renderStatus, verdictOn } from './status.js'
+import type { FamilyStep } from './step.js'
 
-/** Renders the end of a change: the status, and what to do about users that see no keys. */
+/** Renders the status with which a change has ended, without the next step. */
 export function renderChange(result: ChangeResult, verbose = false): Line[] {
-  const status = renderStatus(result.status, { verbose, verdict: verdictOnChange(result) })
-  return result.issues.length === 0 ? status : [...status, '', ...distinctHints(result.issues)]
+  return renderStatus(result.status, { verbose, verdict: verdictOnChange(result) })
 }
 
 /**
- * Renders the top of a paused change's screen: which Regions are stopped and which work, and then
- * why the change paused.
+ * Renders a paused change, without the next step: which Regions are stopped, which work and with
+ * which password, and then why the change has paused.
  */
-export function renderPausedChange(result: ChangeResult, error: LockstepError): Line[] {
+export function renderPause(result: ChangeResult, { text, hints }: LockstepError): Line[] {
   const regions = describeRegions(result).map(withMark)
-  return [...regions, ...renderPause(error)]
+  return [...regions, ...labeled(paint('warning', 'Paused:'), text), ...hints]
 }
 
-function describeRegions({ working, stopped, undone, status, error }: ChangeResult): Verdict[] {
-  const mayRun = error?.code === 'HOOK_FAILED'
-  const others = status.regions.filter(
+/** Returns one sentence for all Regions that are in the same condition, the worst first. */
+function describeRegions(result: ChangeResult): Verdict[] {
+  const running = result.status.regions.filter(
     ({ region, state, clusters }) =>
-      (state === 'unknown' || clusters.some(({ hsms }) => hsms.length > 0)) &&
-      !working.includes(region) &&
-      !stopped.includes(region),
+      state === 'unknown' ||
+      result.stopped.includes(region) ||
+      clusters.some(({ hsms }) => hsms.length > 0),
   )
-  const users = status.wanted?.users ?? []
-  const refusing = others
-    .filter(({ clusters }) =>
-      clusters.some(({ refused }) => refused.some((user) => users.includes(user))),
-    )
-    .map(({ region }) => region)
-  const unknown = others.map(({ region }) => region).filter((region) => !refusing.includes(region))
-  const lines: Verdict[] = []
-  function say(tone: Tone, regions: readonly string[], words: (names: string) => string): void {
-    if (regions.length > 0) lines.push({ tone, text: words(formatList(regions)) })
+  const alike = groupBy(running, (region) => conditionOf(region, result, '').text)
+  const verdicts = [...alike.values()].map((regions) =>
+    conditionOf(regions[0], result, formatList(regions.map(({ region }) => region))),
+  )
+  return ['failed', 'warning', 'ok'].flatMap((worst) =>
+    verdicts.filter(({ tone }) => tone === worst),
+  )
+}
+
+/** @param names the Regions that the sentence is about */
+function conditionOf(
+  { region, serves, clusters }: RegionStatus,
+  { working, stopped, undone, status, error }: ChangeResult,
+  names: string,
+): Verdict {
+  if (stopped.includes(region)) {
+    const text =
+      error?.code === 'HOOK_FAILED'
+        ? `A hook failed, so applications in ${names} may be down, or have the wrong password.`
+        : `Applications can't work in ${names}. Keep them stopped until the change is finished there.`
+    return { tone: 'failed', text }
   }
-  say('failed', stopped, (names) =>
-    mayRun
-      ? `A hook failed, so applications in ${names} may be down, or have the wrong password.`
-      : `Applications can't work in ${names}. Keep them stopped until the change is finished there.`,
-  )
-  say(
-    'failed',
-    refusing,
-    (names) => `A login was refused in ${names}, so applications there may not work.`,
-  )
-  say('warning', unknown, (names) => `It isn't known whether applications can work in ${names}.`)
-  say('ok', working, (names) => `Logins work in ${names}.`)
-  const ended = error?.code === 'INTERRUPTED' ? 'was canceled' : 'failed'
-  say(
-    'warning',
-    undone,
-    (names) =>
-      `The change ${ended} in ${names}, so lockstep undid it. Applications there keep the password that they had.`,
-  )
-  return lines
+  const undo = undone.includes(region) ? ' lockstep has undone the change there.' : ''
+  if (working.includes(region)) {
+    const password =
+      serves === null || serves === 'other' ? 'current password' : nameOf(serves, status)
+    return { tone: 'ok', text: `Logins work in ${names} with the ${password}.${undo}` }
+  }
+  const users = status.wanted?.users ?? []
+  if (clusters.some(({ refused }) => refused.some((user) => users.includes(user))))
+    return {
+      tone: 'failed',
+      text: `A login was refused in ${names}, so applications there may not work.${undo}`,
+    }
+  return {
+    tone: 'warning',
+    text: `It isn't known whether applications can work in ${names}.${undo}`,
+  }
 }
 
 /**
  * Returns the headline of the status after a change. It reports a failure if a user sees no keys,
  * because applications can't work then, even though the login succeeded.
  */
-function verdictOnChange({ issues, status, error }: ChangeResult): Verdict {
-  if (issues.length === 0) {
-    // A run can fail and leave a healthy state, as when a rehearsal of the hooks is undone. The
-    // headline must not look like a success then.
-    const verdict = verdictOn(status)
-    if (error === null || verdict.tone !== 'ok') return verdict
-    return {
-      tone: 'warning',
-      text: `${status.family} has no unfinished change, but this run didn't get to its end`,
-    }
-  }
+function verdictOnChange({ issues, status }: ChangeResult): Verdict {
+  if (issues.length === 0) return verdictOn(status)
   return {
     tone: 'failed',
     text: `The password of ${status.family} is set, but ${formatList(issues.map(({ text }) => text.headline))}`,
@@ -103,8 +102,8 @@ export function renderIdle({ outcome, reason, status }: IdleResult): Line[] {
 }
 
 /**
- * Renders the end of `rotate start --all`: details for each family that needs attention, and then a
- * table of all families.
+ * Renders the end of `rotate start --all`, without the next step: details for each family that needs
+ * attention, and then a table of all families.
  */
 export function renderResults(results: readonly FamilyResult[]): Line[] {
   const details: Line[][] = []
@@ -112,12 +111,20 @@ export function renderResults(results: readonly FamilyResult[]): Line[] {
     const { family, outcome } = result
     const notice = noticeOf(result)
     if (notice === null) return [family, ...describeIdle(result)]
-    const [first = '', ...rest] = notice.lines
+    const { next } = stepOf(result)
+    const [first = '', ...rest] = notice.lines.filter((line) => !next.some((hint) => hint === line))
     const tone = outcome === 'done' ? 'ok' : 'warning'
     if (tone !== 'ok') details.push([joinText([marks()[tone], `${family}: ${first}`]), ...rest])
     return [family, paint(tone, outcome), result.error?.text.headline ?? String(first)]
   })
   return paragraphs([...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)])
+}
+
+/** Returns the next step of one family of `rotate start --all`. */
+export function stepOf(result: FamilyResult): FamilyStep {
+  const { family } = result
+  if (result.outcome === 'failed') return { family, next: result.error.hints }
+  return { family, next: noticeOf(result) === null ? [] : (result.status?.next ?? []) }
 }
 
 /**
@@ -138,10 +145,10 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
     case 'partial':
     case 'paused': {
       const { outcome, error, status } = result
-      const why = error ? failureNotice(error).lines : []
-      const regions = error ? describeRegions(result).map(({ text }) => text) : []
-      const advice = [...distinctHints(result.issues), ...status.next]
-      const lines = [...regions, ...why, verdictOnChange(result).text, ...advice]
+      const lines: Detail[] = error
+        ? [...describeRegions(result).map(({ text }) => text), ...failureNotice(error).lines]
+        : [verdictOnChange(result).text]
+      lines.push(...status.next)
       return { outcome, code: (error ?? result.issues[0])?.code ?? null, lines }
     }
     case 'not-due':

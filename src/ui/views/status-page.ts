@@ -1,6 +1,6 @@
 import { formatMinute, formatSecond } from '../../common/text.js'
+import type { StatusReport } from '../../regions/read-status.js'
 import type { RegionStatus, Status } from '../../regions/status.js'
-import type { StatusReport } from '../../regions/status-report.js'
 import {
   type Content,
   type Fact,
@@ -14,12 +14,12 @@ import {
   section,
   table,
 } from '../html.js'
-import { hintsOf, historyRows, remarksOn, TONES, verdictOn, verdictOnCluster } from './status.js'
+import { errorsOf, historyRows, remarksOn, STATES, verdictOn, verdictOnCluster } from './status.js'
 
 const TERMS: readonly Fact[] = [
   [
-    'current',
-    "The Region's applications get the latest password, and its running clusters accepted it.",
+    'up to date',
+    "The Region's applications get the password that was last chosen, and its running clusters accepted it.",
   ],
   [
     'behind',
@@ -55,8 +55,8 @@ export function renderStatusPage({ readAt, simulated, families, errors }: Status
 }
 
 function familyArticle(status: Status, readAt: string): Content {
-  const { family, wanted, regions, history } = status
-  const next = hintsOf(status)
+  const { family, wanted, regions, history, next } = status
+  const remarks = [...errorsOf(status).flatMap(({ lines }) => lines), ...remarksOn(status)]
   const { tone, text } = verdictOn(status)
   const facts = factList([
     ['Family', family],
@@ -70,7 +70,7 @@ function familyArticle(status: Status, readAt: string): Content {
   const decisions = table(['When', 'What', 'By', 'Reason'], historyRows(status).toReversed())
   return markup`<article><header>
 ${heading(tone, text)}
-<ul class="remarks">${remarksOn(status).map((remark) => markup`<li>${String(remark)}</li>`)}</ul>
+<ul class="remarks">${remarks.map((remark) => markup`<li>${String(remark)}</li>`)}</ul>
 ${facts}</header>
 ${section(`${family}-clusters`, 'Which password each cluster accepted', clusters)}
 ${next.length > 0 && section(`${family}-next`, 'What to do next', hintList(next))}
@@ -79,7 +79,7 @@ ${history.length > 0 && section(`${family}-history`, 'Who decided what, and when
 }
 
 function clusterRows({ region, state, clusters }: RegionStatus, status: Status): Content[][] {
-  const regionState = label(TONES[state], state)
+  const regionState = label(STATES[state].tone, STATES[state].text)
   if (clusters.length === 0) return [[markup`<b>${region}</b>`, regionState, '', '', '']]
   return clusters.map((cluster) => {
     const { clusterId, hsms, verified } = cluster

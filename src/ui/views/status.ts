@@ -1,62 +1,49 @@
 // A family's status as text, for `status` and the end of a change. The HTML page shares the
 // wording.
 
-import { type Detail, distinctHints, type Hint, type LockstepError } from '../../common/errors.js'
+import type { Message } from '../../common/errors.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
 import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
-import {
-  type ClusterStatus,
-  type DecisionStatus,
-  type GenerationStatus,
-  joinedHsms,
-  type RegionStatus,
-  type Status,
+import type {
+  ClusterStatus,
+  DecisionStatus,
+  GenerationStatus,
+  RegionStatus,
+  Status,
 } from '../../regions/status.js'
-import { type Line, labeled, withMark } from '../lines.js'
-import { paint, type Tone, type Verdict } from '../style.js'
-import { columns, type Row, renderTable } from '../table.js'
+import { indented, type Line, marked, withMark } from '../lines.js'
+import { paint, type Verdict } from '../style.js'
+import { type Row, renderTable } from '../table.js'
 
-export const TONES: Record<RegionStatus['state'], Tone> = {
-  current: 'ok',
-  empty: 'warning',
-  behind: 'warning',
-  pending: 'warning',
-  skipped: 'warning',
-  changing: 'warning',
-  unknown: 'unknown',
+/** How screens show the state of a Region. */
+export const STATES: Record<RegionStatus['state'], Verdict> = {
+  current: { tone: 'ok', text: 'up to date' },
+  empty: { tone: 'warning', text: 'not rotated' },
+  behind: { tone: 'warning', text: 'behind' },
+  pending: { tone: 'warning', text: 'pending' },
+  skipped: { tone: 'warning', text: 'skipped' },
+  changing: { tone: 'warning', text: 'changing' },
+  unknown: { tone: 'unknown', text: 'unknown' },
 }
 
 /** The words for a kind of decision. */
 interface DecisionWords {
   /** Its row in the history. A noun, since the state doesn't say whether an earlier change ended. */
   readonly history: string
-  /** What the family is, and what its password is called, while this is the last decision. */
+  /** What the family is while this is the last decision. */
   readonly family: string
-  readonly password: string
 }
 
 const DECISIONS: Record<DecisionStatus['kind'], DecisionWords> = {
-  adopt: {
-    history: 'stored the existing password',
-    family: 'is up to date',
-    password: 'current password',
-  },
-  rotate: {
-    history: 'rotation',
-    family: 'is up to date',
-    password: 'new password',
-  },
-  rollback: {
-    history: 'rollback',
-    family: 'was rolled back',
-    password: 'previous password',
-  },
+  adopt: { history: 'took over the current password', family: 'is up to date' },
+  rotate: { history: 'rotation', family: 'is up to date' },
+  rollback: { history: 'rollback', family: 'was rolled back' },
 }
 
 /**
- * Renders a family's status and what to do next. With `verbose`, it includes the history.
+ * Renders a family's status, without the next step. With `verbose`, it includes the history.
  * @param options.verdict replaces the first line, for a run that knows more than the state records
  */
 export function renderStatus(
@@ -65,24 +52,27 @@ export function renderStatus(
 ): Line[] {
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
   const history = verbose ? historyRows(status) : []
-  const next = hintsOf(status)
   return [
     withMark(verdict),
     ...renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
+    ...errorsOf(status).flatMap(({ headline, details }) => [
+      marked('failed', headline),
+      ...indented(details),
+    ]),
     ...remarksOn(status),
-    ...(history.length > 0 ? ['', 'History:', ...columns(history)] : []),
-    ...(next.length > 0 ? ['', ...next] : []),
+    ...(history.length > 0 ? ['', ...renderTable(['WHEN', 'WHAT', 'BY', 'REASON'], history)] : []),
   ]
 }
 
-/** Renders why a change has paused. */
-export function renderPause({ text, hints }: LockstepError): Line[] {
-  return [...labeled(paint('warning', 'Paused:'), text), ...hints]
+/** Returns why Regions couldn't be read, without duplicates. */
+export function errorsOf({ regions }: Status): Message[] {
+  const messages = regions.flatMap(({ error }) => error?.text ?? [])
+  return [...groupBy(messages, String).values()].map(([first]) => first)
 }
 
 /** Returns the headline of a status: the most serious problem, or else what was last verified. */
 export function verdictOn({ family, state, regions, wanted, history }: Status): Verdict {
-  const tone = TONES[state]
+  const { tone } = STATES[state]
   const where = nameRegions(regions, (region) => region.state === state)
   if (state === 'unknown') return { tone, text: `Can't read the status of ${family} in ${where}` }
   if (state === 'changing')
@@ -90,7 +80,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
   if (state === 'pending')
     return { tone, text: `A password change of ${family} hasn't reached ${where} yet` }
   if (state === 'behind') return { tone, text: `${family} needs a repair in ${where}` }
-  if (wanted === null) return { tone, text: `lockstep hasn't stored a password for ${family} yet` }
+  if (wanted === null) return { tone, text: `lockstep hasn't rotated ${family} yet` }
   const skipped = nameRegions(regions, (region) => region.state === 'skipped')
   if (skipped !== '')
     return {
@@ -98,7 +88,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
       text: `${family} is up to date in ${where}, but you skipped ${skipped}`,
     }
   const running = regions.flatMap((region) => region.clusters).filter(({ hsms }) => hsms.length > 0)
-  const joined = running.flatMap(joinedHsms)
+  const joined = running.flatMap((cluster) => cluster.joined)
   if (joined.length > 0)
     return {
       tone: 'warning',
@@ -108,7 +98,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
   if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
   const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
   const verified = `verified ${summarizeUsers(wanted.users)} on ${hsms} (${formatDay(oldest)})`
-  const fact = wordsOfLast(history).family
+  const fact = DECISIONS[history.at(-1)?.kind ?? 'rotate'].family
   return { tone, text: `${family} ${fact}: ${verified}` }
 }
 
@@ -124,7 +114,7 @@ export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdic
       text: region?.state === 'pending' ? 'not changed yet' : 'not known',
     }
   }
-  const joined = joinedHsms(cluster).length
+  const joined = cluster.joined.length
   if (joined > 0)
     return {
       tone: 'warning',
@@ -134,31 +124,21 @@ export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdic
   return { tone, text: nameOf(verified.generation, status) }
 }
 
-/**
- * Returns the sentences that accompany the table of clusters: errors, the password's dates, and
- * remarks on Regions.
- */
-export function remarksOn(status: Status): Detail[] {
+/** Returns the sentences below the table of clusters: the password's dates, and remarks on Regions. */
+export function remarksOn(status: Status): string[] {
   const { wanted, dueAt, regions } = status
-  const lines = regions.flatMap(({ error }) => error?.text.lines ?? [])
-  const remarks = [...groupBy(lines, String).values()].map(([first]) => first)
-  if (wanted === null) return remarks
+  if (wanted === null) return []
   const due =
     dueAt === null || status.state !== 'current'
       ? ''
       : ` The next rotation is due on ${formatDay(dueAt)}.`
-  remarks.push(`The ${nameOf(wanted, status)} was stored on ${formatDay(wanted.createdAt)}.${due}`)
+  const remarks = [`The ${nameOf(wanted, status)} dates from ${formatDay(wanted.createdAt)}.${due}`]
   // Regions often have the same remark, so print each remark once, with all its Regions.
   for (const remark of new Set(regions.flatMap((region) => remarksOnRegion(region, status)))) {
     const where = nameRegions(regions, (region) => remarksOnRegion(region, status).includes(remark))
     remarks.push(`In ${where}, ${remark}.`)
   }
   return remarks
-}
-
-/** Returns what to do about the Regions that can't be read, and then about the family. */
-export function hintsOf({ regions, next }: Status): Hint[] {
-  return [...distinctHints(regions.flatMap(({ error }) => error ?? [])), ...next]
 }
 
 /** Returns the rows of the history, oldest first: when a decision was made, what, by whom, and why. */
@@ -178,7 +158,7 @@ function describeDecision(
   isReturn: boolean,
 ): string {
   if (kind === 'adopt') {
-    const what = isReturn ? 'chose an earlier password' : DECISIONS.adopt.history
+    const what = isReturn ? 'chose a previous password' : DECISIONS.adopt.history
     return isFinished === false ? `${what}, unfinished` : what
   }
   const origin = isGiven ? 'given' : 'generated'
@@ -188,7 +168,7 @@ function describeDecision(
 }
 
 function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {
-  const start = [region, paint(TONES[state], state)]
+  const start = [region, paint(STATES[state].tone, STATES[state].text)]
   if (clusters.length === 0) return [[...start, '-', '-', '-']]
   return clusters.map((cluster) => {
     if (cluster.hsms.length === 0) return [...start, cluster.clusterId, 'cold', '-']
@@ -208,12 +188,11 @@ function remarksOnRegion(
     )
   else if (pausedBy !== null && pausedBy !== 'INTERRUPTED')
     remarks.push(`the change paused at the error ${pausedBy}`)
-  if (serves === 'other')
-    remarks.push("the applications' secret has a password that lockstep didn't set")
+  if (serves === 'other') remarks.push("the secret has a password that lockstep didn't set")
   else if (serves !== null && serves.id !== status.wanted?.id) {
     remarks.push(`applications still get the ${nameOf(serves, status)}`)
   }
-  const joined = clusters.flatMap(joinedHsms)
+  const joined = clusters.flatMap((cluster) => cluster.joined)
   if (joined.length > 0)
     remarks.push(`AWS added ${formatList(joined)} after the last verified login`)
   const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
@@ -223,18 +202,10 @@ function remarksOnRegion(
   return remarks
 }
 
-/**
- * Names a generation for people, such as "old password", by comparing it with the one that the
- * family should have (`wanted`).
- */
-function nameOf({ id, createdAt }: GenerationStatus, { wanted, history }: Status): string {
-  if (id !== wanted?.id)
-    return wanted && createdAt <= wanted.createdAt ? 'old password' : 'newer password'
-  return wordsOfLast(history).password
-}
-
-function wordsOfLast(history: Status['history']): DecisionWords {
-  return DECISIONS[history.at(-1)?.kind ?? 'rotate']
+/** Names a generation for people, by comparing it with the one that the family should have. */
+export function nameOf({ id, createdAt }: GenerationStatus, { wanted }: Status): string {
+  if (wanted === null || id === wanted.id) return `${wanted?.name ?? 'current'} password`
+  return createdAt <= wanted.createdAt ? 'previous password' : 'new password'
 }
 
 function nameRegions(

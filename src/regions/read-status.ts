@@ -1,7 +1,10 @@
 import { hasCode, LockstepError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
+import { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { readStatus, type Status } from './status.js'
+import { nextStep, type Seen } from './next-step.js'
+import { type RegionsByName, readRegions } from './region.js'
+import { describeFamily, type Status } from './status.js'
 
 /** The result of the `status` command. `readAt` is UTC, ISO 8601. */
 export interface StatusReport {
@@ -29,6 +32,28 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
   const interruption = errors.find((error) => hasCode(error, 'INTERRUPTED'))
   if (interruption || families.length === 0) throw interruption ?? errors[0]
   return { readAt: new Date().toISOString(), simulated, families, errors }
+}
+
+/**
+ * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
+ * @throws {LockstepError} `USAGE` for a wrong `skip`
+ */
+export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<Status> {
+  return statusOf(family, await readRegions(family, skip), skip)
+}
+
+/**
+ * Computes a family's status and its next step from Regions that were already read.
+ * @param seen what else the command has found out
+ */
+export function statusOf(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  skip: Skip,
+  seen: Seen = {},
+): Status {
+  const status = describeFamily(family, allRegions)
+  return { ...status, next: nextStep({ family, allRegions, skip, ...seen }, status) }
 }
 
 async function isSimulated(family: OpenFamily, { regions }: Status): Promise<boolean> {

@@ -1,0 +1,200 @@
+import { CommandLine as Command, type Hint, LockstepError } from '../../src/common/errors.js'
+import type { RegionName } from '../../src/common/ids.js'
+import type { Login } from '../../src/common/password.js'
+import { hasPassword } from '../../src/simulator/hsm/user.js'
+import { HSM_WRITES } from '../world/calls.js'
+import type { Claims, CommandLine, Run } from './commands.js'
+import { attempt, currentLogins, isRefusalHidden } from './recovery.js'
+import { MAX_READ_LAG_MS } from './refusals.js'
+import type { Trial } from './trial.js'
+
+const MAX_STEPS = 5
+
+const COMMANDS: Record<string, CommandLine['command']> = {
+  check: 'check',
+  repair: 'repair',
+  'rotate start': 'rotate',
+  'rotate resume': 'resume',
+  'rotate rollback': 'rollback',
+  'rotate admin': 'admin',
+  'dr failover': 'failover',
+  'dr failback': 'failback',
+}
+
+/** A command that a screen has suggested. `said` is null if it repeats the person's own command. */
+interface Step {
+  readonly line: CommandLine
+  readonly said: string | null
+}
+
+/** The end of a screen, and the step that has led to that screen. */
+interface Screen {
+  readonly next: readonly Hint[]
+  readonly after: Step
+}
+
+/**
+ * Promise 10: once the faults are gone, a person pastes the next step of the last command or of
+ * `check`, until the family is ready. No step may do harm that it hasn't named.
+ */
+export async function followAdvice(trial: Trial): Promise<void> {
+  const { judge, random } = trial
+  let screen = random.chance(0.7) ? lastScreen(trial) : null
+  for (let steps = 0; judge.verdict === null; steps++) {
+    let step = screen && chooseStep(trial, screen)
+    if (step === null) {
+      const after = { line: { command: 'check', skip: [] }, said: null } as const
+      const check = await attempt(trial, after.line)
+      if (check === null || isRefusalHidden(trial)) return
+      // A ready family has a step only if it has never been rotated.
+      const isReady = !(check instanceof Error) && check.summary === 'ready'
+      step = chooseStep(trial, { next: nextOf(check), after })
+      if (isReady && (step === null || steps >= MAX_STEPS)) return
+      if (step === null) return judge.fail(10, "the family isn't ready, and check has no step")
+    }
+    if (steps >= MAX_STEPS) return judge.fail(10, `${MAX_STEPS} steps don't make the family ready`)
+    screen = { next: nextOf(await takeStep(trial, step)), after: step }
+  }
+}
+
+/** Returns the last command's screen, unless something has happened since that it couldn't know. */
+function lastScreen({ world, judge, runs }: Trial): Screen | null {
+  const run = runs.at(-1)
+  const end = run?.process.end
+  if (run === undefined || !end || 'error' in end) return null
+  const since = run.startedAt - MAX_READ_LAG_MS
+  const isOutdated = world.calls.all.some(
+    (call) =>
+      (call.name === 'PutSecretValue' || HSM_WRITES.includes(call.name)) &&
+      (call.pid === run.process.pid
+        ? call.isAnswered === null
+        : isActive(runs[call.pid - 1], since)),
+  )
+  if (isOutdated || judge.lastMeddledAt >= since) return null
+  return { next: nextOf(end.value), after: { line: run.line, said: null } }
+
+  function isActive(other: Run | undefined, since: number): boolean {
+    const calls = world.calls.matching({ pid: other?.process.pid ?? 0 })
+    return calls.some(({ sentAt, isAnswered }) => sentAt >= since || !isAnswered)
+  }
+}
+
+function nextOf(result: Claims | Error | null): readonly Hint[] {
+  if (result instanceof LockstepError) return result.hints
+  return result === null || result instanceof Error ? [] : result.next
+}
+
+/** Of two commands, a person mostly pastes the last, but none whose condition is known to be false. */
+function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
+  const { judge, random, log } = trial
+  for (const hint of next) log.say(`    | ${String(hint).replace(/until .* UTC/, 'until TIME')}`)
+  const commands = next.filter((hint) => hint instanceof Command).map(String)
+  if (commands.length > 2) judge.fail(10, 'a step has more than two commands')
+  // A sentence that doesn't lead to a command is about all of them.
+  const common = next.filter((hint) => typeof hint === 'string' && !hint.endsWith(':'))
+  const steps = commands.flatMap((command): Step | [] => {
+    const own = next[next.findIndex((hint) => String(hint) === command) - 1]
+    const said = [...common, own].join(' ')
+    const line = parse(trial, command, after.line)
+    const isFalse =
+      said.includes('If you have lost') ||
+      (said.includes('If you have changed') && findByHand(trial).length === 0)
+    if (line === null || isFalse) return []
+    return { line, said: command.startsWith('again') ? after.said : said }
+  })
+  return (random.chance(0.7) ? steps.at(-1) : steps[0]) ?? null
+}
+
+/** Returns null for a command that isn't one of `COMMANDS`, or needs a password that nobody has. */
+function parse(trial: Trial, text: string, last: CommandLine): CommandLine | null {
+  function valuesOf(flag: string): string[] {
+    const matches = [...text.matchAll(new RegExp(`--${flag} (\\S+)`, 'g'))]
+    return matches.flatMap(([, value = '']) => value.split(','))
+  }
+
+  const command = COMMANDS[/^lockstep (.*?) payments/.exec(text)?.[1] ?? '']
+  const base: CommandLine | undefined = text.startsWith('again')
+    ? last
+    : command && { command, skip: [] }
+  if (base === undefined || /--(new|admin)-password/.test(text)) return null
+  const line: CommandLine = {
+    ...base,
+    skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
+    to: base.to ?? (valuesOf('to') as RegionName[]),
+    retry: base.retry || text.includes('--retry'),
+    takeOver: base.takeOver || text.includes('--take-over'),
+    restart: base.restart || text.includes('--restart'),
+    adminLogin: base.adminLogin || text.includes('--admin-login'),
+    // The admin's password has been corrected with the other faults.
+    wrongAdmin: false,
+  }
+  const [source] = valuesOf('current-password')
+  if (source === undefined) return line
+  const name = /^(\w+)=/.exec(source)?.[1]
+  const typed = [...findByHand(trial), ...currentLogins(trial, line)].find(
+    ({ user }) => name === undefined || user.name === name,
+  )
+  return typed ? { ...line, current: [typed] } : null
+}
+
+/** Runs a step, and compares what it has done with what it has said. */
+async function takeStep(trial: Trial, { line, said }: Step): Promise<Claims | Error | null> {
+  const { world, judge } = trial
+  const working = world.settings.regions
+    .filter((region) => world.works(region) && !world.state(region)?.changing?.stopped)
+    .map((region) => ({ region, served: world.served(region) }))
+  const byHand = findByHand(trial)
+  const hooksBefore = world.hooks.length
+  const result = await attempt(trial, line)
+  if (said === null) return result
+
+  const named = /stops? the applications in (.*?) (first|for a moment)/.exec(said)?.[1] ?? ''
+  for (const { region, served } of working) {
+    const isStopped =
+      world.hooks.slice(hooksBefore).includes(`before-change ${region}`) ||
+      served.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
+    if (isStopped && !named.includes(region))
+      judge.fail(10, `a step stops ${region}, which works, without having said so`)
+  }
+  const lost = byHand.find(
+    (login) => !line.current?.[0]?.password.equals(login.password) && !isAt(trial, login),
+  )
+  if (lost && !said.includes('replace'))
+    judge.fail(10, `a step replaces a person's password in ${lost.place}, without having said so`)
+  return result
+}
+
+/** A password that a person has set, with the HSM or the Region of the secret that has it. */
+interface PlacedLogin extends Login {
+  readonly place: string
+}
+
+/** Finds the passwords that people have set and no state has. Those in a secret come first. */
+function findByHand(trial: Trial): PlacedLogin[] {
+  const { world, judge } = trial
+  const { regions, users, alternate } = world.settings
+  const stored = JSON.stringify(regions.map((region) => world.state(region)?.generations))
+  const passwords = judge.handMade.slice(1).filter((one) => !stored.includes(`"${one.reveal()}"`))
+  // Exception "idle-user": lockstep doesn't try the standby's password, and a rotation replaces it.
+  const places = [
+    ...regions.map((place) => ({ place, users })),
+    ...world.hsms.all.map(({ hsmId, region }) => ({
+      place: hsmId,
+      users: alternate ? trial.servedUsers(region) : users,
+    })),
+  ]
+  return places
+    .flatMap(({ place, users }) =>
+      users.flatMap((user) => passwords.map((password) => ({ place, user, password }))),
+    )
+    .filter((login) => isAt(trial, login))
+}
+
+function isAt({ world }: Trial, { place, user, password }: PlacedLogin): boolean {
+  if (!place.startsWith('hsm-'))
+    return world
+      .served(place)
+      .some((one) => one.user.name === user.name && one.password.equals(password))
+  const row = world.hsms.in(place)[0]?.hsm.findByName(user.name)
+  return row !== undefined && hasPassword(row, password.reveal())
+}
