@@ -17,7 +17,9 @@ import { failoverHints } from '../regions/advice/next-steps.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
 import {
   clearRefusal,
+  describeFailedLogins,
   needsNewPassphrase,
+  quoteFailures,
   recordRefusal,
   refusalMarker,
 } from '../regions/logins/login.js'
@@ -159,12 +161,16 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
     const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
     if (withMfa) requireRotatable(withMfa, user)
     const result = await tryPassword(context, cluster, login)
-    const fault = describeMissingOrLocked(listings, user) ?? describeRefusal(cluster, user, result)
+    const unusable = describeMissingOrLocked(listings, user)
+    const fault = unusable
+      ? new Message(unusable, ...quoteFailures(result.failures))
+      : describeRefusal(cluster, user, result)
     if (fault !== null) works = false
     if (!includesLogin(context.served, login)) {
       const wrong = listings.filter(
         (listing) =>
-          result.refused.includes(listing.target) || describeMissingOrLocked([listing], user),
+          result.failures.some(({ target }) => target === listing.target) ||
+          describeMissingOrLocked([listing], user),
       )
       const right = listings.filter((listing) => !wrong.includes(listing))
       health.givenPasswords.push({ user, utility: sessions.client.utility, right, wrong, fault })
@@ -218,7 +224,12 @@ async function tryPassword(
   if (state === null || needsNewPassphrase(family.settings, state)) return result
   const marker = refusalMarker(login.user)
   if (result.works) await clearRefusal(cluster, marker)
-  else if (!includesLogin(typed, login)) await recordRefusal(cluster, marker, result.refused)
+  else if (!includesLogin(typed, login))
+    await recordRefusal(
+      cluster,
+      marker,
+      result.failures.map(({ target }) => target),
+    )
   return result
 }
 
@@ -288,14 +299,13 @@ async function checkRotatedAdmin(
 function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,
-  { works, refused }: LoginResult,
-): string | Message | null {
+  { works, failures }: LoginResult,
+): Message | null {
   if (works) return null
-  const ids = refused.length > 0 ? refused.map(({ id }) => id) : [cluster.clusterId]
-  const refusal = `${shortenList(ids)} (${cluster.region}) refused the password of ${formatUser(user)}`
-  if (refused.length > 0) return refusal
-  return new Message(
-    refusal,
-    `That was an earlier login. Failed logins lock a user, so lockstep tries again only if you add --retry.`,
+  const ids = failures.length > 0 ? failures.map(({ target }) => target.id) : [cluster.clusterId]
+  const message = describeFailedLogins(`${shortenList(ids)} (${cluster.region})`, user, failures)
+  if (failures.length > 0) return message
+  return message.withDetails(
+    'Failed logins lock a user, so lockstep tries again only if you add --retry.',
   )
 }

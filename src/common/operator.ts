@@ -105,8 +105,10 @@ export type RunEvent =
    * failed, and the HSMs turned out to have the password anyway.
    */
   | ({ readonly type: 'verified' | 'accepted' } & UserOnHsms)
-  /** The outcome of every login that an HSM answers, including an admin's. */
-  | ({ readonly type: 'logged-in' | 'refused' } & UserOnHsms)
+  /** Every login that an HSM answers ends with this event or the next, including an admin's. */
+  | ({ readonly type: 'logged-in' } & UserOnHsms)
+  /** `words` is the utility's own message, which needn't be about the password. */
+  | ({ readonly type: 'refused'; readonly words: string } & UserOnHsms)
   | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }
   /** `what` completes "Waiting for …", and is the same in the matching `wait-ended`. */
   | { readonly type: 'wait-started'; readonly what: string; readonly until: string }

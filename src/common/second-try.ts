@@ -21,7 +21,9 @@ export async function withSecondTry<T>(
       if (!(error instanceof MistypedPassword) || typos.some(({ code }) => code === error.code))
         throw error
       typos.push(error)
-      const message = `${error.text.headline}. Type it again, carefully: about five failed logins lock a user.`
+      const message = error.text.withDetails(
+        'Type the password again, carefully: about five failed logins lock a user.',
+      )
       operator.report({ type: 'warning', message })
     }
   }

@@ -251,6 +251,15 @@ export function isRefusedAsLoggedIn(answer: CommandResult | null): boolean {
   return answer?.kind === 'refused' && answer.reason === 'user-logged-in'
 }
 
+/**
+ * Tells whether the message of a failed login suggests a wrong password or a locked user.
+ * Source: CMU says `RET_USER_LOGIN_FAILURE`. CloudHSM CLI's message isn't known, but the same SDK in
+ * Java says "Incorrect authentication credentials".
+ */
+export function speaksOfPassword(text: string): boolean {
+  return /credential|password|authenticat|login.?failure|\blocked\b/i.test(text)
+}
+
 /** Why an HSM refused a command. */
 export type RefusalReason =
   /** Most likely the password is wrong or the user is locked. It counts as a failed login. */

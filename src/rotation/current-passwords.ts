@@ -1,11 +1,13 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
 // "serves" the passwords that its applications get: see `servedLogins`.
 
+import { formatCluster } from '../clusters/cluster.js'
 import { type Hint, LockstepError, Message } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { MistypedPassword } from '../common/second-try.js'
+import { shortenList } from '../common/text.js'
 import {
   matchUsers,
   typedLogins,
@@ -14,7 +16,7 @@ import {
 } from '../family/given-passwords.js'
 import { describeTotalLock } from '../hsm/listed-users.js'
 import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
-import { clearRefusal } from '../regions/logins/login.js'
+import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
 import { loginsSetByHand, servedLogins } from '../regions/region.js'
 import { includesLogin, loginFor, loginsOf, oneForEachSlot, slotsOf } from '../regions/slots.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
@@ -114,24 +116,28 @@ export function requireNotSetByHand(
 }
 
 /**
- * Tries a current password on one cluster after the other, and tells whether any HSM accepts it. If
- * none does, and a person has typed it, the new refusals are removed, so that a typo isn't stored.
+ * Tries a current password on one cluster after the other. If no HSM accepts it, and a person has
+ * typed it, the new refusals are removed, so that a typo isn't stored.
+ * @returns null if any HSM accepts it, or else what has failed
  */
-export async function isAcceptedAnywhere(
+export async function tryCurrentPassword(
   { guard }: LoginSituation,
   given: GivenPasswords,
   clusters: readonly ActiveClusterWithState[],
   login: Login,
-): Promise<boolean> {
+): Promise<Message | null> {
   const untried = clusters.filter(
     ({ state, clusterId }) => !wasRefused(state.document, { clusterId }, login),
   )
+  const failures: FailedLogin[] = []
   for (const cluster of clusters) {
-    const { accepted } = await guard.tryPassword(cluster, login)
-    if (accepted.length > 0) return true
+    const result = await guard.tryPassword(cluster, login)
+    if (result.accepted.length > 0) return null
+    failures.push(...result.failures)
   }
   if (wasTyped(given, login)) for (const cluster of untried) await clearRefusal(cluster, login)
-  return false
+  const where = shortenList(clusters.map(formatCluster))
+  return describeFailedLogins(where, login.user, failures, 'the current password')
 }
 
 /**
@@ -141,7 +147,7 @@ export async function isAcceptedAnywhere(
 export function currentRefusedError(
   { family, regions }: Situation,
   given: GivenPasswords,
-  { login, message, otherWay }: { login: Login; message: string; otherWay: readonly Hint[] },
+  { login, message, otherWay }: { login: Login; message: Message; otherWay: readonly Hint[] },
 ): LockstepError {
   const lock = describeTotalLock(
     regions.flatMap(({ listings }) => listings),

@@ -1,4 +1,4 @@
-import type { Message } from '../common/errors.js'
+import { type Message, Quotation } from '../common/errors.js'
 import type { RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
 import { formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
@@ -20,7 +20,7 @@ const RESULTS = {
   verified: 'login succeeded',
   accepted: 'the command failed, but the password already works',
   'logged-in': 'login succeeded',
-  refused: 'login refused',
+  refused: 'login failed',
 }
 
 const TONES: Record<keyof typeof RESULTS, Tone> = {
@@ -212,9 +212,9 @@ export class Progress {
   }
 
   #details(): Line[] {
-    const targets = [...this.#latest.values()].map((event) => {
+    const targets = [...this.#latest.values()].flatMap((event) => {
       const result = event.type === 'write' ? 'not confirmed' : RESULTS[event.type]
-      return marked(TONES[event.type], this.#describe(event, result))
+      return [marked(TONES[event.type], this.#describe(event, result)), ...quotedIn(event)]
     })
     return [...targets, ...this.#published.toSorted().map((secret) => marked('ok', secret))]
   }
@@ -228,6 +228,11 @@ export class Progress {
   #subjectOf(event: UserOnHsms): string {
     return this.#namesUser ? `${targetOf(event)} ${event.user}` : targetOf(event)
   }
+}
+
+/** Returns the utility's own words about an event, to be shown below the event's line. */
+export function quotedIn(event: RunEvent): Quotation[] {
+  return event.type === 'refused' ? [new Quotation(event.words)] : []
 }
 
 function targetOf({ region, clusterId, hsmIds }: UserOnHsms): string {

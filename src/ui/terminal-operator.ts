@@ -4,7 +4,7 @@ import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import type { PlanSummary } from '../rotation/change.js'
 import { formatFor, type Line, labeled } from './lines.js'
-import { Progress } from './progress.js'
+import { Progress, quotedIn } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
 import { canRedraw, widthOf } from './style.js'
 
@@ -69,7 +69,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     else if (this.#isLive) this.note(...lasting)
     else {
       const line = this.progress.logLine(event, this.verbose)
-      if (line !== null) this.note(`${timestamp()} ${line}`)
+      if (line !== null) this.note(`${timestamp()} ${line}`, ...quotedIn(event))
     }
   }
 
@@ -90,7 +90,8 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
         progress.apply(event)
         this.progress.hasBegun ||= progress.hasBegun
         const text = announcementOf(event) ?? progress.logLine(event, this.verbose)
-        if (text !== null) this.note(...labeled(`${timestamp()} ${family}:`, Message.from(text)))
+        if (text !== null)
+          this.note(...labeled(`${timestamp()} ${family}:`, Message.from(text)), ...quotedIn(event))
       },
     }
   }

@@ -55,6 +55,17 @@ describe('logins', () => {
     expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
   })
 
+  test.each([
+    ['known', /refused the password of CU:\w+\n {2}\| HSM Error: RET_USER_LOGIN_FAILURE$/],
+    ['nonsense', /^the login of CU:\w+ failed on .*\n {2}\| Twas brillig/],
+  ] as const)('with %s words, a failed login is quoted, and counts all the same', async (errorTexts, said) => {
+    const world = await rotated({ switches: { errorTexts } })
+    world.hsms.setPassword(USER, OTHER, EU)
+    expect((await check(world)).findings[0]?.message.toJSON()).toMatch(said)
+    expect((await check(world)).findings[0]?.message.headline).toMatch(/^an earlier login/)
+    expect(failedLogins(world)).toBe(1)
+  })
+
   test('a refused password is tried again only with --retry, and a success clears the refusal', async () => {
     const world = new World()
     await world.change('repair')

@@ -50,6 +50,16 @@ test('after a typo in both passwords, one run succeeds', async () => {
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
 })
 
+test.each([
+  ['the current password', [ADMIN_PASSWORD, TYPO, TYPO]],
+  ["the admin's password", [TYPO, FIRST_PASSWORD, TYPO]],
+])("a change doesn't blame %s unless the utility does, and quotes it", async (_, typed) => {
+  const world = new World({ secrets: 'none', switches: { errorTexts: 'nonsense' } })
+  world.typed.push(...typed)
+  const { message } = await errorOf(changeAtPrompt(world, 'rotate', AT_A_TERMINAL))
+  expect(message).toMatch(/^the login of .* failed on .*\n {2}\| Twas brillig/)
+})
+
 test("an admin's typo doesn't cost a user another failed login", async () => {
   const world = await rotated({ clusters: [{ region: US, hsms: 1 }] })
   world.hsms.setPassword(USER, TYPO)

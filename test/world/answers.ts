@@ -8,6 +8,7 @@ import type { ListedUser } from '../../src/simulator/hsm/protocol.js'
 import { type HsmReply, type HsmStatus, STATUS } from '../../src/simulator/hsm/status.js'
 import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import type { Switches } from '../../src/simulator/switches.js'
+import { errorText } from '../../src/simulator/utility/error-text.js'
 
 const REASONS = new Map<HsmStatus, RefusalReason>([
   [STATUS.loggedInElsewhere, 'user-logged-in'],
@@ -21,7 +22,7 @@ export function loginAnswer(replies: readonly HsmReply[], switches: Switches): C
   const isHidden = switches.cliLoginRefusedByOne === 'success' && replies.some(({ ok }) => ok)
   if (status === undefined || isHidden) return { kind: 'done' }
   const reason = status === STATUS.busy ? 'busy' : 'login-refused'
-  return { kind: 'refused', reason, text: status.text }
+  return { kind: 'refused', reason, text: errorText(switches, status.text) }
 }
 
 /** A failed write has a reason only if the utility shows one, and in known words. */

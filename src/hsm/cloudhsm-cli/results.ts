@@ -6,6 +6,7 @@ import {
   type CommandResult,
   parseOutput,
   type RefusalReason,
+  speaksOfPassword,
   UnexpectedOutput,
 } from '../hsm-client.js'
 import { isSuccess } from './commands.js'
@@ -32,11 +33,6 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
     'user-logged-in',
   ],
 ]
-/**
- * Words that suggest a wrong password or a locked user. CloudHSM CLI's exact message isn't known.
- * Source: the same SDK in Java says "Incorrect authentication credentials".
- */
-const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
 
 /** Words that mean that an HSM was lost, or may still be working on the command. */
 const UNANSWERED = /connect|communication|lost|time.?out|timed out/i
@@ -54,7 +50,7 @@ export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean):
   if (isSuccess(answer)) return echoed('login', answer.data, user)
   const text = failureText(answer)
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
-  if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text))
+  if (isBusy(text) && !PARTIAL.test(text) && !speaksOfPassword(text))
     return { kind: 'refused', reason: 'busy', text }
   return asked ? { kind: 'refused', reason: 'login-refused', text } : { kind: 'failed', text }
 }

@@ -1,5 +1,5 @@
 import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
-import { type Hint, LockstepError, type Message, orError } from '../../common/errors.js'
+import { type Hint, LockstepError, Message, orError } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { type Operator, rerunHints } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
@@ -22,7 +22,9 @@ import {
 } from './admin-state.js'
 import {
   clearRefusal,
+  type FailedLogin,
   logIn,
+  quoteFailures,
   recordRefusal,
   refusalMarker,
   refusalScopeOf,
@@ -91,14 +93,18 @@ export class AdminGuard {
     }
 
     const listings = await readListings(session, targets)
+    const failures: FailedLogin[] = []
     for await (const login of adminLogins(family, cluster, adminState)) {
       // Skip an admin who is missing or locked on any HSM. The login might still succeed, and
       // changes would then reach only the other HSMs.
       if (describeMissingOrLocked(listings, login.user)) continue
-      if (await this.#tryLogin(session, cluster, targets, login, adminState)) return login
+      if (!this.#mayTry(cluster, login, adminState)) continue
+      const failure = await this.#tryLogin(session, cluster, targets, login, adminState)
+      if (failure === null) return login
+      failures.push(failure)
     }
 
-    throw noAdminError(family, cluster)
+    throw noAdminError(family, cluster, failures)
   }
 
   /**
@@ -108,16 +114,21 @@ export class AdminGuard {
    * @throws {LockstepError} `LOGIN_REFUSED`
    */
   async logInAs(session: HsmSession, cluster: AdminLoginCluster, login: Login): Promise<void> {
-    const refusing = await logInEach(this.family.operator, session, cluster.targets, login)
-    if (refusing === null) return
-    await recordRefusal(cluster, login, [refusing])
-    throw refusedError(refusing, login)
+    const failure = await logInEach(this.family.operator, session, cluster.targets, login)
+    if (failure === null) return
+    await recordRefusal(cluster, login, [failure.target])
+    throw refusedError(failure.target, login, failure)
+  }
+
+  /** A password that was refused before gets another try only if a person allows it. */
+  #mayTry(cluster: AdminLoginCluster, login: AdminLogin, adminState: StoredState): boolean {
+    if (includesLogin(this.family.adminPasswords.refusedOn(cluster.clusterId), login)) return false
+    return this.retry || login.isTyped || !isRefusedAnywhere(adminState, cluster, login)
   }
 
   /**
-   * Tries a login, and returns whether all targets accepted it. Skips a password that was refused
-   * before, unless a person allows another try. Refusals are recorded in `admin-state`, so every
-   * family that shares that state sees them.
+   * Tries a login, and returns null if all targets accepted it. Refusals are recorded in
+   * `admin-state`, so every family that shares that state sees them.
    */
   async #tryLogin(
     session: HsmSession,
@@ -125,25 +136,19 @@ export class AdminGuard {
     targets: readonly Target[],
     login: AdminLogin,
     adminState: StoredState,
-  ): Promise<boolean> {
-    const { clusterId } = cluster
-    const refused = this.family.adminPasswords.refusedOn(clusterId)
-    const isRemembered = isRefusedAnywhere(adminState, cluster, login)
-    if (includesLogin(refused, login) || (isRemembered && !this.retry && !login.isTyped))
-      return false
-
-    const refusing = await logInEach(this.family.operator, session, targets, login)
-    if (refusing) {
-      refused.push(login)
-      await recordWithoutLease(adminState, cluster, login, refusing)
+  ): Promise<FailedLogin | null> {
+    const failure = await logInEach(this.family.operator, session, targets, login)
+    if (failure) {
+      this.family.adminPasswords.refusedOn(cluster.clusterId).push(login)
+      await recordWithoutLease(adminState, cluster, login, failure.target)
       // The earlier targets accepted this admin. Log out, or the next admin can't log in there.
-      if (refusing !== targets[0]) await session.logout()
+      if (failure.target !== targets[0]) await session.logout()
     } else if (targets.length === cluster.targets.length) {
       await recordWithoutLease(adminState, cluster, login, null)
       // Also clear any refusal that a run without `admin-state` left in the family's own state.
       await recordAdminLogin(this.family, cluster, null)
     }
-    return refusing === null
+    return failure
   }
 }
 
@@ -165,11 +170,12 @@ export async function sendAdminLogins(
 ): Promise<void> {
   const { family, operator } = loginScope
   const login = { user: cluster.admin, password }
-  const refusing = await logInEach(operator, session, targets, login)
-  if (refusing) {
+  const failure = await logInEach(operator, session, targets, login)
+  if (failure) {
     family?.adminPasswords.refusedOn(cluster.clusterId).push(login)
-    if (!isTyped) await recordAdminLogin(family, cluster, refusing)
-    throw adminRefusedError(loginScope, cluster, isTyped, refusedError(refusing, login).text)
+    if (!isTyped) await recordAdminLogin(family, cluster, failure.target)
+    const { text } = refusedError(failure.target, login, failure)
+    throw adminRefusedError(loginScope, cluster, isTyped, text)
   }
   if (targets.length === cluster.targets.length) await recordAdminLogin(family, cluster, null)
 }
@@ -177,15 +183,18 @@ export async function sendAdminLogins(
 /**
  * Logs in on one target after the other, and stops at the first refusal, so that a wrong password
  * costs only one failed login.
- * @returns the target that refused, or null if all accepted
+ * @returns null if all accepted
  */
 async function logInEach(
   operator: Operator,
   session: HsmSession,
   targets: readonly Target[],
   login: Login,
-): Promise<Target | null> {
-  for (const target of targets) if (!(await logIn(operator, session, target, login))) return target
+): Promise<FailedLogin | null> {
+  for (const target of targets) {
+    const failure = await logIn(operator, session, target, login)
+    if (failure) return failure
+  }
   return null
 }
 
@@ -206,7 +215,7 @@ function isRefusedAnywhere(
 
 /** Returns the message for a cluster that refused an earlier login of its admin. */
 export function describeAdminRefusal(cluster: AdminLoginCluster): string {
-  return `${formatCluster(cluster)} refused the last login of ${formatUser(cluster.admin)}`
+  return `the last login of ${formatUser(cluster.admin)} failed on ${formatCluster(cluster)}`
 }
 
 /**
@@ -238,12 +247,19 @@ export function adminRefusedError(
   return new LockstepError('ADMIN_REFUSED', message, hints)
 }
 
-function noAdminError(family: OpenFamily, cluster: AdminLoginCluster): LockstepError {
+function noAdminError(
+  family: OpenFamily,
+  cluster: AdminLoginCluster,
+  failures: readonly FailedLogin[],
+): LockstepError {
   const { operator } = family
   const flag = `--admin-password ${cluster.clusterId}=`
   return new LockstepError(
     'ADMIN_REFUSED',
-    `${formatCluster(cluster)} has refused every admin's password that lockstep has`,
+    new Message(
+      `no admin can log in on ${formatCluster(cluster)} with a password that lockstep has`,
+      ...quoteFailures(failures),
+    ),
     [
       "If the cluster was started from a backup, get the admin's password of that time:",
       family.commandLine(

@@ -12,7 +12,14 @@ import type { StoredState } from '../../state/stored-state.js'
 import { includesLogin } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
 import { AdminGuard } from './admin-guard.js'
-import { clearRefusal, logIn, recordRefusal, refusalScopeOf, refusedError } from './login.js'
+import {
+  clearRefusal,
+  type FailedLogin,
+  logIn,
+  recordRefusal,
+  refusalScopeOf,
+  refusedError,
+} from './login.js'
 
 /**
  * A cluster with the state that records its refusals. Without a state, nothing prevents repeated
@@ -30,7 +37,7 @@ export interface LoginResult {
   /** Whether every target has accepted it. */
   readonly works: boolean
   readonly accepted: readonly Target[]
-  readonly refused: readonly Target[]
+  readonly failures: readonly FailedLogin[]
 }
 
 /**
@@ -81,18 +88,19 @@ export class LoginGuard {
       (target) => isAllowed || !state || !wasRefused(state.document, locationOf(target), login),
     )
     const accepted: Target[] = []
-    const refused: Target[] = []
+    const failures: FailedLogin[] = []
     for (const [index, target] of toTry.entries()) {
-      if (await this.#logInAndOut(cluster, target, login)) {
+      const failure = await this.#logInAndOut(cluster, target, login)
+      if (failure === null) {
         accepted.push(target)
       } else {
-        refused.push(target)
+        failures.push(failure)
         // The remaining HSMs will probably refuse too. Include them, and take those out afterward
         // that haven't, so that a large cluster doesn't use up the versions of the state's secret.
         await recordRefusal(cluster, login, toTry.slice(index))
       }
     }
-    const result = { works: accepted.length === cluster.targets.length, accepted, refused }
+    const result = { works: accepted.length === cluster.targets.length, accepted, failures }
     if (result.works) await clearRefusal(cluster, login)
     else await narrowRefusal(cluster, login, accepted)
     if (toTry.length > 0) this.#results.push({ clusterId, login, result })
@@ -100,22 +108,30 @@ export class LoginGuard {
   }
 
   /**
-   * Logs in on one target and out again, and returns whether the login was accepted. This ignores
+   * Logs in on one target and out again, and returns null if the login was accepted. This ignores
    * earlier refusals, so use it only for a password that was just set or accepted.
    */
-  async verifyLogin(cluster: GuardedCluster, target: Target, login: Login): Promise<boolean> {
-    const isAccepted = await this.#logInAndOut(cluster, target, login)
-    if (!isAccepted) await recordRefusal(cluster, login, [target])
-    return isAccepted
+  async verifyLogin(
+    cluster: GuardedCluster,
+    target: Target,
+    login: Login,
+  ): Promise<FailedLogin | null> {
+    const failure = await this.#logInAndOut(cluster, target, login)
+    if (failure) await recordRefusal(cluster, login, [target])
+    return failure
   }
 
-  async #logInAndOut(cluster: GuardedCluster, target: Target, login: Login): Promise<boolean> {
+  async #logInAndOut(
+    cluster: GuardedCluster,
+    target: Target,
+    login: Login,
+  ): Promise<FailedLogin | null> {
     const session = await this.sessions.get('user', cluster.targets)
-    const isAccepted = await logIn(this.family.operator, session, target, login)
+    const failure = await logIn(this.family.operator, session, target, login)
     // Don't wait for the logout here, because applications may be stopped and waiting. Only a write
     // needs to wait, in `awaitLogout`. If the logout fails, the whole session fails too.
-    if (isAccepted) this.#logouts.set(cluster.clusterId, orError(session.logout()))
-    return isAccepted
+    if (failure === null) this.#logouts.set(cluster.clusterId, orError(session.logout()))
+    return failure
   }
 
   /**
@@ -139,9 +155,10 @@ export class LoginGuard {
     const [target] = cluster.targets
     const session = await this.sessions.get('user', cluster.targets)
     if (!session.listKeys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
-    if (!(await logIn(this.family.operator, session, target, login))) {
+    const failure = await logIn(this.family.operator, session, target, login)
+    if (failure) {
       await recordRefusal(cluster, login, [target])
-      throw refusedError(target, login)
+      throw refusedError(target, login, failure)
     }
     const keys = await session.listKeys(target)
     await session.logout()

@@ -7,7 +7,7 @@ import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 import { asksForPassphrase, type FamilySettings, type Member } from '../../family/settings.js'
-import type { HsmSession } from '../../hsm/hsm-client.js'
+import { type HsmSession, speaksOfPassword } from '../../hsm/hsm-client.js'
 import {
   formatLocation,
   formatTarget,
@@ -36,7 +36,17 @@ export function needsNewPassphrase(settings: FamilySettings, state: StoredState)
 }
 
 /**
- * Sends one login, and returns whether it was accepted. The caller must record a refusal, for
+ * A login that failed after the password was typed. Whatever the utility says, it may have counted
+ * toward locking the user, so it's recorded as a refusal.
+ */
+export interface FailedLogin {
+  readonly target: Target
+  /** The utility's own message. */
+  readonly words: string
+}
+
+/**
+ * Sends one login, and returns null if it was accepted. The caller must record a failure, for
  * example with `recordRefusal`.
  * @throws {LockstepError} `UTILITY_FAILED` or `HSM_UNREACHABLE` if the login was neither accepted
  *   nor refused
@@ -46,7 +56,7 @@ export async function logIn(
   session: HsmSession,
   target: Target,
   { user, password }: Login,
-): Promise<boolean> {
+): Promise<FailedLogin | null> {
   const where = locationOf(target)
   const beforeSend = async () => throwIfInterrupted(operator.signal)
   const answer = await session.login(target, user, password, { beforeSend })
@@ -60,16 +70,52 @@ export async function logIn(
       ),
     )
   }
-  const isAccepted = answer.kind === 'done'
-  operator.report({ type: isAccepted ? 'logged-in' : 'refused', user: formatUser(user), ...where })
-  return isAccepted
+  const subject = { user: formatUser(user), ...where }
+  if (answer.kind === 'done') {
+    operator.report({ type: 'logged-in', ...subject })
+    return null
+  }
+  operator.report({ type: 'refused', ...subject, words: new Quotation(answer.text).text })
+  return { target, words: answer.text }
 }
 
-/** Returns the error for a password that a target should have accepted. */
-export function refusedError(target: Target, { user }: Login): LockstepError {
+/**
+ * Describes a user's failed logins, and quotes the utility. It blames the password only if the
+ * utility does.
+ * @param failures none if only the state remembers a failure, since it doesn't keep the words
+ * @param password what to call the password
+ */
+export function describeFailedLogins(
+  where: string,
+  user: HsmUserRef,
+  failures: readonly FailedLogin[],
+  password = 'the password',
+): Message {
+  const name = formatUser(user)
+  if (failures.length === 0) return new Message(`an earlier login of ${name} failed on ${where}`)
+  const headline = failures.every(({ words }) => speaksOfPassword(words))
+    ? `${where} refused ${password} of ${name}`
+    : `the login of ${name} failed on ${where}`
+  return new Message(headline, ...quoteFailures(failures))
+}
+
+/** Quotes what the utility said about these logins, without duplicates. */
+export function quoteFailures(failures: readonly FailedLogin[]): Quotation[] {
+  return [...new Set(failures.map(({ words }) => words))].map((words) => new Quotation(words))
+}
+
+/**
+ * Returns the error for a password that a target should have accepted.
+ * @param failure left out if the state remembers a refusal, so that no login was tried
+ */
+export function refusedError(
+  target: Target,
+  { user }: Login,
+  failure?: FailedLogin,
+): LockstepError {
   return new LockstepError(
     'LOGIN_REFUSED',
-    `${formatTarget(target)} refused the password of ${formatUser(user)}`,
+    describeFailedLogins(formatTarget(target), user, failure ? [failure] : []),
     ['Applications that still use an old password may have locked the user.'],
   )
 }

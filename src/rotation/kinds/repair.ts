@@ -19,9 +19,9 @@ import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
   currentSources,
-  isAcceptedAnywhere,
   requireNotSetByHand,
   servedAnywhere,
+  tryCurrentPassword,
   wasTyped,
 } from '../current-passwords.js'
 import {
@@ -136,8 +136,8 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
   const unknown = loginsToSet(situation, given).filter((login) => !isKnown(history, login))
   for (const login of unknown) {
     if (includesLogin(given.current, login) && includesLogin(served, login)) continue
-    if (await isAcceptedAnywhere(situation, given, clusters, login)) continue
-    const message = `every cluster has refused the current password of ${formatUser(login.user)}`
+    const message = await tryCurrentPassword(situation, given, clusters, login)
+    if (message === null) continue
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
     const otherWay = wasTyped(given, login)

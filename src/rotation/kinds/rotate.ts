@@ -1,7 +1,6 @@
 // A rotation, `rotate start`: sets a new password in every Region. If the state lacks the current
 // password, the rotation first stores that, so that it can be rolled back.
 
-import { formatCluster } from '../../clusters/cluster.js'
 import { LockstepError, Message } from '../../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../../common/hsm-user.js'
 import { generatePassword, type Login } from '../../common/password.js'
@@ -18,8 +17,8 @@ import {
   currentRefusedError,
   currentSources,
   generationInUse,
-  isAcceptedAnywhere,
   loginsInUse,
+  tryCurrentPassword,
 } from '../current-passwords.js'
 import {
   type Choice,
@@ -144,15 +143,15 @@ async function sourceAccepts(
   const [source] = situation.regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const login of logins) {
-    if (await isAcceptedAnywhere(situation, given, [source], login)) continue
-    const message = `${formatCluster(source)} refused the current password of ${formatUser(login.user)}`
+    const message = await tryCurrentPassword(situation, given, [source], login)
+    if (message === null) continue
     if (includesLogin(given.current, login)) {
       const otherWay = [
         'A rotation also works if you give no current password, but then you may have no rollback.',
       ]
       throw currentRefusedError(situation, given, { login, message, otherWay })
     }
-    const warning = `${message}, so you can't roll back to it.`
+    const warning = message.withDetails("So you can't roll back to the current password.")
     situation.family.operator.report({ type: 'warning', message: warning })
     return false
   }

@@ -18,7 +18,7 @@ import {
 import { lacksUser } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target, type TargetId } from '../../hsm/target.js'
-import { refusedError } from '../../regions/logins/login.js'
+import { type FailedLogin, refusedError } from '../../regions/logins/login.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogin } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
@@ -156,9 +156,10 @@ export class HsmWriter {
         // An undo leaves a target alone that got no write, even if it has refused this password.
         const isRefused = wasRefused(cluster.state.document, locationOf(target), login)
         if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, login)
-        if (await this.guard.verifyLogin(cluster, target, login)) continue
+        const failure = await this.guard.verifyLogin(cluster, target, login)
+        if (failure === null) continue
         this.#forgetVerified(cluster)
-        throw refusedError(target, login).withHints(
+        throw refusedError(target, login, failure).withHints(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
       }
@@ -222,7 +223,7 @@ export class HsmWriter {
     const { cluster, target, login } = subject
     if (!this.goalOf(cluster).needsOnlyLogin(target, login)) return false
     if (wasRefused(cluster.state.document, locationOf(target), login)) return false
-    return this.#verify(subject, 'verified')
+    return (await this.#verify(subject, 'verified')) === null
   }
 
   /**
@@ -245,7 +246,7 @@ export class HsmWriter {
     const failure = await this.#send(write, [target.region, from.region], (options) =>
       session.replicate(from, target, row, options),
     )
-    return failure === null && this.#verify(write, 'verified')
+    return failure === null && (await this.#verify(write, 'verified')) === null
   }
 
   /** Sets a password, and returns only if the target has then accepted a login with it. */
@@ -253,7 +254,7 @@ export class HsmWriter {
     let failure = await this.#setOrCreate(write)
     // The target may have the password although the write failed: an application that is logged in
     // blocks even a write that would change nothing.
-    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted'))) {
+    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted')) === null) {
       if (isRefusedAsLoggedIn(failure)) this.#warnIfNotStopped(write)
       return
     }
@@ -269,7 +270,8 @@ export class HsmWriter {
       })
     }
     if (failure) throw writeError(this.family, write, failure)
-    if (!(await this.#verify(write, 'verified'))) throw refusedError(write.target, write.login)
+    const failedLogin = await this.#verify(write, 'verified')
+    if (failedLogin) throw refusedError(write.target, write.login, failedLogin)
   }
 
   /**
@@ -349,14 +351,15 @@ export class HsmWriter {
     }
   }
 
+  /** Logs in, and returns null for success, or else the failure. */
   async #verify(
     { cluster, target, login }: Omit<Write, 'session'>,
     type: 'verified' | 'accepted',
-  ): Promise<boolean> {
-    const isAccepted = await this.guard.verifyLogin(cluster, target, login)
-    if (isAccepted)
+  ): Promise<FailedLogin | null> {
+    const failure = await this.guard.verifyLogin(cluster, target, login)
+    if (failure === null)
       this.family.operator.report({ type, user: formatUser(login.user), ...locationOf(target) })
-    return isAccepted
+    return failure
   }
 
   /** Returns the cluster's admin session, and logs in there the first time. */

@@ -129,7 +129,7 @@ export function verdictOnRegion({ state, hsms }: RegionCheck): Verdict {
 
 /** Returns a Region's table cells for HSMs, login, keys and last backup, in that order. */
 export function cellsOf({ hsms, accepted, keys, backupAt }: RegionCheck): string[] {
-  const login = accepted ? 'accepted' : 'refused'
+  const login = accepted ? 'accepted' : 'failed'
   return [
     hsms === 0 ? 'cold' : String(hsms ?? '-'),
     accepted === null ? '-' : login,

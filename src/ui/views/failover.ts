@@ -34,7 +34,7 @@ export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
     }
   if (works === false) {
     const isRefused = findings.some(({ code }) => code === 'LOGIN_REFUSED')
-    const why = isRefused ? "it refuses the applications' password" : 'its user sees no key'
+    const why = isRefused ? 'a login with the current password failed' : 'its user sees no key'
     return { tone: 'failed', text: `${region} doesn't work: ${why}` }
   }
   if (hsms === 0) return { tone: 'warning', text: `${region} is cold: it has no HSMs yet` }
