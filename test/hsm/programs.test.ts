@@ -158,7 +158,7 @@ describe('cloudhsm-cli', () => {
     --version) echo 'CloudHSM CLI, version 5.17.1-1.el9 (10.0.0.1)' ;;
     interactive*) echo "error: unexpected argument '--config' found" ;;
     --config*) cp "$2" "$0.cfg"
-      echo '2026-11-29T02:31:02.150Z ERROR unknown issuer' > session.log.2026-11-29
+      echo '2026-11-29T02:31:02.150+02:00 ERROR unknown issuer' > session.log.2026-11-29
       echo 'Error: "Could not read certificate"'; exit 1 ;;
   esac`
 
@@ -183,7 +183,11 @@ describe('cloudhsm-cli', () => {
           },
         },
       ],
-      logging: { log_type: 'file', log_file: expect.stringContaining('lockstep-session-') },
+      logging: {
+        log_type: 'file',
+        log_file: expect.stringContaining('lockstep-session-'),
+        log_interval: 'daily',
+      },
     })
   })
 

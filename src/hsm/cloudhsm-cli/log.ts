@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { plainText } from '../../common/printable.js'
 
 const COLOR = String.raw`\u001b\[[\d;]*m`
-const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z`
+/** Real logs have times in UTC, and times with an offset such as `+02:00`. */
+const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)`
 const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
 const RECORD = `(?:${COLOR}){0,4}${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
 /**
@@ -39,6 +40,7 @@ export function withoutLog(text: string): string | null {
 
 const NAME = 'session.log'
 const LINES = 2
+const LOGGED_ERROR = new RegExp(String.raw`${TIME}\s+ERROR\s+(\S.*)`)
 
 /**
  * Returns the `logging` section of a session's client config. The log goes to the session's folder,
@@ -49,7 +51,8 @@ export function sessionLogging(folder: string): Record<string, string> {
     log_type: 'file',
     log_file: join(folder, NAME),
     log_level: 'error',
-    log_interval: 'never',
+    // AWS's help also lists `never`, but every published config has `daily`.
+    log_interval: 'daily',
   }
 }
 
@@ -64,7 +67,7 @@ export function loggedErrors(folder: string): readonly string[] {
     const lines = logs
       .sort()
       .flatMap((name) => readFileSync(join(folder, name), 'utf8').split('\n'))
-    const errors = lines.flatMap((line) => /Z\s+ERROR\s+(\S.*)/.exec(line)?.[1]?.trimEnd() ?? [])
+    const errors = lines.flatMap((line) => LOGGED_ERROR.exec(line)?.[1]?.trimEnd() ?? [])
     return [...new Set(errors)].slice(-LINES).map((error) => `log: ${plainText(error)}`)
   } catch {
     return []

@@ -68,6 +68,12 @@ test("a thread's panic after a prompt doesn't hide the prompt", async () => {
   expect((await driver.expect(['command'], LIMITS)).text).toBe('')
 })
 
+test("a log line whose time has an offset doesn't hide the prompt", async () => {
+  const { driver, print } = startDriver()
+  print(`${PROMPT}2021-10-07T02:52:10.204+02:00 INFO  [179] ThreadId(5)\r\n`)
+  expect((await driver.expect(['command'], LIMITS)).prompt).toBe('command')
+})
+
 test("the main thread's panic stays in the transcript", () => {
   const { driver, print } = startDriver()
   print("thread 'main' panicked at src/main.rs:1:2:\nno terminal\n")
