@@ -141,6 +141,12 @@ for (const [utility, variant, fault, kind] of [
   })
 }
 
+testWith({ cliAnswersBeforeJoin: 2 }, 'HSMs that join late are waited for', async (behaviour) => {
+  const { a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', { behaviour })
+  await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)
+  expect(await changed()).toEqual(idsOf(a))
+})
+
 testWith(
   { tokenSeconds: 100, cliTokenNumbers: 'plain' },
   'the time that a quorum token has left is read',

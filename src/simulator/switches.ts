@@ -107,6 +107,8 @@ const CLI_SWITCHES = {
   cliWrongPasswordCounts: z.enum(['every-hsm', 'one-hsm']).default('every-hsm'),
   /** Whether one HSM in the config leads to the rest of its cluster. */
   cliDiscovery: z.boolean().default(true),
+  /** How many answers of `cluster hsm-info` show only one HSM, as if the others joined later. */
+  cliAnswersBeforeJoin: z.int().min(0).default(0),
   /** What happens if an HSM is unreachable at startup. */
   cliUnreachable: z.enum(['skip', 'fail']).default('skip'),
   /**

@@ -1,5 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
+import { systemClock } from '../../src/common/clock.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type CommandResult, HsmFailure } from '../../src/hsm/hsm-client.js'
@@ -11,6 +12,9 @@ import { recording, replaying, type Turn } from './replaying.js'
 
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
+
+// The pauses before a restart take no time.
+jest.spyOn(systemClock, 'wait').mockResolvedValue()
 
 const ANSWERS = ['refused', 'done', 'failed', 'done']
 const LOG_LINE =

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { afterEach, describe, expect, jest, test } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { systemClock } from '../../src/common/clock.js'
 import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
@@ -27,6 +28,8 @@ import {
 } from './fleet.js'
 
 const newFolder = tempFolders()
+// The pauses before a restart take no time.
+beforeEach(() => void jest.spyOn(systemClock, 'wait').mockResolvedValue())
 afterEach(() => void jest.restoreAllMocks().useRealTimers())
 
 /** No HSM listens there. */
@@ -230,6 +233,23 @@ describe('cloudhsm-cli', () => {
     )
     const client = await clientWith('cloudhsm-cli', path)
     await expect(client.open([a], new AbortController().signal)).rejects.toMatchObject(expected)
+  })
+
+  test.each([
+    [2, 'a session'],
+    [3, 'HSM_UNREACHABLE'],
+  ])('%d failed starts at open ports end with %s', async (failures, expected) => {
+    const { a, utilityPath } = await startFleet('cloudhsm-cli')
+    const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
+      echo >> "$0.starts"
+      [ $(wc -l < "$0.starts") -gt ${failures} ] && exec '${utilityPath}' "$@"
+      echo 'Error: "Failed to initialize hsm1 context"'; exit 1`)
+    const client = await clientWith('cloudhsm-cli', path)
+    const outcome = await client.open([a], new AbortController().signal).then(
+      (session) => session.close().then(() => 'a session'),
+      (error) => error.code,
+    )
+    expect(outcome).toBe(expected)
   })
 
   test('a program that ignores --config is found out, although nothing shows its own', async () => {

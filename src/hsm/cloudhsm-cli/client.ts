@@ -1,11 +1,13 @@
 import { cliSessionClusters } from '../../client-config/cloudhsm-cli.js'
 import type { HostConfig } from '../../client-config/host-config.js'
+import { systemClock } from '../../common/clock.js'
 import { retryWhileBusy } from '../busy.js'
 import { Dialog, SILENT_AFTER_MS } from '../dialog.js'
 import {
   type ClientOptions,
   type HsmClient,
   HsmFailure,
+  type HsmFailureKind,
   type UtilitySession,
 } from '../hsm-client.js'
 
@@ -38,6 +40,16 @@ const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
  */
 const CONFIG_POSITIONS = ['after-interactive', 'before-interactive'] as const
 
+/**
+ * How often a start is repeated, and after which failures. Each of them means that the HSMs' ports
+ * accept connections. AWS says that connecting to hsm2m.medium can fail when several clients start
+ * together, and to retry.
+ */
+const RESTARTS = 2
+const PASSING: readonly HsmFailureKind[] = ['turned-away', 'not-responding', 'disconnected']
+/** The pause before a restart is up to twice as long, so that sessions don't collide again. */
+const RESTART_PAUSE_MS = 500
+
 /** What one start of the program needs. If `position` is undefined, `--config` isn't passed. */
 interface StartOptions {
   readonly program: CliProgram
@@ -68,7 +80,15 @@ export class CliClient implements HsmClient {
     return (await this.#inspect()).version
   }
 
-  async open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
+  open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
+    return this.#open(targets, signal, RESTARTS)
+  }
+
+  async #open(
+    targets: readonly Target[],
+    signal: AbortSignal,
+    restarts: number,
+  ): Promise<UtilitySession> {
     const { options } = this
     // Cluster IDs are typed into every command, so check first that they are safe to type.
     for (const { clusterId } of targets) requireOneWord(clusterId)
@@ -81,6 +101,7 @@ export class CliClient implements HsmClient {
       targets: await routeTargets(targets, this.host, options),
       signal,
     }
+    const startedAt = performance.now()
     try {
       return await retryWhileBusy(() => this.#connect(start), {
         operator: options.operator,
@@ -89,8 +110,15 @@ export class CliClient implements HsmClient {
       })
     } catch (error) {
       if (position !== undefined && !this.#positions.has(position))
-        return this.open(targets, signal)
-      throw explainFailedStart(error, start.targets, options)
+        return this.#open(targets, signal, restarts)
+      // A slow failure isn't repeated, because applications may be stopped and waiting.
+      const wasQuick =
+        performance.now() - startedAt < Math.min(SILENT_AFTER_MS, this.responseTimeoutMs)
+      const mayPass = error instanceof HsmFailure && PASSING.includes(error.kind)
+      if (restarts === 0 || !wasQuick || !mayPass)
+        throw explainFailedStart(error, start.targets, options)
+      await systemClock.wait(RESTART_PAUSE_MS * (1 + Math.random()), signal)
+      return this.#open(targets, signal, restarts - 1)
     }
   }
 

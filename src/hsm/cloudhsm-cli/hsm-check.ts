@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
+import { systemClock } from '../../common/clock.js'
 import { isBusy } from '../busy.js'
 import { type HsmFailure, parseOutput } from '../hsm-client.js'
 import type { Target, TargetId } from '../target.js'
@@ -8,6 +9,12 @@ import { anyText } from './fields.js'
 import { failureText } from './json-answer.js'
 
 const HSM_INFO = 'cluster hsm-info'
+
+/**
+ * The pauses before the HSMs are counted again, 3 s in all. In a real log, a cluster's second HSM
+ * joined 150 ms after the first.
+ */
+const JOIN_PAUSES_MS = [200, 400, 800, 1_600]
 
 /** Words that mean that a start failed because of the client config or an option. */
 const NOT_ABOUT_HSMS =
@@ -39,22 +46,25 @@ export class HsmCheck {
     return this.dialog.read([target], () => this.#connect(target))
   }
 
-  async #connect(target: Target): Promise<void> {
+  async #connect(target: Target, pausesMs = JOIN_PAUSES_MS): Promise<void> {
     const answer = await runOn(this.dialog, target, HSM_INFO)
     if (!isSuccess(answer)) throw await connectFailure(this.dialog, failureText(answer), [target])
     const serials = parseHsmInfo(answer.data)
     const { hsms, ignored } = target
-    if (serials.length < hsms.length) {
-      const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
-      throw await this.dialog.explainFailure('not-responding', message, [target])
-    }
-    // The count can be right although a required HSM is missing, if an ignored HSM is connected or
-    // an HSM is shown twice. If that is possible, test each required HSM's port.
+    // If a required HSM may be missing, test each one's port. The count can be right all the same,
+    // if an ignored HSM is connected or an HSM is shown twice.
     const unreachable =
       new Set(serials).size < hsms.length + ignored.length
         ? await this.dialog.findUnreachable([target])
         : null
     if (unreachable !== null) throw unreachable
+    if (serials.length < hsms.length) {
+      const [pauseMs, ...later] = pausesMs
+      const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
+      if (pauseMs === undefined) throw this.dialog.failure('not-responding', message, [target])
+      await systemClock.wait(pauseMs, this.dialog.options.signal)
+      return this.#connect(target, later)
+    }
     this.#requireKnown(target, serials)
     this.#serials.set(target.id, serials)
   }

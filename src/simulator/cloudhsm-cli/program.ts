@@ -15,6 +15,8 @@ export interface Command extends Syntax {
 /** One run of CloudHSM CLI: its config and its open connections. */
 export class Program {
   hasQuit = false
+  /** How often `cluster hsm-info` has answered. */
+  hsmInfoAnswers = 0
   /** The `--cluster-id` of interactive mode. */
   defaultClusterId: string | undefined
   /** In single command mode, the logins in the environment variables. */

@@ -63,7 +63,10 @@ export const hsmInfo: Command = {
     const { hellos } = await program.connectToRead(values['cluster-id'])
     if (hellos.length === 0) throw fatal(TEXTS.disconnected)
     const isShared = program.settings.cliSerialNumbers === 'equal'
-    return { hsms: hellos.map((hello) => describeHsm(hello, isShared ? 'shared' : hello.hsmId)) }
+    program.hsmInfoAnswers += 1
+    const haveJoined = program.hsmInfoAnswers > program.settings.cliAnswersBeforeJoin
+    const shown = haveJoined ? hellos : hellos.slice(0, 1)
+    return { hsms: shown.map((hello) => describeHsm(hello, isShared ? 'shared' : hello.hsmId)) }
   },
 }
 
