@@ -312,6 +312,7 @@ const FAILURES = {
   disconnected: ['HSM_UNREACHABLE', 'lost the connection to'],
   /** The port accepts connections, but the utility was disconnected before its first answer. */
   'turned-away': ['CLIENT_CONFIG_UNUSABLE', "the utility's connection was rejected by"],
+  'weak-ca': ['UTILITY_FAILED', "the utility finds the CA's key too weak for"],
   busy: ['HSM_UNREACHABLE', 'an HSM stayed busy for too long:'],
   /** An address leads to another HSM, or the cluster has more HSMs than AWS listed. */
   'hsms-changed': ['CLUSTER_UNUSABLE', "connected HSMs don't match AWS's list for"],
@@ -328,6 +329,9 @@ const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {
   'not-responding': ['If the HSMs are only slow, raise response-timeout in lockstep.yaml.'],
   'turned-away': [
     "If the cluster enforces mutual TLS, the host's client config needs a client certificate and its key.",
+  ],
+  'weak-ca': [
+    'That is a known issue of CloudHSM CLI 5.17.0 and 5.17.1. Upgrade to 5.17.2 or newer.',
   ],
   'hsms-changed': ["AWS may be adding or replacing an HSM. If it isn't, check this host's routes."],
   'not-understood': ["To record the utility's output for a bug report, add --transcript FILE."],

@@ -225,6 +225,7 @@ describe('cloudhsm-cli', () => {
   test.each([
     ['--config is not supported', 1, { code: 'CLIENT_CONFIG_UNUSABLE' }],
     ['permission denied', 1, { kind: 'not-understood' }],
+    ['CA certificate key too weak', 1, { hints: [expect.stringContaining('5.17.2')] }],
     ['received fatal alert: CertificateRequired', 1, { kind: 'turned-away' }],
   ])('a start that fails with "%s" and exit code %d is %j', async (words, exitCode, expected) => {
     const { a } = await startFleet('cloudhsm-cli')

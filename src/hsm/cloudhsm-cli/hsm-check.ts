@@ -28,6 +28,12 @@ const TURNED_AWAY =
   /disconnected|connection (?:was )?(?:reset|closed)|handshake|\balert|\bm(?:utual )?tls|certificate ?required/i
 
 /**
+ * What 5.17.0 and 5.17.1 say if the CA's key has fewer than 2048 bits. It may be only in their log.
+ * Source: AWS CloudHSM User Guide, `ki-all`.
+ */
+const WEAK_CA = /CA certificate key too weak/i
+
+/**
  * Checks which HSMs a session reaches. CloudHSM CLI reports success even if an HSM of the cluster
  * isn't connected, and it shows no HSM IDs. So this class counts the HSMs when the session
  * connects, and later checks that their serial numbers are still the same.
@@ -105,6 +111,9 @@ export async function connectFailure(
 ): Promise<HsmFailure> {
   const message = `cloudhsm-cli can't connect: ${text}`
   if (isBusy(text)) return dialog.failure('busy', message, targets)
+  const logged = dialog.options.logLines?.() ?? []
+  if ([text, ...logged].some((line) => WEAK_CA.test(line)))
+    return dialog.failure('weak-ca', message, targets)
   if (TURNED_AWAY.test(text)) return dialog.explainFailure('turned-away', message, targets)
   if (NOT_ABOUT_HSMS.test(text)) return dialog.failure('not-understood', message, targets)
   return dialog.explainFailure('not-responding', message, targets)
