@@ -191,6 +191,19 @@ testWith(
 )
 
 testWith(
+  { cliQuorumsNeedLogin: true },
+  'doctor quotes the utility, and blames no connection',
+  async (behaviour) => {
+    await using host = await openHost('two-regions.yaml', behaviour, {})
+    const { exitCode, stdout } = await host.doctor()
+    expect([exitCode, stdout]).toEqual([
+      6,
+      expect.stringMatching(/unexpected output.*must be logged in/s),
+    ])
+  },
+)
+
+testWith(
   { posesAsAws: true },
   "a real state isn't kept in the folder of a simulated one",
   async (behaviour) => {
@@ -231,6 +244,7 @@ async function openHost(sample: string, behaviour: Behaviour, settings: object) 
   Object.assign(process.env, sim.env, { NEW: NEW.reveal() })
   return {
     sim,
+    doctor: () => run('doctor --file', file),
     rotate: () => run('rotate:start -y --new-password env:NEW --file', file),
     changed: async () =>
       (await sim.check('CU:app_crypto', NEW.reveal())).hsms.map(({ match }) => match),

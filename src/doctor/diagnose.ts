@@ -27,7 +27,7 @@ import { UTILITIES, type UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
-import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.js'
+import type { HsmClient, UserListing } from '../hsm/hsm-client.js'
 import { requireListed } from '../hsm/listed-users.js'
 import { openClient } from '../hsm/open-client.js'
 import { findUnreachable } from '../hsm/routes.js'
@@ -167,8 +167,9 @@ async function checkIdentity(aws: Aws, scope: AwsScope): Promise<string> {
 }
 
 /**
- * Checks that the utility can reach a cluster's HSMs, and adds their users to `listings`. Without a
- * working utility (`client` is null), it only tests whether the HSMs' port is open.
+ * Checks that the utility can reach a cluster's HSMs, with every command that needs no login, and
+ * adds their users to `listings`. Without a working utility (`client` is null), it only tests whether
+ * the HSMs' port is open.
  */
 async function checkRoute(
   { operator }: OpenFamily,
@@ -187,7 +188,14 @@ async function checkRoute(
     return {
       unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it`,
     }
-  for (const target of targets)
-    listings.push({ target, users: await readUsers(client, target, operator.signal) })
+  for (const target of targets) {
+    const session = await client.open([target], operator.signal)
+    try {
+      listings.push({ target, users: await session.listUsers(target) })
+      await session.quorum(target)
+    } finally {
+      await session.close()
+    }
+  }
   return `${cluster.clusterId}: the utility reached ${hsms}`
 }

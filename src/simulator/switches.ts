@@ -123,6 +123,8 @@ const CLI_SWITCHES = {
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
   /** Whether `quorum token-sign list-quorum-values` fails if an HSM's connection was lost. */
   cliQuorumsNeedEveryHsm: z.boolean().default(true),
+  /** Whether that command needs a login. AWS says that it doesn't, but no transcript shows it. */
+  cliQuorumsNeedLogin: z.boolean().default(false),
   /** Whether `quorum token-sign list` wraps its numbers in objects. */
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
   /** How many log lines appear in the middle of each piece of output. */

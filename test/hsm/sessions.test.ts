@@ -385,7 +385,8 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every erro
       list: () => session.listUsers(a),
       quorum: () => session.quorum(a),
     }
-    expect(await failureOf(commands[operation]())).toMatchObject({ kind: 'disconnected' })
+    // A change connects again after either kind.
+    expect((await failureOf(commands[operation]())).kind).toMatch(/^(disconnected|not-responding)$/)
   })
 
   test('an unreachable cluster is named at the start of a session', async () => {

@@ -39,6 +39,9 @@ const QUORUMS = 'quorum token-sign list-quorum-values'
 /** Words that mean that a connection was lost, even if the program has reconnected since. */
 const LOST = /disconnect|connection|communication|lost/i
 
+/** Words that suggest that a command needs a login. The real ones aren't known. */
+const NEEDS_LOGIN = /\blog(?:ged)?.?in\b|authenticat/i
+
 /** Runs a command that asks no questions. */
 export async function runOn(
   dialog: CliDialog,
@@ -72,9 +75,13 @@ export function isSuccess(answer: CliAnswer): answer is CliAnswer & { kind: 'ans
 export async function requireEveryHsmAnswers(dialog: CliDialog, target: Target): Promise<unknown> {
   const answer = await runOn(dialog, target, QUORUMS)
   if (isSuccess(answer)) return answer.data
-  const message = `"${QUORUMS}" failed: ${failureText(answer)}`
-  if (isBusy(failureText(answer))) throw dialog.failure('busy', message, [target])
-  throw await dialog.explainFailure('disconnected', message, [target])
+  const text = failureText(answer)
+  const message = `"${QUORUMS}" failed: ${text}`
+  if (isBusy(text)) throw dialog.failure('busy', message, [target])
+  if (LOST.test(text)) throw await dialog.explainFailure('disconnected', message, [target])
+  if (NEEDS_LOGIN.test(text)) throw dialog.failure('not-understood', message, [target])
+  // Unknown words may still mean a lost HSM, so use a kind after which a change connects again.
+  throw await dialog.explainFailure('not-responding', message, [target])
 }
 
 /**

@@ -17,7 +17,9 @@ export const listQuorumValues: Command = {
   about: 'List the quorum values set in your cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
-    const cluster = await program.connectToRead(values['cluster-id'])
+    const cluster = program.settings.cliQuorumsNeedLogin
+      ? await program.connectLoggedIn(values['cluster-id'])
+      : await program.connectToRead(values['cluster-id'])
     const replies = await cluster.send<{ value: number }>({
       op: 'quorum',
       service: SERVICE.userManagement,
