@@ -1,16 +1,20 @@
-import { LockstepError, Message } from '../common/errors.js'
+import { LockstepError, Message, Quotation } from '../common/errors.js'
 import type { Skip } from '../common/skip.js'
 import { activeHsms, type Cluster, formatCluster, type Hsm } from './cluster.js'
 
 /**
  * Checks that a change to users would reach all HSMs of a cluster, except the skipped ones. An HSM
  * that is still joining the cluster would miss the change, and never catch up.
- * @param hint advice to give instead of suggesting `--skip`, for a command without that flag
+ * @param hint what to say instead of suggesting `--skip`, for a command without that flag
  * @throws {LockstepError} `CLUSTER_UNUSABLE`
  */
 export function requireActive(cluster: Cluster, skip: Skip, hint?: string): void {
   const { state, hsms } = cluster
   const [hsm] = inactiveHsms(cluster, skip)
+  if (hsm?.state === 'DEGRADED') {
+    const meanwhile = hint ? [] : [`Until then, you can leave it out with --skip ${hsm.hsmId}.`]
+    throw inactiveError(cluster, hsm).withHints(...meanwhile)
+  }
   if (hsm !== undefined) {
     throw inactiveError(cluster, hsm).withHints(
       hint ?? `Wait until it's ACTIVE, or leave it out with --skip ${hsm.hsmId}.`,
@@ -18,7 +22,7 @@ export function requireActive(cluster: Cluster, skip: Skip, hint?: string): void
   }
   const skipsHsm = hsms.some(({ hsmId }) => skip.hsms.includes(hsmId))
   if (state === 'ACTIVE' || (state === 'DEGRADED' && skipsHsm)) return
-  throw new LockstepError('CLUSTER_UNUSABLE', `${formatCluster(cluster)} is ${state}`, [
+  throw new LockstepError('CLUSTER_UNUSABLE', describeState(formatCluster(cluster), cluster), [
     hint ?? "Wait until it's ACTIVE.",
   ])
 }
@@ -29,9 +33,27 @@ export function inactiveHsms(cluster: Cluster, skip: Skip): Hsm[] {
   return cluster.hsms.filter(({ hsmId }) => !active.includes(hsmId) && !skip.hsms.includes(hsmId))
 }
 
-/** Returns the error for one of `inactiveHsms`. */
-export function inactiveError({ region }: Cluster, { hsmId, state }: Hsm): LockstepError {
-  return new LockstepError('CLUSTER_UNUSABLE', `${hsmId} (${region}) is ${state}`)
+/**
+ * Returns the error for one of `inactiveHsms`. Waiting doesn't help a DEGRADED HSM: in a real
+ * answer, AWS's message says to delete it.
+ */
+export function inactiveError({ region }: Cluster, hsm: Hsm): LockstepError {
+  const hints =
+    hsm.state === 'DEGRADED'
+      ? ['Replace it: add another HSM to the cluster, and then delete this one.']
+      : []
+  return new LockstepError(
+    'CLUSTER_UNUSABLE',
+    describeState(`${hsm.hsmId} (${region})`, hsm),
+    hints,
+  )
+}
+
+function describeState(name: string, { state, stateMessage }: Cluster | Hsm): Message {
+  return new Message(
+    `${name} is ${state}`,
+    stateMessage !== undefined && new Quotation(stateMessage),
+  )
 }
 
 /**

@@ -23,6 +23,8 @@ export interface Hsm {
   readonly availabilityZone: string | null
   /** A plain string, because AWS may add states. Only `ACTIVE` HSMs are used. */
   readonly state: string
+  /** AWS's explanation of a state other than `ACTIVE`. Safe to print. */
+  readonly stateMessage?: string
 }
 
 /** A cluster as `DescribeClusters` reports it, and the identity that listed it. */
@@ -33,6 +35,8 @@ export interface Cluster {
   readonly profile: string | null
   readonly roleArn?: string
   readonly state: string
+  /** AWS's explanation of a state other than `ACTIVE`. Safe to print. */
+  readonly stateMessage?: string
   /** `hsm1.medium`, `hsm2m.medium`, or a type that AWS adds. */
   readonly hsmType: string
   /** Until when a migration to another HSM type can be rolled back. UTC, ISO 8601. */

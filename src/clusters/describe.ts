@@ -11,6 +11,7 @@ import { awsError, timeoutSignal } from '../aws/errors.js'
 import { tryOrNull } from '../common/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
+import { foreignText } from '../common/printable.js'
 import { sha256Hex } from '../common/sha256.js'
 import { type Cluster, type Hsm, normalizeAddress } from './cluster.js'
 
@@ -92,6 +93,9 @@ export async function describeBackups(aws: Aws, scope: AwsScope): Promise<Backup
   }
 }
 
+/** The limit in AWS's API reference. */
+const MAX_STATE_MESSAGE_LENGTH = 300
+
 /** Converts AWS's description. Accepts any state, mode and HSM type, since AWS adds new ones. */
 function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
   const hsms = (listed.Hsms ?? []).map(toHsm).sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1))
@@ -103,7 +107,7 @@ function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
     region: scope.region,
     profile: scope.profile ?? null,
     ...(scope.roleArn && { roleArn: scope.roleArn }),
-    state: asName(listed.State) ?? 'UNKNOWN',
+    ...readState(listed),
     hsmType: asName(listed.HsmType) ?? 'unknown',
     hsmTypeRollbackExpiration: listed.HsmTypeRollbackExpiration?.toJSON() ?? null,
     mode: asName(listed.Mode) ?? null,
@@ -130,8 +134,17 @@ function toHsm(listed: AwsHsm): Hsm {
     eniIp: readAddress(listed.EniIp),
     eniIpV6: readAddress(listed.EniIpV6),
     availabilityZone: asName(listed.AvailabilityZone) ?? null,
-    state: asName(listed.State) ?? 'UNKNOWN',
+    ...readState(listed),
   }
+}
+
+function readState({
+  State,
+  StateMessage,
+}: AwsCluster | AwsHsm): Pick<Hsm, 'state' | 'stateMessage'> {
+  const state = asName(State) ?? 'UNKNOWN'
+  if (state === 'ACTIVE' || !StateMessage) return { state }
+  return { state, stateMessage: foreignText(StateMessage, MAX_STATE_MESSAGE_LENGTH) }
 }
 
 function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Backup {

@@ -8,6 +8,7 @@ import {
   PORTS,
   UNIVERSAL_UTILITY,
 } from '../client-config/installation.js'
+import { requireActive } from '../clusters/active.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import {
   CommandLine,
@@ -22,6 +23,7 @@ import { formatUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
+import { Skip } from '../common/skip.js'
 import { counted } from '../common/text.js'
 import { UTILITIES, type UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
@@ -129,7 +131,10 @@ async function diagnoseClusters(
       runCheck('route', cluster.region, checkRoute(family, utility, client, cluster, listings)),
     ),
   )
-  const checks = [...(await diagnoseHostConfig(family, utility, clusters)), ...routes]
+  const states = await Promise.all(
+    clusters.map((cluster) => runCheck('cluster', cluster.region, checkState(cluster))),
+  )
+  const checks = [...(await diagnoseHostConfig(family, utility, clusters)), ...states, ...routes]
   const [reached] = listings
   if (client === null || reached === undefined) return [installed, ...checks]
 
@@ -154,6 +159,11 @@ async function checkUsers(
   const users = settings.alternate ? [settings.users[0]] : settings.users
   for (const user of users) requireListed(listings, user)
   return `the utility lists ${summarizeUsers(users.map(formatUser))}`
+}
+
+async function checkState(cluster: Cluster): Promise<string> {
+  requireActive(cluster, Skip.NOTHING, "Wait until it's ACTIVE.")
+  return `${cluster.clusterId} is ACTIVE`
 }
 
 async function checkUtility(client: HsmClient): Promise<string> {

@@ -8,6 +8,7 @@ export interface DoctorCheck {
     | 'config'
     | 'certificate'
     | 'identity'
+    | 'cluster'
     | 'route'
     | 'users'
     | 'state'

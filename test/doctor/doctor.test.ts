@@ -49,6 +49,16 @@ test('doctor finds a mistyped user', async () => {
   expect(checks.map(({ code }) => code)).toContain('USER_NOT_FOUND')
 })
 
+test('doctor quotes AWS about a DEGRADED HSM, and says to replace it', async () => {
+  await fleet.fault('degraded', '--hsm', `${(await fleet.state()).hsms[0]?.hsmId}`)
+  expect((await diagnose()).checks.filter(({ code }) => code !== null)).toMatchObject([
+    {
+      message: { details: [{ text: 'Delete this HSM.' }] },
+      hints: [expect.stringMatching(/^Replace/)],
+    },
+  ])
+})
+
 test('doctor needs no login and no write', async () => {
   await fleet.fault('refuse-login', '--counted')
   await fleet.fault('action-denied', '--action', 'PutSecretValue')

@@ -107,6 +107,8 @@ export function toHsmRecord(
     HsmId: hsmId,
     HsmType: hsmType,
     State: state,
+    // The words are assumed. A real answer says to delete the HSM.
+    StateMessage: state === 'DEGRADED' ? 'Delete this HSM.' : undefined,
   }
 }
 
