@@ -101,7 +101,7 @@ function isOnThisHost(path: string): boolean {
 
 function wrongCa(message: string): LockstepError {
   return new LockstepError('CLIENT_CONFIG_UNUSABLE', message, [
-    "It must be the certificate of the CA that signed the source cluster's request (customerCA.crt).",
+    "It must be the certificate of the CA that signed the source cluster's request (customerCA.crt), or the root of that CA's chain.",
   ])
 }
 

@@ -134,7 +134,12 @@ async function diagnoseClusters(
   const states = await Promise.all(
     clusters.map((cluster) => runCheck('cluster', cluster.region, checkState(cluster))),
   )
-  const checks = [...(await diagnoseHostConfig(family, utility, clusters)), ...states, ...routes]
+  const connected = listings.map(({ target }) => target.clusterId)
+  const checks = [
+    ...(await diagnoseHostConfig(family, utility, clusters, connected)),
+    ...states,
+    ...routes,
+  ]
   const [reached] = listings
   if (client === null || reached === undefined) return [installed, ...checks]
 

@@ -1,5 +1,6 @@
 import {
   type Certificates,
+  checkIssuer,
   findCertificateFault,
   readExpiry,
 } from '../client-config/certificates.js'
@@ -8,16 +9,21 @@ import { type HostConfig, readHostConfig } from '../client-config/host-config.js
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { errnoOf } from '../common/files.js'
+import type { ClusterId } from '../common/ids.js'
 import { formatDay } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './doctor-check.js'
 
-/** Reads the host's client config, and checks the certificates that sessions would take from it. */
+/**
+ * Reads the host's client config, and checks the certificates that sessions would take from it.
+ * @param connected the clusters that the utility has connected to
+ */
 export async function diagnoseHostConfig(
   family: OpenFamily,
   utility: UtilityName,
   clusters: readonly Cluster[],
+  connected: readonly ClusterId[],
 ): Promise<DoctorCheck[]> {
   const { settings, clock } = family
   const host = await orError(readHostConfig(utility, settings))
@@ -29,7 +35,12 @@ export async function diagnoseHostConfig(
   }
   const certificates = clusters.map((cluster) => {
     const entry = findEntry(host.entries, cluster, known)
-    return runCheck('certificate', null, checkCertificates(entry, cluster, clock.now()))
+    const hasConnected = connected.includes(cluster.clusterId)
+    return runCheck(
+      'certificate',
+      null,
+      checkCertificates(entry, cluster, hasConnected, clock.now()),
+    )
   })
   return Promise.all([runCheck('config', null, describeConfig(host)), ...certificates])
 }
@@ -46,14 +57,21 @@ async function describeConfig({ path, content }: HostConfig): Promise<CheckMessa
 async function checkCertificates(
   certificates: Certificates,
   cluster: Cluster,
+  hasConnected: boolean,
   now: number,
 ): Promise<CheckMessage> {
-  const fault = findCertificateFault(certificates, cluster, now)
+  const { caFile } = certificates
+  // AWS allows a chain of CAs. If the file has only its root, lockstep can't follow the chain.
+  const mayBeRoot = hasConnected && checkIssuer(caFile, cluster) === false
+  const fault = findCertificateFault(certificates, mayBeRoot ? undefined : cluster, now)
   // An unreadable file may be fine, because the utility may run through a wrapper with sudo. If the
   // utility can't read the file either, the session's error will name it.
   if (errnoOf(fault) === 'EACCES') return { unchecked: `this account ${fault?.text.headline}` }
   if (fault !== null) throw fault
-  const { caFile } = certificates
+  if (mayBeRoot)
+    return {
+      unchecked: `${caFile} isn't the issuer of ${cluster.clusterId}, but the utility accepts it, so it may be the root of a chain`,
+    }
   const expiry = readExpiry(caFile, cluster)
   if (expiry === null) return { unchecked: `${caFile} isn't on this host` }
   return `${caFile} expires on ${formatDay(expiry)}`

@@ -124,11 +124,14 @@ function requireOwnAddresses(target: RoutedTarget, { utility, listed }: ClientOp
   // An entry without a cluster ID may belong to the other cluster. It's accepted anyway if the
   // utility's client config has no field for a cluster ID, as with CMU.
   const isOwnEntry = clusterId === target.clusterId || !capabilitiesOf(utility).configHasClusterIds
+  // A file with only the root of a chain doesn't show which clusters the utility would accept.
+  const own = listed().find((cluster) => cluster.clusterId === target.clusterId)
+  const mayBeRoot = checkIssuer(caFile, own) === false
   for (const address of target.hsms.map(hostnameOf)) {
     if (isOwnEntry && hostnames.includes(address)) continue
     // A cluster from another CA is no risk, because the utility refuses to connect to it.
     const other = otherClustersAt(address, target.clusterId, listed()).find(
-      (cluster) => checkIssuer(caFile, cluster) !== false,
+      (cluster) => mayBeRoot || checkIssuer(caFile, cluster) !== false,
     )
     if (other === undefined) continue
     throw new HsmFailure(

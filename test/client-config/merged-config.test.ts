@@ -1,3 +1,5 @@
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { parseHostConfig } from '../../src/client-config/host-config.js'
 import { generateConfig } from '../../src/client-config/merged-config.js'
@@ -5,11 +7,14 @@ import type { Cluster } from '../../src/clusters/cluster.js'
 import type { EniIp } from '../../src/common/ids.js'
 import { routeTargets } from '../../src/hsm/routes.js'
 import { activeTargets } from '../../src/hsm/target.js'
+import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { skipping } from '../helpers/skip.js'
+import { tempFolders } from '../helpers/temp-folder.js'
 import { hsmOf, twoClones } from './clusters.js'
 
+const newFolder = tempFolders()
 const { a, b } = twoClones()
 const [A2, A3, A4, B2, B3] = ['10.1.0.2', '10.1.0.3', '10.1.0.4', '10.2.0.2', '10.2.0.3'] as const
 const EMPTY = { clusters: [] }
@@ -117,6 +122,24 @@ describe('for CloudHSM CLI', () => {
       { status: 'fulfilled' },
       { reason: { kind: 'shared-address' } },
     ])
+  })
+
+  test("a CA file with only a chain's root doesn't rule out a cluster at a shared address", async () => {
+    const caFile = join(await newFolder(), 'ca.crt')
+    await writeFile(caFile, clusterCertificate('root of a chain'))
+    const certificate = clusterCertificate('payments')
+    const listed = [a, b].map((cluster) => ({ ...cluster, hsms: a.hsms, certificate }))
+    const host = parse({
+      clusters: [{ type: 'hsm1', cluster: { hsm_ca_file: caFile, servers: [] } }],
+    })
+    const options = {
+      utility: 'cloudhsm-cli',
+      operator: new RecordingOperator(),
+      listed: () => listed,
+    } as const
+    await expect(
+      routeTargets(activeTargets('cloudhsm-cli', a), host, options),
+    ).rejects.toMatchObject({ kind: 'shared-address' })
   })
 })
 

@@ -102,20 +102,20 @@ test.each([
   ['expires on 2044-01-01', clusterCertificate('payments'), '2030'],
   ['expired on 2044-01-01', clusterCertificate('payments'), '2045'],
   ['expires on 2044-01-01', `${EXPIRED}\n${clusterCertificate('payments')}`, '2030'],
-  ["didn't issue the certificate", clusterCertificate('other'), '2030'],
   ['has no PEM certificate', 'text', '2030'],
 ])('doctor sees that a CA file %s', async (seen, text, year) => {
-  const [caFile, config] = [join(fleet.dir, 'ca.crt'), join(fleet.dir, 'host.cfg')]
-  const cluster = {
-    cluster_id: 'cluster-aaaaaaaaaaa',
-    hsm_ca_file: caFile,
-    servers: [{ hostname: '10.0.0.1', port: 2223, enable: true }],
-  }
-  await writeFile(caFile, text)
-  await writeFile(config, JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
-  process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = config
+  await useCaFile(text)
   const { checks } = await diagnose({}, { ...systemClock, now: () => Date.parse(year) })
   expect(checks.find(({ topic }) => topic === 'certificate')?.message.headline).toContain(seen)
+})
+
+test("a CA file without the cluster's issuer is a problem only if the utility can't connect", async () => {
+  await useCaFile(clusterCertificate('root of a chain'))
+  const diagnosis = await diagnose()
+  expect(problemsOf(diagnosis)).toEqual([])
+  expect(diagnosis.checks.find(({ topic }) => topic === 'certificate')?.checked).toBe(false)
+  await fleet.fault('unreachable', '--region', 'us-east-1')
+  expect(problemsOf(await diagnose())).toEqual(['host certificate', 'us-east-1 route'])
 })
 
 test("an expired certificate of this host isn't blamed on the cluster's CA", async () => {
@@ -132,6 +132,18 @@ test('without lockstep.yaml, one utility is enough', async () => {
   process.env['LOCKSTEP_CMU'] = join(fleet.dir, 'missing')
   expect(problemsOf(await diagnoseHost(openAws(operator), operator))).toEqual(['host utility'])
 })
+
+async function useCaFile(text: string): Promise<void> {
+  const [caFile, config] = [join(fleet.dir, 'ca.crt'), join(fleet.dir, 'host.cfg')]
+  const cluster = {
+    cluster_id: 'cluster-aaaaaaaaaaa',
+    hsm_ca_file: caFile,
+    servers: [{ hostname: '10.0.0.1', port: 2223, enable: true }],
+  }
+  await writeFile(caFile, text)
+  await writeFile(config, JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
+  process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = config
+}
 
 function diagnose(keys: object = {}, clock = systemClock): Promise<Diagnosis> {
   const text = JSON.stringify({ version: 2, families: { payments: { ...PAYMENTS, ...keys } } })
