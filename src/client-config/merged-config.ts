@@ -21,7 +21,7 @@ import { type CliDocument, newCliConfig, updatedCliConfig } from './cloudhsm-cli
 import { type CmuDocument, mergedCmuConfig } from './cmu.js'
 import { findEntry, type KnownClusters, type RoutedCluster } from './entries.js'
 import type { ClientConfig, HostConfig } from './host-config.js'
-import { LOCATIONS, PORTS, programPath } from './installation.js'
+import { configPath, type Installation, LOCATIONS, PORTS, programPath } from './installation.js'
 
 interface GenerateOptions {
   readonly utility: UtilityName
@@ -109,7 +109,7 @@ export async function generateConfig(
 export function usageHints(
   { config, servers }: Omit<GeneratedConfig, 'warnings'>,
   path: string,
-  utilityPath?: string,
+  { utilityPath, clientConfig }: Installation,
 ): Hint[] {
   const program = shellWord(programPath(config.utility, utilityPath))
   switch (config.utility) {
@@ -121,10 +121,13 @@ export function usageHints(
         new CommandLine(`export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`),
       ]
     case 'cloudhsm-cli': {
-      // Leave out `--config` for the default path, because some versions of CloudHSM CLI read only
-      // that file, and have no such option.
-      const option =
-        resolve(path) !== LOCATIONS[config.utility].config && `--config ${shellWord(path)}`
+      // Leave out `--config` for the host's own file, because some versions of CloudHSM CLI read
+      // only that file, and have no such option.
+      const own = [
+        LOCATIONS[config.utility].config,
+        resolve(configPath(config.utility, clientConfig)),
+      ]
+      const option = !own.includes(resolve(path)) && `--config ${shellWord(path)}`
       return [
         'Try it with CloudHSM CLI:',
         new CommandLine(program, 'interactive', option, `--cluster-id ${servers[0]?.clusterId}`),

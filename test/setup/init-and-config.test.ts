@@ -113,6 +113,15 @@ describe('config generate', () => {
     expect(await writeConfig(family(), { out })).toMatchObject({ diff: '', changed: false })
   })
 
+  test("the command that tries the host's own file has no --config", async () => {
+    serve()
+    const out = home.path('host.cfg')
+    const result = await writeConfig(family(), { out })
+    expect(textOf(renderConfig(result, out, { clientConfig: out }))).toContain(
+      'interactive --cluster-id',
+    )
+  })
+
   test('a cluster with one HSM gets a warning', async () => {
     const [clone] = fixture()['eu-west-1']?.Clusters ?? []
     serve(undefined, { 'eu-west-1': { Clusters: [{ ...clone, Hsms: clone?.Hsms?.slice(0, 1) }] } })

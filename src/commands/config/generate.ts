@@ -41,9 +41,9 @@ export default class ConfigGenerate extends ClustersCommand {
     const from = await this.openClusters(args.family, flags)
     const result = await writeConfig(from, { ...flags, skip: this.skip })
     const { config, servers, warnings, diff, changed, backup } = result
-    const utilityPath = 'settings' in from ? from.settings.utilityPath : undefined
+    const installation = 'settings' in from ? from.settings : {}
     if (flags.out === undefined) await this.writeDocument(formatJson(config.document))
-    else this.print(...renderConfig(result, flags.out, utilityPath))
+    else this.print(...renderConfig(result, flags.out, installation))
     // The warnings come last, because a long diff would push them off the screen.
     for (const message of warnings) this.operator.report({ type: 'warning', message })
     if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues

@@ -1,4 +1,5 @@
 import { hostnameOf } from '../../client-config/addresses.js'
+import type { Installation } from '../../client-config/installation.js'
 import { usageHints } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/maps.js'
 import { counted } from '../../common/text.js'
@@ -10,9 +11,13 @@ import { columns } from '../table.js'
 /**
  * Renders the result of `config generate --out`: the changes to an existing file, the HSMs in the
  * config, and how to use it.
- * @param utilityPath the family's `utility-path` setting
+ * @param installation the family's settings, if there is a family
  */
-export function renderConfig(result: ConfigResult, out: string, utilityPath?: string): Line[] {
+export function renderConfig(
+  result: ConfigResult,
+  out: string,
+  installation: Installation = {},
+): Line[] {
   const { config, servers, isNew, diff, changed } = result
   const hsms = counted(servers.length, 'HSM')
   if (diff === '') return [marked('ok', `${out} is up to date (${hsms})`)]
@@ -23,7 +28,7 @@ export function renderConfig(result: ConfigResult, out: string, utilityPath?: st
   )
   if (changed) {
     lines.push(marked('ok', `${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`), ...rows)
-    lines.push('', describeOrigin(result), ...usageHints(result, out, utilityPath))
+    lines.push('', describeOrigin(result), ...usageHints(result, out, installation))
   } else {
     lines.push(marked('failed', `${out} is ${isNew ? 'missing or empty' : 'out of date'}`))
     lines.push('Without --check, lockstep writes these HSMs:', ...rows)
