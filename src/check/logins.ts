@@ -11,6 +11,7 @@ import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
+import { describeFailedLogins, quoteFailures } from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { readValidState } from '../regions/region.js'
 import { emptySlots, oneForEachSlot } from '../regions/slots.js'
@@ -144,7 +145,10 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
     const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
     if (withMfa) requireRotatable(withMfa, user)
     const result = await guard.tryPassword(cluster, login)
-    const fault = describeMissingOrLocked(listings, user) ?? describeRefusal(cluster, user, result)
+    const unusable = describeMissingOrLocked(listings, user)
+    const fault = unusable
+      ? new Message(unusable, ...quoteFailures(result.failures))
+      : describeRefusal(cluster, user, result)
     if (fault === null) continue
     works = false
     health.findings.add('error', 'LOGIN_REFUSED', fault)
@@ -218,14 +222,13 @@ async function checkRotatedAdmin(
 function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,
-  { works, refused }: LoginResult,
-): string | Message | null {
+  { works, failures }: LoginResult,
+): Message | null {
   if (works) return null
-  const ids = refused.length > 0 ? refused.map(({ id }) => id) : [cluster.clusterId]
-  const refusal = `${shortenList(ids)} (${cluster.region}) refused the password of ${formatUser(user)}`
-  if (refused.length > 0) return refusal
-  return new Message(
-    refusal,
-    `That was an earlier login. Failed logins lock a user, so lockstep tries again only if you add --retry.`,
+  const ids = failures.length > 0 ? failures.map(({ target }) => target.id) : [cluster.clusterId]
+  const message = describeFailedLogins(`${shortenList(ids)} (${cluster.region})`, user, failures)
+  if (failures.length > 0) return message
+  return message.withDetails(
+    'Failed logins lock a user, so lockstep tries again only if you add --retry.',
   )
 }

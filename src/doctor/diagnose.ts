@@ -8,6 +8,7 @@ import {
   PORTS,
   UNIVERSAL_UTILITY,
 } from '../client-config/installation.js'
+import { requireActive } from '../clusters/active.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import {
   CommandLine,
@@ -22,12 +23,13 @@ import { formatUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
+import { Skip } from '../common/skip.js'
 import { counted } from '../common/text.js'
 import { UTILITIES, type UtilityName } from '../common/utility.js'
 import type { OpenFamily } from '../family/family.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
-import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.js'
+import type { HsmClient, UserListing } from '../hsm/hsm-client.js'
 import { requireListed } from '../hsm/listed-users.js'
 import { openClient } from '../hsm/open-client.js'
 import { findUnreachable } from '../hsm/routes.js'
@@ -126,7 +128,15 @@ async function diagnoseClusters(
       runCheck('route', cluster.region, checkRoute(family, utility, client, cluster, listings)),
     ),
   )
-  const checks = [...(await diagnoseHostConfig(family, utility, clusters)), ...routes]
+  const states = await Promise.all(
+    clusters.map((cluster) => runCheck('cluster', cluster.region, checkState(cluster))),
+  )
+  const connected = listings.map(({ target }) => target.clusterId)
+  const checks = [
+    ...(await diagnoseHostConfig(family, utility, clusters, connected)),
+    ...states,
+    ...routes,
+  ]
   const [reached] = listings
   if (client === null || reached === undefined) return [installed, ...checks]
 
@@ -153,6 +163,11 @@ async function checkUsers(
   return `the utility lists ${summarizeUsers(users.map(formatUser))}`
 }
 
+async function checkState(cluster: Cluster): Promise<string> {
+  requireActive(cluster, Skip.NOTHING, "Wait until it's ACTIVE.")
+  return `${cluster.clusterId} is ACTIVE`
+}
+
 async function checkUtility(client: HsmClient): Promise<string> {
   const version = await client.version()
   return `${capabilitiesOf(client.utility).title} ${version ?? 'is installed'}`
@@ -164,8 +179,9 @@ async function checkIdentity(aws: Aws, scope: AwsScope): Promise<string> {
 }
 
 /**
- * Checks that the utility can reach a cluster's HSMs, and adds their users to `listings`. Without a
- * working utility (`client` is null), it only tests whether the HSMs' port is open.
+ * Checks that the utility can reach a cluster's HSMs, with every command that needs no login, and
+ * adds their users to `listings`. Without a working utility (`client` is null), it only tests whether
+ * the HSMs' port is open.
  */
 async function checkRoute(
   { operator }: OpenFamily,
@@ -184,7 +200,14 @@ async function checkRoute(
     return {
       unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it`,
     }
-  for (const target of targets)
-    listings.push({ target, users: await readUsers(client, target, operator.signal) })
+  for (const target of targets) {
+    const session = await client.open([target], operator.signal)
+    try {
+      listings.push({ target, users: await session.listUsers(target) })
+      await session.quorum(target)
+    } finally {
+      await session.close()
+    }
+  }
   return `${cluster.clusterId}: the utility reached ${hsms}`
 }

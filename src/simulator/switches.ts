@@ -107,6 +107,8 @@ const CLI_SWITCHES = {
   cliWrongPasswordCounts: z.enum(['every-hsm', 'one-hsm']).default('every-hsm'),
   /** Whether one HSM in the config leads to the rest of its cluster. */
   cliDiscovery: z.boolean().default(true),
+  /** How many answers of `cluster hsm-info` show only one HSM, as if the others joined later. */
+  cliAnswersBeforeJoin: z.int().min(0).default(0),
   /** What happens if an HSM is unreachable at startup. */
   cliUnreachable: z.enum(['skip', 'fail']).default('skip'),
   /**
@@ -121,6 +123,8 @@ const CLI_SWITCHES = {
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
   /** Whether `quorum token-sign list-quorum-values` fails if an HSM's connection was lost. */
   cliQuorumsNeedEveryHsm: z.boolean().default(true),
+  /** Whether that command needs a login. AWS says that it doesn't, but no transcript shows it. */
+  cliQuorumsNeedLogin: z.boolean().default(false),
   /** Whether `quorum token-sign list` wraps its numbers in objects. */
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
   /** How many log lines appear in the middle of each piece of output. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
+import { systemClock } from '../../common/clock.js'
 import { isBusy } from '../busy.js'
 import { type HsmFailure, parseOutput } from '../hsm-client.js'
 import type { Target, TargetId } from '../target.js'
@@ -8,6 +9,12 @@ import { anyText } from './fields.js'
 import { failureText } from './json-answer.js'
 
 const HSM_INFO = 'cluster hsm-info'
+
+/**
+ * The pauses before the HSMs are counted again, 3 s in all. In a real log, a cluster's second HSM
+ * joined 150 ms after the first.
+ */
+const JOIN_PAUSES_MS = [200, 400, 800, 1_600]
 
 /** Words that mean that a start failed because of the client config or an option. */
 const NOT_ABOUT_HSMS =
@@ -19,6 +26,12 @@ const NOT_ABOUT_HSMS =
  */
 const TURNED_AWAY =
   /disconnected|connection (?:was )?(?:reset|closed)|handshake|\balert|\bm(?:utual )?tls|certificate ?required/i
+
+/**
+ * What 5.17.0 and 5.17.1 say if the CA's key has fewer than 2048 bits. It may be only in their log.
+ * Source: AWS CloudHSM User Guide, `ki-all`.
+ */
+const WEAK_CA = /CA certificate key too weak/i
 
 /**
  * Checks which HSMs a session reaches. CloudHSM CLI reports success even if an HSM of the cluster
@@ -39,22 +52,25 @@ export class HsmCheck {
     return this.dialog.read([target], () => this.#connect(target))
   }
 
-  async #connect(target: Target): Promise<void> {
+  async #connect(target: Target, pausesMs = JOIN_PAUSES_MS): Promise<void> {
     const answer = await runOn(this.dialog, target, HSM_INFO)
     if (!isSuccess(answer)) throw await connectFailure(this.dialog, failureText(answer), [target])
     const serials = parseHsmInfo(answer.data)
     const { hsms, ignored } = target
-    if (serials.length < hsms.length) {
-      const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
-      throw await this.dialog.explainFailure('not-responding', message, [target])
-    }
-    // The count can be right although a required HSM is missing, if an ignored HSM is connected or
-    // an HSM is shown twice. If that is possible, test each required HSM's port.
+    // If a required HSM may be missing, test each one's port. The count can be right all the same,
+    // if an ignored HSM is connected or an HSM is shown twice.
     const unreachable =
       new Set(serials).size < hsms.length + ignored.length
         ? await this.dialog.findUnreachable([target])
         : null
     if (unreachable !== null) throw unreachable
+    if (serials.length < hsms.length) {
+      const [pauseMs, ...later] = pausesMs
+      const message = `The utility is connected to only ${serials.length} of the cluster's ${hsms.length} HSMs.`
+      if (pauseMs === undefined) throw this.dialog.failure('not-responding', message, [target])
+      await systemClock.wait(pauseMs, this.dialog.options.signal)
+      return this.#connect(target, later)
+    }
     this.#requireKnown(target, serials)
     this.#serials.set(target.id, serials)
   }
@@ -95,6 +111,9 @@ export async function connectFailure(
 ): Promise<HsmFailure> {
   const message = `cloudhsm-cli can't connect: ${text}`
   if (isBusy(text)) return dialog.failure('busy', message, targets)
+  const logged = dialog.options.logLines?.() ?? []
+  if ([text, ...logged].some((line) => WEAK_CA.test(line)))
+    return dialog.failure('weak-ca', message, targets)
   if (TURNED_AWAY.test(text)) return dialog.explainFailure('turned-away', message, targets)
   if (NOT_ABOUT_HSMS.test(text)) return dialog.failure('not-understood', message, targets)
   return dialog.explainFailure('not-responding', message, targets)
