@@ -64,10 +64,10 @@ export interface PlanSummary {
   /** The users to be set, such as `CU:app_crypto`. */
   readonly users: readonly string[]
   /**
-   * Which password will be set: a `new` one, the `current` one that the state doesn't have yet, the
+   * Which password will be set: a `generated` one, a `new` one that a person gives, the `current` one that the state doesn't have yet, the
    * one that each Region's applications already get (`served`), or a stored one with its date.
    */
-  readonly password: 'new' | 'current' | 'served' | { readonly createdAt: string }
+  readonly password: 'generated' | 'new' | 'current' | 'served' | { readonly createdAt: string }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
   readonly finishes: ChangingKind | null
   /** Whether a password may be set. Even without `stages`, a login that fails can make it necessary. */

@@ -76,7 +76,8 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   return stops.length > 0 && down.length > 0 ? { stops, down } : null
 }
 
-function describePassword({ kind, allRegions, choice }: Plan): PlanSummary['password'] {
+function describePassword({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
+  if (kind.rules.password === 'new' && sources.next.length === 0) return 'generated'
   if (kind.rules.password !== 'stored') return kind.rules.password
   const [chosen] = choice.byRegion.values()
   const stored = generationById(historyOf(readableRegions(allRegions)), chosen?.id)

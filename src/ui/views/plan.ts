@@ -124,7 +124,14 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   if (plan.pauseBefore !== null) rows.push(['Pause', `before ${plan.pauseBefore}`])
   const publishing = plan.stages.flat().filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
-  if (secrets.length > 0)
+  if (plan.password === 'generated') {
+    const get = plan.hasApplications ? 'password get' : 'password get --admin'
+    const place =
+      secrets.length > 0
+        ? `It will be in the secret ${shortenList(secrets)} in ${namesOf(publishing)}.`
+        : `It will be in the state, where "lockstep ${get}" finds it.`
+    rows.unshift(['Password', `lockstep generates it, and doesn't show it. ${place}`])
+  } else if (secrets.length > 0)
     rows.push(['Secret', `${shortenList(secrets)} gets the password in ${namesOf(publishing)}`])
   return rows
 }
