@@ -1,4 +1,5 @@
 import {
+  CreateSecretCommand,
   DescribeSecretCommand,
   GetSecretValueCommand,
   PutSecretValueCommand,
@@ -32,15 +33,17 @@ export interface SecretVersion {
   readonly text: Secret
 }
 
-/** The command that creates a missing secret. `doctor` collects these at the end of its screen. */
-export class CreateSecret extends CommandLine {}
+/** Thrown for a secret that doesn't exist, unlike one that is only scheduled for deletion. */
+export class MissingSecret extends LockstepError {}
 
 /** One secret of Secrets Manager in one Region. The methods throw `LockstepError`. */
 export class AwsSecret {
+  /** @param init the command that creates the secret, if it belongs to a family */
   constructor(
     private readonly aws: Aws,
     readonly scope: AwsScope,
     readonly name: string,
+    private readonly init?: CommandLine,
   ) {}
 
   /** Names the secret in a sentence, for example `the secret hsm/app in eu-west-1`. */
@@ -55,12 +58,16 @@ export class AwsSecret {
       client.send(new DescribeSecretCommand({ SecretId: this.name })),
     )
     if (found === null) {
-      throw new LockstepError('SECRET_UNUSABLE', `${region} has no secret named ${this.name}`, [
-        this.commandLine('create-secret'),
-      ])
+      const hints = this.init ? ['To create the missing secrets:', this.init] : []
+      throw new MissingSecret(
+        'SECRET_UNUSABLE',
+        `${region} has no secret named ${this.name}`,
+        hints,
+      )
     }
     if (found.DeletedDate) {
       throw new LockstepError('SECRET_UNUSABLE', `${this.label} is scheduled for deletion`, [
+        'To restore the secret:',
         this.commandLine('restore-secret'),
       ])
     }
@@ -77,6 +84,17 @@ export class AwsSecret {
         .flat()
         .includes('AWSCURRENT'),
     }
+  }
+
+  /**
+   * Creates the secret without a value, encrypted with AWS's default key.
+   * @returns false if it exists already
+   */
+  async create(): Promise<boolean> {
+    const answer = await this.#call('CreateSecret', /^ResourceExists/, (client) =>
+      client.send(new CreateSecretCommand({ Name: this.name })),
+    )
+    return answer !== null
   }
 
   /**
@@ -153,13 +171,10 @@ export class AwsSecret {
     command: string,
     { region = this.scope.region as string, value = '' } = {},
   ): CommandLine {
-    const creates = command === 'create-secret'
-    const nameFlag = creates ? '--name' : '--secret-id'
-    const words = ['aws', 'secretsmanager', command, '--region', region, nameFlag, this.name]
+    const words = ['aws', 'secretsmanager', command, '--region', region, '--secret-id', this.name]
     if (this.scope.profile) words.push('--profile', this.scope.profile)
     if (value) words.push('--secret-string', value)
-    const quoted = words.map(shellWord)
-    return creates ? new CreateSecret(...quoted) : new CommandLine(...quoted)
+    return new CommandLine(...words.map(shellWord))
   }
 
   /**

@@ -100,20 +100,22 @@ async function checkAdminSecret(
     )
     return
   }
-  const { id, region = name } = parseSecretSource(source.value)
-  if (region !== name) {
+  const { id, region } = parseSecretSource(source.value)
+  if (region !== undefined && region !== name) {
     findings.add('error', 'NOT_IN_REGION', `${name} needs ${region} for the admin's password`, [
       'Create a secret of that name in each Region, and put the name into admin-password instead of the ARN.',
     ])
     return
   }
-  const secret = new AwsSecret(family.aws, scope, id)
+  // `init` neither creates nor fills a secret that is given by ARN.
+  const secret = region ? new AwsSecret(family.aws, scope, id) : family.secretNamed(id, scope)
   const description = await secret.describe()
   checkReplicas(health, secret, description)
-  if (description.isEmpty)
-    findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, [
-      "Put the admin's password into it. A repair needs that.",
-    ])
+  if (!description.isEmpty) return
+  const hints = region
+    ? ["Put the admin's password into it. A repair needs that."]
+    : ["To store the admin's password, which a repair needs:", family.initCommand()]
+  findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, hints)
 }
 
 /** Checks that `admin-state` is usable in this Region, without reading the passwords in it. */
@@ -126,7 +128,7 @@ async function checkAdminState({ family, name, findings }: RegionHealth): Promis
       "admin-state is a folder, so only this host has the admins' passwords",
     )
   else if (adminState)
-    await describeStateSecret(new AwsSecret(family.aws, family.scopeOf(name), adminState.value))
+    await describeStateSecret(family.secretNamed(adminState.value, family.scopeOf(name)))
 }
 
 /**

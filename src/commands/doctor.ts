@@ -8,7 +8,7 @@ import { renderDiagnosis } from '../ui/views/doctor.js'
 export default class Doctor extends BaseCommand {
   static override summary = "Check this host's utility, certificates, routes and AWS access."
   static override description =
-    'It prints the commands that create missing secrets. It logs in to no HSM, and changes nothing.'
+    'It also finds missing secrets. It logs in to no HSM, and changes nothing.'
   static override examples = ['lockstep doctor', 'lockstep doctor payments']
   static override args = { family: familyArg }
   static override flags = { file: fileFlag, transcript: transcriptFlag }

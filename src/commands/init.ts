@@ -1,17 +1,29 @@
 import { Args, Flags } from '@oclif/core'
 import { formatCluster } from '../clusters/cluster.js'
-import { addFamily } from '../setup/add-family.js'
+import { EXIT } from '../common/errors.js'
+import { addFamily, hintsForUsers } from '../setup/add-family.js'
+import { prepareSecrets } from '../setup/prepare-secrets.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../ui/clusters-command.js'
-import { renderAddedFamily } from '../ui/views/clusters.js'
+import { hasTerminal } from '../ui/prompts.js'
+import {
+  renderAddedFamily,
+  renderAdminOffer,
+  renderMissingSecrets,
+  renderPreparedSecrets,
+} from '../ui/views/init.js'
 
 export default class Init extends BaseCommand {
-  static override summary = 'Find a cluster and its clones, and write them to lockstep.yaml.'
+  static override summary =
+    'Write a cluster and its clones to lockstep.yaml, and create their secrets.'
   static override description =
-    'A cluster and its clones are a family. If lockstep.yaml exists, the new family is added to it. If you have several groups of clones, choose one with --cluster.'
+    `A cluster and its clones are a family. If lockstep.yaml exists, the new family is added to it. If you have several groups of clones, choose one with --cluster.
+
+Then it lists the family's missing secrets, and creates them empty if you agree. If admin-password names an empty secret, it offers to store the admin's password there. For a family that lockstep.yaml already has, it does only that.`
   static override examples = [
-    'lockstep init payments --user app_crypto',
+    'lockstep init payments --user app_crypto --secret hsm/payments/app_crypto',
     'lockstep init ledger --user ledger --cluster us-east-1/cluster-aaaaaaaaaaa',
+    'lockstep init payments',
   ]
   static override args = {
     name: Args.string({ description: 'A name for the family', required: true, ignoreStdin: true }),
@@ -24,8 +36,22 @@ export default class Init extends BaseCommand {
       multipleNonGreedy: true,
       delimiter: ',',
     }),
+    secret: Flags.string({
+      summary: 'Name the secret that applications read, e.g. hsm/payments/{user}',
+      helpValue: 'NAME',
+    }),
+    state: Flags.string({
+      summary:
+        'Keep the state in secretsmanager:NAME or file:DIR; by default in the secret lockstep/NAME',
+      helpValue: 'PLACE',
+    }),
+    alternate: Flags.boolean({ summary: 'Let two users take turns, so applications keep running' }),
     ...clusterFlags,
     region: searchRegionFlag,
+    yes: Flags.boolean({
+      char: 'y',
+      summary: 'Create the secrets without asking, and store no password',
+    }),
     file: Flags.string({
       summary: 'Write this file instead of lockstep.yaml',
       helpValue: 'FILE',
@@ -36,6 +62,8 @@ export default class Init extends BaseCommand {
   async run() {
     const { args, flags } = await this.parse(Init)
     const { aws, operator } = this
+    const { name } = args
+    const { user: users = [], state, secret, alternate, file, yes } = flags
     const added = await addFamily(
       {
         aws,
@@ -44,9 +72,31 @@ export default class Init extends BaseCommand {
         profiles: flags.profile,
         regions: flags.region,
       },
-      { name: args.name, users: flags.user ?? [], file: flags.file },
+      { name, users, state, secret, alternate, file },
     )
-    this.print(...renderAddedFamily(added))
-    return { ...added, clusters: added.clusters.map(formatCluster) }
+    const written = added && { ...added, clusters: added.clusters.map(formatCluster) }
+    if (added) this.print(...renderAddedFamily(added), '')
+    if (added && users.length === 0) {
+      const next = hintsForUsers(added)
+      this.print(...next)
+      return { added: written, next }
+    }
+
+    const prepared = await prepareSecrets(await this.openFamily(name), {
+      confirm: async (missing) => {
+        operator.note(...renderMissingSecrets(name, missing), '')
+        return yes || operator.askYesNo('Create them empty?')
+      },
+      offer: (offer) => {
+        if (yes || !hasTerminal()) return false
+        operator.note(...renderAdminOffer(offer))
+        return true
+      },
+    })
+    this.print(...renderPreparedSecrets(name, prepared))
+    const hasChanged = added !== null || prepared.created.length + prepared.filled.length > 0
+    if (prepared.problems.length > 0)
+      process.exitCode = hasChanged ? EXIT.doneWithIssues : EXIT.nothingChanged
+    return { added: written, ...prepared }
   }
 }

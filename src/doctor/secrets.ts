@@ -1,5 +1,3 @@
-import { AwsSecret } from '../aws/secret.js'
-import { LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource, readPassword } from '../family/password-source.js'
@@ -8,10 +6,7 @@ import { readValidState } from '../regions/region.js'
 import { readSecret, type ServedSecret, secretsOf } from '../regions/secrets/served-secret.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
-/**
- * Checks a Region's state, its applications' secrets and the admin's password. For a missing
- * secret, the hint is the AWS CLI command that creates it.
- */
+/** Checks a Region's state, its applications' secrets and the admin's password. */
 export function diagnoseSecrets(family: OpenFamily, region: RegionName): Promise<DoctorCheck[]> {
   return Promise.all([
     runCheck('state', region, checkState(family, region)),
@@ -49,36 +44,14 @@ function checkSecret(served: ServedSecret): string {
     : `${secret.name} exists, and is empty until a rotation or a repair fills it`
 }
 
-async function checkAdminPassword(
-  { aws, operator }: OpenFamily,
-  scope: AdminSource,
-): Promise<CheckMessage> {
+async function checkAdminPassword(family: OpenFamily, scope: AdminSource): Promise<CheckMessage> {
+  const { aws, operator } = family
   const { admin: user, adminPassword: source } = scope
-  const options = { label: "the admin's password", user, operator, aws, scope }
+  const init = family.initCommand()
+  const options = { label: "the admin's password", user, operator, aws, scope, init }
   if (source.kind === 'prompt' || source.kind === 'command')
     return { unchecked: `the admin's password comes from a ${source.kind} when it's needed` }
-  if (source.kind !== 'secretsmanager') {
-    await readPassword(source, options)
-    return "the admin's password can be read"
-  }
-  const { id, key, region } = parseSecretSource(source.value)
-  const secret = new AwsSecret(aws, scope, id)
-  const isArn = region !== undefined
-  if (isArn || (await secret.read()) !== null) {
-    await readPassword(source, options)
-    return `${id} can be read`
-  }
-  const exists = !((await orError(secret.describe())) instanceof LockstepError)
-  const content =
-    key === undefined ? "the admin's password" : `JSON with the admin's password as "${key}"`
-  throw new LockstepError(
-    'SECRET_UNUSABLE',
-    exists ? `${secret.label} is empty` : `${scope.region} has no secret named ${id}`,
-    [
-      `Put ${content} into a private file admin-password.txt for the command below, and delete it afterward.`,
-      secret.commandLine(exists ? 'put-secret-value' : 'create-secret', {
-        value: 'file://admin-password.txt',
-      }),
-    ],
-  )
+  await readPassword(source, options)
+  const isSecret = source.kind === 'secretsmanager'
+  return `${isSecret ? parseSecretSource(source.value).id : "the admin's password"} can be read`
 }

@@ -46,7 +46,7 @@ export class AdminPasswords {
     private readonly name: string,
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPasswordFlag[],
-    private readonly readers: Pick<ReadOptions, 'operator' | 'aws' | 'runShell'>,
+    private readonly readers: Pick<ReadOptions, 'operator' | 'aws' | 'runShell' | 'init'>,
     private readonly memory = new AdminMemory(),
   ) {}
 
@@ -88,8 +88,10 @@ export class AdminPasswords {
     const label = `the password of ${cluster.admin.name} (${scope})`
     const key = JSON.stringify([cluster.admin.name, source, sharing])
     this.#keys.add(key)
+    // `init` knows nothing of a secret that only `--admin-password` names.
+    const init = source === cluster.adminPassword ? this.readers.init : undefined
     return cached(this.memory.reads, key, () =>
-      readPassword(source, { label, user: cluster.admin, ...this.readers, scope: cluster }),
+      readPassword(source, { label, user: cluster.admin, ...this.readers, init, scope: cluster }),
     )
   }
 

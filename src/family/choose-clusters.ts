@@ -11,6 +11,7 @@ import {
 import {
   type Discovery,
   formatFailures,
+  type RegionFailure,
   requireCluster,
   searchProfiles,
 } from '../clusters/discover.js'
@@ -49,11 +50,14 @@ export interface ChosenClusters {
    * addresses as the clones' HSMs.
    */
   readonly listed: readonly Cluster[]
+  /** Where the search for clones has failed. Each failure was reported as a warning. */
+  readonly failures: readonly RegionFailure[]
 }
 
 interface Found {
   readonly clones: readonly Cluster[]
   readonly listed: readonly Cluster[]
+  readonly failures?: readonly RegionFailure[]
 }
 
 /**
@@ -68,7 +72,8 @@ export async function chooseClusters(
   skip = Skip.NOTHING,
 ): Promise<ChosenClusters> {
   const isFamily = 'settings' in from
-  const { clones, listed } = isFamily ? await listFamily(from, skip) : await findNamed(from, skip)
+  const found = isFamily ? await listFamily(from, skip) : await findNamed(from, skip)
+  const { clones, listed, failures = [] } = found
   requireClones(clones)
   requireKnownHsms(skip, hsmIdsOf(clones))
   requireHsmsLeft(clones, skip)
@@ -84,7 +89,7 @@ export async function chooseClusters(
   const named = isFamily ? from.settings.members : from.refs
   const skipped = named.filter(({ region }) => region && skip.regions.includes(region))
   const omitted = [...cold, ...skipped].map(({ clusterId }) => clusterId)
-  return { clusters: [source, ...others], cold, omitted, listed }
+  return { clusters: [source, ...others], cold, omitted, listed, failures }
 }
 
 async function listFamily(family: OpenFamily, skip: Skip): Promise<Found> {
@@ -134,7 +139,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
       named.operator.report({ type: 'warning', message })
     }
   }
-  return { clones, listed: discovery.clusters }
+  return { clones, listed: discovery.clusters, failures: discovery.failures }
 }
 
 /**

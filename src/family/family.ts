@@ -50,6 +50,9 @@ export interface HookScope {
   readonly generation: string
 }
 
+/** `lockstep init NAME` in a hint. Many errors may have it, and a screen needs it only once. */
+export class InitCommand extends CommandLine {}
+
 /** A family's connections to the outside world, which tests replace. */
 interface Services {
   readonly aws: Aws
@@ -122,7 +125,8 @@ export class OpenFamily {
     this.clock = options.services?.clock ?? systemClock
     const { name, members } = settings
     const { adminPasswords: flags = [], adminMemory } = options
-    this.adminPasswords = new AdminPasswords(name, members, flags, this.#readers, adminMemory)
+    const readers = { ...this.#readers, init: this.initCommand() }
+    this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminMemory)
     this.#signatures = new SignatureCollector(
       settings.signers,
       this.clock,
@@ -155,6 +159,11 @@ export class OpenFamily {
     return scopeOf(this.settings, region)
   }
 
+  /** Returns one of the family's secrets. If it's missing, its error names `init`. */
+  secretNamed(name: string, scope: AwsScope): AwsSecret {
+    return new AwsSecret(this.aws, scope, name, this.initCommand())
+  }
+
   /** Returns the back end of a Region's state. Repeated calls return the same object. */
   stateOf(region: RegionName): StateBackend {
     const { kind, value } = this.settings.state
@@ -162,7 +171,7 @@ export class OpenFamily {
     return cached(this.#states, region, () =>
       kind === 'file'
         ? new FileBackend(region, () => this.#findFileKey(scope))
-        : new SecretsManagerBackend(new AwsSecret(this.aws, scope, value), this.clock),
+        : new SecretsManagerBackend(this.secretNamed(value, scope), this.clock),
     )
   }
 
@@ -300,6 +309,11 @@ export class OpenFamily {
     const { file } = this.options
     const fileFlag = file && `--file ${shellWord(file)}`
     return new CommandLine('lockstep', command, this.settings.name, ...flags, fileFlag)
+  }
+
+  /** Builds the command that creates the family's missing secrets. */
+  initCommand(): InitCommand {
+    return new InitCommand(String(this.commandLine('init')))
   }
 
   /** Builds the command that sets the stored passwords again. */

@@ -4,7 +4,7 @@ import { parseArn } from '../aws/arn.js'
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { parseClusterRef } from '../clusters/cluster.js'
-import { type Hint, LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { type CommandLine, type Hint, LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { decodeText, othersMay, readText, resolvePath } from '../common/files.js'
 import { type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -75,6 +75,8 @@ export interface ReadOptions extends WhichPassword {
   /** Where a secret that is given by name is looked up. An ARN uses its own Region instead. */
   readonly scope: AwsScope
   readonly runShell?: typeof runShell | undefined
+  /** For a family's `admin-password`, the command that creates and fills a secret of that name. */
+  readonly init?: CommandLine | undefined
 }
 
 /**
@@ -233,8 +235,11 @@ async function readSecret({ value }: PasswordSource, options: ReadOptions): Prom
   const { id, key, region = options.scope.region } = parseSecretSource(value)
   const version = await new AwsSecret(options.aws, { ...options.scope, region }, id).read()
   if (version === null) {
-    const hint = 'Create or replicate the secret there, so that the Region needs no other.'
-    throw unreadable(options, `${id} is missing or empty in ${region}`, hint)
+    const hints =
+      options.init && parseArn(id) === null
+        ? ["To store the admin's password there:", options.init]
+        : ['Create or replicate the secret there, so that the Region needs no other.']
+    throw unreadable(options, `${id} is missing or empty in ${region}`, ...hints)
   }
   const text = version.text.reveal().replace(/^\ufeff/, '')
   const json = /^\s*\{/.test(text) ? (parseJson(text) as Record<string, unknown> | null) : null

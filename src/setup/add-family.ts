@@ -1,17 +1,27 @@
-// The work of `lockstep init`: finds a group of clones, and adds them to lockstep.yaml as a family.
+// The first half of `lockstep init`: finds a group of clones, and adds them to lockstep.yaml.
 import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { isMap, parseDocument, stringify } from 'yaml'
 import { type Cluster, clusterArguments, formatCluster } from '../clusters/cluster.js'
-import { CommandLine, type Hint, LockstepError, throwIfInterrupted } from '../common/errors.js'
+import {
+  CommandLine,
+  type Hint,
+  LockstepError,
+  Message,
+  throwIfInterrupted,
+} from '../common/errors.js'
 import { readText, writeFileAtomically } from '../common/files.js'
 import { formatUser, isReserved, parseUserRef } from '../common/hsm-user.js'
-import { shellWord } from '../common/text.js'
+import { rerunHints } from '../common/operator.js'
+import { formatList } from '../common/text.js'
 import {
   type ChosenClusters,
   chooseClusters,
   type NamedClusters,
 } from '../family/choose-clusters.js'
-import { FAMILY_NAME } from '../family/yaml/schema.js'
+import { parsePasswordSource } from '../family/password-source.js'
+import type { FamilySettings } from '../family/settings.js'
+import { FAMILY_NAME, familySchema } from '../family/yaml/schema.js'
 import {
   namedFile,
   parseSettings,
@@ -27,14 +37,15 @@ export interface AddedFamily {
   readonly name: string
   /** The source first, and the clusters without HSMs last. */
   readonly clusters: readonly Cluster[]
-  /** What to do next, in the form of an error's hints. */
-  readonly next: readonly Hint[]
 }
 
 interface NewFamily {
   readonly name: string
   /** May be empty, in which case a person must fill in `users` afterward. */
   readonly users: readonly string[]
+  readonly state?: string | undefined
+  readonly secret?: string | undefined
+  readonly alternate?: boolean | undefined
   readonly file?: string | undefined
 }
 
@@ -47,44 +58,106 @@ const COMMENT_COLUMN = 30
 
 /**
  * Finds a group of clones, and writes it as a family to a new or existing lockstep.yaml.
+ * @returns null if the file has that family already. Then nothing is searched or written.
  * @throws {LockstepError} `USAGE`, `SETTINGS_INVALID`, `FILE_UNUSABLE`, and those of
  *   `chooseClusters`
  */
-export async function addFamily(search: NamedClusters, family: NewFamily): Promise<AddedFamily> {
+export async function addFamily(
+  search: NamedClusters,
+  given: NewFamily,
+): Promise<AddedFamily | null> {
+  const family = { ...given, users: given.users.map(parseUser) }
   const { name, file } = family
-  const users = family.users.map(parseUser)
-  if (!FAMILY_NAME.test(name)) {
-    throw new LockstepError('USAGE', "a family's name must be up to 64 letters, digits, - and _")
-  }
+  requireWellFormed(family)
   const path = namedFile(file) || SETTINGS_FILE
   const isNewFile = !existsSync(path)
-  if (!isNewFile && (await readSettingsFile(file)).names.includes(name)) {
-    throw new LockstepError('USAGE', `${path} already has a family named ${name}`, [
-      'Choose another name, or edit the file.',
-    ])
+  const existing = isNewFile ? null : await readSettingsFile(file)
+  if (existing?.names.includes(name)) {
+    requireSameFamily(existing.family(name), search, family)
+    return null
   }
 
   const chosen = await chooseClusters(search)
   throwIfInterrupted(search.operator.signal)
+  requireWholeSearch(chosen, search, path)
   const before = isNewFile ? HEADER : await readText(path)
-  const keys = [...formatClusters(chosen), ...formatSettings(users, before)]
+  const keys = [...formatClusters(chosen), ...formatSettings(family, before)]
   const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
   requireUsable(text, path, family)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
+  return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
+}
 
-  const clusters = [...chosen.clusters, ...chosen.cold]
-  const fileFlag = file === undefined ? '' : ` --file ${shellWord(file)}`
-  const next = [
-    'To check this host, your AWS access and every HSM:',
-    new CommandLine(`lockstep doctor ${name}${fileFlag}`),
+/** Returns the next step for a family that was written without users. */
+export function hintsForUsers({ path, clusters }: AddedFamily): Hint[] {
+  return [
+    `Fill in "users" in ${path}, with names from this list:`,
+    new CommandLine(`lockstep users list ${clusterArguments(clusters)}`),
   ]
-  if (users.length === 0) {
-    next.unshift(
-      `Fill in "users" in ${path}. To see the HSM users:`,
-      new CommandLine(`lockstep users list ${clusterArguments(clusters)}`),
-    )
+}
+
+function requireWellFormed(family: NewFamily): void {
+  if (!FAMILY_NAME.test(family.name)) {
+    throw new LockstepError('USAGE', "a family's name must be up to 64 letters, digits, - and _")
   }
-  return { path, isNewFile, name, clusters, next }
+  for (const key of ['state', 'secret'] as const) {
+    const [issue] = familySchema.shape[key].optional().safeParse(family[key]).error?.issues ?? []
+    if (issue) throw new LockstepError('USAGE', `--${key} ${issue.message}`)
+  }
+}
+
+/**
+ * Checks that the flags say nothing else than the file does. So the same command can run again, but
+ * no flag seems to change a family.
+ */
+function requireSameFamily(
+  settings: FamilySettings,
+  { refs, profiles = [] }: NamedClusters,
+  { name, users, state, secret, alternate }: NewFamily,
+): void {
+  const { members, file } = settings
+  const location = state && parsePasswordSource(state.replaceAll('{family}', name), dirname(file))
+  const agreements = {
+    '--user': users.every((user) => settings.users.map(formatUser).includes(user)),
+    '--cluster': refs.every((ref) => members.some(({ clusterId }) => clusterId === ref.clusterId)),
+    '--profile':
+      profiles.length === 0 || members.every(({ profile = '' }) => profiles.includes(profile)),
+    '--state': !location || location.value === settings.state.value,
+    '--secret': !secret || secret.replaceAll('{family}', name) === settings.secret,
+    '--alternate': !alternate || settings.alternate,
+  }
+  const differing = Object.entries(agreements).flatMap(([flag, agrees]) => (agrees ? [] : flag))
+  if (differing.length === 0) return
+  throw new LockstepError(
+    'USAGE',
+    `the family ${name} exists already, and doesn't match ${formatList(differing)}`,
+    [`To change that family, edit ${file}. To add another family, choose another name.`],
+  )
+}
+
+/**
+ * Refuses the result of a search that has failed somewhere, unless `--cluster` names the clusters.
+ * A clone that the family lacks would keep its password at every rotation.
+ */
+function requireWholeSearch(
+  { clusters, cold, failures: [failure] }: ChosenClusters,
+  { refs, operator }: NamedClusters,
+  path: string,
+): void {
+  if (failure === undefined || refs.length > 0) return
+  const found = [...clusters, ...cold].map(formatCluster)
+  throw new LockstepError(
+    failure.error.code,
+    new Message(
+      `the search for clones was incomplete, so ${path} wasn't written`,
+      `It found ${formatList(found)}. Rotations would miss any other clone, so fix the cause of the warning if there may be one.`,
+    ),
+    rerunHints(
+      operator,
+      'If there is no other clone, name these clusters',
+      found.map((cluster) => `--cluster ${cluster}`).join(' '),
+    ),
+  )
 }
 
 function parseUser(text: string): string {
@@ -113,22 +186,42 @@ function formatClusters({ clusters, cold }: ChosenClusters): string[] {
   return lines
 }
 
-/** Returns the lines for the usual keys, except those that the file's `defaults` already set. */
-function formatSettings(users: readonly string[], file: string): string[] {
+/** Returns the lines for the flags, and for the usual keys that the file's `defaults` don't set. */
+function formatSettings(
+  { name, users, state, secret, alternate }: NewFamily,
+  file: string,
+): string[] {
   const document = parseDocument(file)
-  const usual = [
-    ['admin', 'admin', 'the HSM admin who changes the passwords'],
-    ['admin-password', 'prompt', 'or env:NAME, file:PATH, secretsmanager:NAME'],
-    ['state', 'file:{family}.state', 'stores the passwords; or secretsmanager:NAME'],
-    ['every', '90d', 'how often a rotation is due'],
+
+  function unlessDefault(key: string, usual: string): string | undefined {
+    return document.hasIn(['defaults', key]) ? undefined : usual
+  }
+
+  const forApplications = 'what applications read, in each Region'
+  const keys = [
+    ['users', users, 'the HSM users to rotate'],
+    ['alternate', alternate, 'they take turns, so applications keep running'],
+    ['admin', unlessDefault('admin', 'admin'), 'the HSM admin who changes the passwords'],
+    [
+      'admin-password',
+      unlessDefault('admin-password', 'prompt'),
+      'or env:NAME, file:PATH, secretsmanager:NAME',
+    ],
+    [
+      'state',
+      state ?? unlessDefault('state', `secretsmanager:lockstep/${name}`),
+      'where lockstep keeps passwords',
+    ],
+    ['every', unlessDefault('every', '90d'), 'how often a rotation is due'],
+    ['secret', secret, forApplications],
   ] as const
-  return [
-    commented(`users: ${toYaml(users)}`, 'the HSM users to rotate'),
-    ...usual
-      .filter(([key]) => !document.hasIn(['defaults', key]))
-      .map(([key, value, comment]) => commented(`${key}: ${value}`, comment)),
-    commented('# secret: hsm/{family}/{user}', 'what applications read, in each Region'),
-  ]
+  const lines = keys.flatMap(([key, value, comment]) =>
+    value ? commented(`${key}: ${toYaml(value)}`, comment) : [],
+  )
+  const example = secret
+    ? undefined
+    : unlessDefault('secret', `hsm/{family}${alternate ? '' : '/{user}'}`)
+  return example ? [...lines, commented(`# secret: ${example}`, forApplications)] : lines
 }
 
 /**
@@ -157,7 +250,7 @@ function requireUsable(text: string, path: string, { name, users }: NewFamily): 
     if (!(error instanceof LockstepError)) throw error
     const mistake = error instanceof SettingsMistake ? error.mistake : error.text
     throw new LockstepError(error.code, mistake.withPrefix(`can't add ${name} to ${path}: `), [
-      'Choose another --user or --cluster, or add the family by hand.',
+      'Correct the flags, or add the family by hand.',
     ])
   }
 }

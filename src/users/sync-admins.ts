@@ -56,6 +56,7 @@ export class SyncAdmins {
     this.#passwords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
       operator,
       aws,
+      init: family?.initCommand(),
     })
   }
 

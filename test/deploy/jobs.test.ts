@@ -78,7 +78,9 @@ beforeAll(async () => {
   Object.assign(process.env, env)
   // The guide's set-up has to work while applications run.
   await fleet.fault('logged-in', '--cluster', A, '--user', 'CU:app_crypto')
-  for (const family of ['payments', 'signing']) await succeed(`repair ${family} --yes`)
+  process.env['CURRENT'] = OLD
+  for (const family of ['payments', 'signing'])
+    await succeed(`repair ${family} --yes --current-password env:CURRENT`)
   await fleet.fault('logged-in', '--cluster', A, '--user', 'CU:app_crypto', '--off')
   restore = fleet.snapshot()
 })
@@ -257,14 +259,14 @@ function lockUserIn(clusterId: string): Promise<unknown> {
   return fleet.fault('failures', '--count', '5', '--cluster', clusterId, '--user', 'CU:app_crypto')
 }
 
-/** Creates the admins' and the applications' secrets with their passwords, and the states empty. */
+/** Creates the admins' secrets and prod/pin with their passwords, and the others empty. */
 async function createSecrets(account: string, region: string, names: string[]): Promise<void> {
   const credentials = { accessKeyId: `AKIA${account}`, secretAccessKey: 'simulated' }
   const client = new SecretsManagerClient({ ...accessTo(fleet, region), credentials })
   for (const Name of names) {
     let SecretString: string | undefined
     if (/^hsm-admin\/\w+$/.test(Name)) SecretString = ADMIN
-    if (/^(hsm|prod)\//.test(Name))
+    if (Name === 'prod/pin')
       SecretString = JSON.stringify({ username: 'app_crypto', password: OLD })
     await client.send(new CreateSecretCommand({ Name, SecretString }))
   }

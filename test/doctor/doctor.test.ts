@@ -40,7 +40,7 @@ beforeEach(async () => {
 })
 afterEach(() => fleet.stop())
 
-test("a Region's missing secrets get the commands that create them", async () => {
+test("a Region's missing secrets lead to init", async () => {
   expectScreen('doctor.txt', renderDiagnosis(await diagnose({ cold: ['eu-north-1'] })))
 })
 

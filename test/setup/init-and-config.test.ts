@@ -9,7 +9,6 @@ import { openFamily } from '../../src/family/family.js'
 import { parseSettings, readSettingsFile } from '../../src/family/yaml/settings-file.js'
 import { addFamily } from '../../src/setup/add-family.js'
 import { writeConfig } from '../../src/setup/write-config.js'
-import { renderAddedFamily } from '../../src/ui/views/clusters.js'
 import { renderConfig } from '../../src/ui/views/config.js'
 import { useAwsEnvironment } from '../aws/stand-ins.js'
 import { coldClone, fixture, serve } from '../clusters/fixture-regions.js'
@@ -43,9 +42,8 @@ describe('init', () => {
     serve(undefined, { 'eu-north-1': coldClone() })
   })
 
-  test('a new file has the source, its clones and a state in a folder', async () => {
-    const added = await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
-    expectScreen('init.txt', textOf(renderAddedFamily(added)).replaceAll(file, 'lockstep.yaml'))
+  test('a new file has the source, its clones and a state in Secrets Manager', async () => {
+    await addFamily(named(), { name: 'payments', users: ['app_crypto'], file })
     expectScreen('init.yaml', await readFile(file, 'utf8'))
   })
 
@@ -62,6 +60,17 @@ describe('init', () => {
     const first = await readFile(file, 'utf8')
     await addFamily(named(), { name: 'second', users: ['b'], file })
     expect(await readFile(file, 'utf8')).toContain(`${first}  second:`)
+  })
+
+  test("flags replace the file's defaults", async () => {
+    await writeFile(file, FAMILIES + DEFAULTS)
+    const flags = { state: 'file:/state', secret: 'hsm/{family}', alternate: true }
+    await addFamily(named(), { name: 'added', users: ['a', 'b'], file, ...flags })
+    expect((await readSettingsFile(file)).family('added')).toMatchObject({
+      state: { kind: 'file', value: '/state' },
+      secret: 'hsm/added',
+      alternate: true,
+    })
   })
 
   test('each cluster keeps the profile that found it', async () => {
@@ -83,13 +92,17 @@ describe('init', () => {
   })
 
   test.each([
-    ['a name that is taken', 'old', 'app', 'USAGE'],
-    ['a path as the name', '../new', 'app', 'USAGE'],
-    ["AWS's own user", 'new', 'kmsuser', 'USAGE'],
-    ["another family's user", 'new', 'old', 'SETTINGS_INVALID'],
-  ])('%s leaves the file unchanged', async (_, name, user, code) => {
+    ['another user for an existing family', { name: 'old' }, 'USAGE'],
+    ['another secret for an existing family', { name: 'old', users: [], secret: 'pin' }, 'USAGE'],
+    ['a path as the name', { name: '../new' }, 'USAGE'],
+    ["AWS's own user", { users: ['kmsuser'] }, 'USAGE'],
+    ['a state without its kind', { users: [], state: 'lockstep/new' }, 'USAGE'],
+    ["another family's user", { users: ['old'] }, 'SETTINGS_INVALID'],
+    ['--alternate with one user', { alternate: true }, 'SETTINGS_INVALID'],
+  ])('%s leaves the file unchanged', async (_, flags, code) => {
     await writeFile(file, FAMILIES + DEFAULTS)
-    expect((await errorOf(addFamily(named(), { name, users: [user], file }))).code).toBe(code)
+    const family = { name: 'new', users: ['app'], file, ...flags }
+    expect((await errorOf(addFamily(named(), family))).code).toBe(code)
     expect(await readFile(file, 'utf8')).toBe(FAMILIES + DEFAULTS)
   })
 })

@@ -128,7 +128,7 @@ describe('users list', () => {
 describe('check --current-password after init', () => {
   test('a sync fixes the first HSM, and neither it nor a mistyped admin creates a state', async () => {
     await start(CMU, { 0: [CHANGED] })
-    await lockstep(`init main --user app ${CLUSTERS} --file own.yaml`)
+    await lockstep(`init main --user app ${CLUSTERS} --state file:main.state --file own.yaml`)
     const screen = await lockstep(`${CHECK} --file own.yaml`)
     expectScreen(
       'check-desynchronized.txt',
@@ -162,7 +162,7 @@ describe('check --current-password after init', () => {
 
   test('a wrong passphrase is asked for again, and after three it is reported once', async () => {
     await start(CMU, {})
-    await lockstep(`init main --user app ${CLUSTERS}`)
+    await lockstep(`init main --user app ${CLUSTERS} --state file:main.state`)
     await lockstep('repair --current-password prompt')
     askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
     expect((await run('check')).exitCode).toBe(0)
@@ -174,7 +174,7 @@ describe('check --current-password after init', () => {
 
   test('after a typo, the last command only checks again', async () => {
     await start(CMU, {})
-    await lockstep(`init main --user app ${CLUSTERS}`)
+    await lockstep(`init main --user app ${CLUSTERS} --state file:main.state`)
     askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
     expect(await lockstep(commandsOf(await lockstep(CHECK)).at(-1) ?? '')).toContain(
       'main is ready',

@@ -1,6 +1,6 @@
 import { applyEdits, modify } from 'jsonc-parser'
 import { scopeKey } from '../../aws/aws.js'
-import { AwsSecret } from '../../aws/secret.js'
+import type { AwsSecret } from '../../aws/secret.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { groupBy } from '../../common/maps.js'
@@ -16,15 +16,15 @@ import { parseObject, type SecretFormat } from './secret-text.js'
  * that `admin-password` gives by name. A secret that several clusters share is listed once.
  */
 export function adminSecretsOf(
-  { settings, aws }: OpenFamily,
+  family: OpenFamily,
   region: RegionName,
 ): { secret: AwsSecret; format: SecretFormat }[] {
-  const uses = adminSourcesIn(settings, region)
+  const uses = adminSourcesIn(family.settings, region)
     .filter(({ adminPassword }) => isSecretName(adminPassword))
     .map((scope) => ({ scope, ...parseSecretSource(scope.adminPassword.value) }))
   const bySecret = groupBy(uses, ({ scope, id }) => `${scopeKey(scope)} ${id}`)
   return [...bySecret.values()].map((sharing) => ({
-    secret: new AwsSecret(aws, sharing[0].scope, sharing[0].id),
+    secret: family.secretNamed(sharing[0].id, sharing[0].scope),
     format: adminFormat(sharing.map(({ key }) => key)),
   }))
 }

@@ -2,7 +2,12 @@
 // passwords in these secrets, and lockstep *publishes* a new password by writing it to them.
 
 import { randomUUID } from 'node:crypto'
-import { AwsSecret, type SecretDescription, type SecretVersion } from '../../aws/secret.js'
+import {
+  type AwsSecret,
+  MissingSecret,
+  type SecretDescription,
+  type SecretVersion,
+} from '../../aws/secret.js'
 import { hasCode, LockstepError, Message, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
@@ -41,11 +46,10 @@ export function readSecrets(family: OpenFamily, region: RegionName): Promise<Ser
 /** Reads one of the secrets that `secretsOf` lists. Throws the same errors as `readSecrets`. */
 export async function readSecret({ secret, slot, format }: NamedSecret): Promise<ServedSecret> {
   const description = await secret.describe().catch((error) => {
-    if (format || !hasCode(error, 'SECRET_UNUSABLE')) throw error
+    if (format || !(error instanceof MissingSecret)) throw error
     // Creating the missing secret wouldn't help if the applications read a secret of another name.
-    throw error.withHints(
-      `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml instead.`,
-    )
+    const otherName = `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml.`
+    throw new MissingSecret(error.code, error.text, [otherName, ...error.hints])
   })
   const served = new ServedSecret(secret, slot, description, format)
   await served.refresh()
@@ -54,14 +58,14 @@ export async function readSecret({ secret, slot, format }: NamedSecret): Promise
 
 /** Lists the secrets that a Region's passwords are published to, without reading them. */
 export function secretsOf(family: OpenFamily, region: RegionName): NamedSecret[] {
-  const { settings, aws } = family
+  const { settings } = family
   if (settings.publishesTo === 'admin-password')
     return adminSecretsOf(family, region).map((found) => ({ ...found, slot: [settings.users[0]] }))
   const pattern = secretIn(settings, region)
   if (pattern === undefined) return []
   return slotsOf(settings).map((slot) => {
     const name = pattern.replaceAll('{user}', slot[0].name)
-    return { secret: new AwsSecret(aws, family.scopeOf(region), name), slot }
+    return { secret: family.secretNamed(name, family.scopeOf(region)), slot }
   })
 }
 

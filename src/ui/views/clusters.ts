@@ -8,7 +8,6 @@ import {
 import { type Discovery, formatFailures } from '../../clusters/discover.js'
 import { CommandLine, distinctHints, type Hint } from '../../common/errors.js'
 import { counted, formatMinute, shortenList } from '../../common/text.js'
-import type { AddedFamily } from '../../setup/add-family.js'
 import { indented, type Line, labeled, marked } from '../lines.js'
 import { joinText, paint, type Text } from '../style.js'
 import { columns, type Row } from '../table.js'
@@ -67,17 +66,6 @@ export function clustersJson(discovery: Discovery): object {
   }
 }
 
-/** Renders the result of `init`: the file, the new family's clusters, and what to do next. */
-export function renderAddedFamily({ path, isNewFile, name, clusters, next }: AddedFamily): Line[] {
-  return [
-    marked('ok', `${isNewFile ? 'Wrote' : 'Added a family to'} ${path}`),
-    paint('heading', `Family ${name}`),
-    ...clusterRows(clusters, false),
-    '',
-    ...next,
-  ]
-}
-
 /** Suggests `init` for the largest group of clones that isn't in lockstep.yaml yet. */
 function nextSteps({ groups }: Discovery, knownIds: readonly string[]): Hint[] {
   if (groups.length === 0) {
@@ -98,7 +86,7 @@ function nextSteps({ groups }: Discovery, knownIds: readonly string[]): Hint[] {
 }
 
 /** Returns one line for each cluster. `verbose` adds one for each HSM. */
-function clusterRows(clusters: readonly Cluster[], verbose: boolean): Line[] {
+export function clusterRows(clusters: readonly Cluster[], verbose: boolean): Line[] {
   return columns(
     clusters.flatMap((cluster): (Row | Line)[] => {
       const { region, clusterId, hsms, hsmType } = cluster

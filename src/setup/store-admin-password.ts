@@ -1,0 +1,105 @@
+// Fills the admin's empty secrets for `lockstep init`, with a password that a person types.
+import { randomUUID } from 'node:crypto'
+import { scopeKey } from '../aws/aws.js'
+import type { AwsSecret } from '../aws/secret.js'
+import { formatCluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { groupBy } from '../common/maps.js'
+import { withSecondTry } from '../common/second-try.js'
+import { Secret } from '../common/secret.js'
+import { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import { PROMPT, parseSecretSource } from '../family/password-source.js'
+import { type AdminSource, adminSourcesIn, type Member } from '../family/settings.js'
+import { readListings } from '../hsm/hsm-client.js'
+import { requireAdmin } from '../hsm/listed-users.js'
+import { sendAdminLogins } from '../regions/logins/admin-guard.js'
+import { activeClusters } from '../regions/targets.js'
+
+/** What would happen to an admin's password that a person types. */
+export interface AdminOffer {
+  /** The name of the secret that would get it, in each of `regions`. */
+  readonly name: string
+  readonly regions: readonly RegionName[]
+  /** The cluster that must accept it first. */
+  readonly cluster: string
+}
+
+/**
+ * Asks for the admin's password, and stores it in the `empty` secrets once the source has accepted
+ * it. Clusters with an `admin` or `admin-password` of their own get their own question, and the first
+ * of them must accept the answer.
+ * @param offer returns whether a person can be asked
+ * @returns each secret, as soon as it has the password
+ * @throws {LockstepError} `SECRET_UNUSABLE` if no password was typed, `ADMIN_REFUSED`, and the errors
+ *   of AWS and the utility
+ */
+export async function* storeAdminPasswords(
+  family: OpenFamily,
+  empty: readonly AwsSecret[],
+  offer: (offer: AdminOffer) => boolean,
+): AsyncGenerator<AwsSecret> {
+  const { settings } = family
+  const uses = settings.regions.flatMap((region) => adminSourcesIn(settings, region))
+  for (const [member] of groupBy(settings.members, loginKey).values()) {
+    const { id: name, key } = parseSecretSource(member.adminPassword.value)
+    const scopes = uses.filter((use) => loginKey(use) === loginKey(member)).map(scopeKey)
+    const secrets = empty.filter((one) => one.name === name && scopes.includes(scopeKey(one.scope)))
+    if (secrets.length === 0) continue
+
+    const regions = secrets.map(({ scope }) => scope.region)
+    const mayAsk = offer({ name, regions, cluster: formatCluster(member) })
+    const password = mayAsk ? await askAndVerify(family, member) : null
+    if (password === null) {
+      throw new LockstepError('SECRET_UNUSABLE', `${name} is empty in ${formatList(regions)}`, [
+        "To store the admin's password there, run this in a terminal:",
+        family.initCommand(),
+      ])
+    }
+    const text = key ? new Secret(JSON.stringify({ [key]: password.reveal() })) : password
+    for (const secret of secrets) {
+      // Another run may have filled the secret while the person was typing.
+      if ((await secret.read()) !== null) continue
+      await secret.put({ id: randomUUID(), text })
+      yield secret
+    }
+  }
+}
+
+/** Returns a map key that is equal for clusters whose admins have the same password. */
+function loginKey({ admin, adminPassword }: AdminSource): string {
+  return JSON.stringify([admin.name, adminPassword])
+}
+
+/** Returns a typed password that a cluster has accepted, or null if the person types none. */
+async function askAndVerify(family: OpenFamily, member: Member): Promise<Secret | null> {
+  const { operator, settings } = family
+  const { admin, region } = member
+  const clusters = await family.listClusters(region)
+  const client = await family.openClient(clusters)
+  const [cluster] = activeClusters([member], clusters, client.utility, Skip.NOTHING)
+  if (cluster === undefined) {
+    const message = `${formatCluster(member)} has no HSM on which to try the admin's password`
+    throw new LockstepError('CLUSTER_UNUSABLE', message)
+  }
+  const { targets } = cluster
+  const which = { label: `the password of ${admin.name}`, user: admin, mayBeEmpty: true }
+
+  return withSecondTry(operator, async () => {
+    const password = await family.readPassword(PROMPT, which, region)
+    if (password.reveal() === '') return null
+    const session = await client.open(targets, operator.signal)
+    try {
+      // A login needs no quorum.
+      for (const listing of await readListings(session, targets))
+        requireAdmin(listing, admin, 0, settings.signers)
+      const login = { targets, password, isTyped: true }
+      await sendAdminLogins({ family, operator }, session, { ...cluster, state: null }, login)
+      return password
+    } finally {
+      await session.close()
+    }
+  })
+}
