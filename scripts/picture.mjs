@@ -1,17 +1,21 @@
-// npm run picture: rotates a password on the simulator, and draws the screen as docs/terminal.svg.
-import { writeFileSync } from 'node:fs'
+// npm run picture: follows the README on the simulator, and draws its rotation as docs/terminal.svg.
+import { readFileSync, writeFileSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 
-/**
- * The repair stores the current password, so the picture shows a routine rotation, not the first. The
- * hooks stand for those that stop and start applications.
- */
-const SETUP = `source scripts/sandbox.sh
-printf '    %s: "true"\\n' before-change after-change >> lockstep.yaml
-lockstep repair payments --yes &> /dev/null`
 const COMMAND = 'lockstep rotate start payments'
-const QUESTION = '(y/N)'
+/** The README's commands from `init` to the rotation. */
+const BEFORE = [...readFileSync('README.md', 'utf8').matchAll(/^```sh\n(.*?)^```$/gms)]
+  .map(([, block]) => block)
+  .join('')
+  .match(new RegExp(`^lockstep init .*?(?=^${COMMAND})`, 'ms'))[0]
+const SETUP = `source scripts/sandbox.sh
+{ ${BEFORE.replace('\n', ' --yes\n')} } &> /dev/null`
+/** The questions of the rotation in their order, each with its answer. */
+const ANSWERS = [
+  ['(y/N)', 'y'],
+  ['password of admin', 'TEST-officer-1'],
+]
 const SIZE = { cols: 80, rows: 100 }
 
 const CELL_PX = { width: 8.4, height: 19 }
@@ -33,7 +37,7 @@ const ANSI_COLORS = [
 
 writeFileSync('docs/terminal.svg', drawScreen(await runCommand()))
 
-/** Runs the command on a terminal, answers its question with yes, and returns the screen. */
+/** Runs the command on a terminal, answers its questions, and returns the screen. */
 async function runCommand() {
   const terminal = new headless.Terminal({ ...SIZE, allowProposedApi: true })
   terminal.write(`\x1b[1;34m$ ${COMMAND}\x1b[0m\r\n\r\n`)
@@ -42,12 +46,12 @@ async function runCommand() {
     name: 'xterm-256color',
     env: { PATH: process.env.PATH, LANG: 'C.UTF-8' },
   })
+  const open = [...ANSWERS]
   let output = ''
   shell.onData((text) => {
     terminal.write(text)
-    const wasAsked = output.includes(QUESTION)
     output += text
-    if (!wasAsked && output.includes(QUESTION)) shell.write('y\r')
+    if (open.length > 0 && output.includes(open[0][0])) shell.write(`${open.shift()[1]}\r`)
   })
   const { exitCode } = await new Promise((resolve) => shell.onExit(resolve))
   if (exitCode !== 0) throw new Error(`${COMMAND} or its setup exited with ${exitCode}:\n${output}`)

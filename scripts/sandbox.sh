@@ -1,5 +1,5 @@
 # For the demo and the README's picture: `source scripts/sandbox.sh` moves the shell to a temporary
-# folder with a lockstep.yaml, and points it at a simulator. Both are gone when the shell exits.
+# folder, and points it at the README's simulator. Both are gone when the shell exits.
 # PACKAGE can name an installed package to run instead of this clone.
 package=$(realpath "${PACKAGE:-$(dirname "${BASH_SOURCE[0]}")/..}")
 folder=$(mktemp -d)
@@ -12,19 +12,6 @@ PATH=$folder:$PATH
 # Your own settings could point lockstep at real clusters.
 unset "${!AWS_@}" "${!LOCKSTEP_@}"
 export AWS_CONFIG_FILE=/dev/null
-lockstep-sim start --fleet cmu-two-regions --dir sim > /dev/null &
+lockstep-sim start --fleet first-rotation --dir sim > /dev/null &
 variables=$(lockstep-sim env --dir sim --wait)
 eval "$variables"
-
-umask 077
-cat > lockstep.yaml << 'END'
-version: 2
-families:
-  payments:
-    source: us-east-1/cluster-aaaaaaaaaaa
-    destinations: [eu-west-1/cluster-bbbbbbbbbbb]
-    users: [app_crypto]
-    admin-password: secretsmanager:hsm-admin/payments
-    state: secretsmanager:lockstep/payments
-    secret: hsm/payments/{user}
-END

@@ -11,9 +11,7 @@ const BLOCK = /^```(\w*)\n(.*?)^```$/gms
 /** A reader gives the first answer whose question matches. */
 const ANSWERS = [
   [/\(y\/N\)/, 'y'],
-  [/passphrase|again/i, 'TEST-passphrase-1'],
   [/admin/, 'TEST-officer-1'],
-  [/app_crypto/, 'TEST-old-1'],
 ] as const
 
 // After a timeout, a script that still waits would keep Jest alive.
@@ -22,18 +20,22 @@ afterAll(() => {
   for (const shell of running) shell.kill()
 })
 
-test.each([
-  'README.md',
-  'docs/practice.md',
-])('the blocks of %s run on a new host, and print what it shows', async (page) => {
-  const blocks = [...readFileSync(projectPath(page), 'utf8').matchAll(BLOCK)]
-  const script = blocks.map(([, language = '', text = '']) => toScript(language, text)).join('\n')
-  const { exitCode, output } = await runAsReader(script)
+test("the README's path is the rotation of its picture, with four prompts and no passphrase", async () => {
+  const output = await followPage('README.md')
+  expect(output.match(/^\? .*?(?= \(|$)/gm)).toEqual([
+    '? Create them empty?',
+    '? Change the password?',
+    '? Enter the password of admin',
+    '? Continue?',
+  ])
+  const picture = readFileSync(projectPath('docs/terminal.svg'), 'utf8').replaceAll(/<.*?>/g, '')
+  const [plan = 'no plan'] = /payments: Change .*Stored in \S+/s.exec(picture) ?? []
+  expect(output.replaceAll(/\s+/g, ' ')).toContain(plan.replaceAll(/\s+/g, ' '))
+  expect(plan).toMatch(/^2 eu-west-1 .* stop, then restart$/m)
+})
 
-  if (exitCode !== 0) throw new Error(`exit code ${exitCode} after:\n${output}`)
-  for (const [, language, text = ''] of blocks)
-    if (language === 'text') expect(output).toContain(text.trimEnd())
-  expect(output).not.toContain('TEST-')
+test('the blocks of docs/practice.md run on a new host', async () => {
+  await followPage('docs/practice.md')
 })
 
 test('every link between pages leads to a file and a heading that exist', () => {
@@ -51,6 +53,19 @@ test('every link between pages leads to a file and a heading that exist', () => 
   }
   expect(broken).toEqual([])
 })
+
+/** Runs a page's blocks on a new host, checks that they print what it shows, and returns the output. */
+async function followPage(page: string): Promise<string> {
+  const blocks = [...readFileSync(projectPath(page), 'utf8').matchAll(BLOCK)]
+  const script = blocks.map(([, language = '', text = '']) => toScript(language, text)).join('\n')
+  const { exitCode, output } = await runAsReader(script)
+
+  if (exitCode !== 0) throw new Error(`exit code ${exitCode} after:\n${output}`)
+  for (const [, language, text = ''] of blocks)
+    if (language === 'text') expect(output).toContain(text.trimEnd())
+  expect(output).not.toContain('TEST-')
+  return output
+}
 
 /** A command must succeed unless it ends in `# exits with N`. `.ci/run` covers npm's commands. */
 function toScript(language: string, text: string): string {

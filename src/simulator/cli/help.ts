@@ -10,7 +10,7 @@ export const HELP = `Simulate AWS and the HSMs of CloudHSM clusters, for tests a
 COMMANDS
   start                 Run a fleet and print a line of JSON when it's ready
     --fleet FILE|NAME   Or two-regions (default), cmu-two-regions, drill,
-                        alternate, quorum
+                        first-rotation, alternate, quorum
   env                   Print the variables that point a shell at the simulator
     --wait              Wait up to 30 s for the simulator to start
     --host NAME         Act as another host, for the fault region-cut-off
