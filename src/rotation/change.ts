@@ -65,11 +65,12 @@ export interface PlanSummary {
   /** The users to be set, such as `CU:app_crypto`. */
   readonly users: readonly string[]
   /**
-   * Which password will be set: a `new` one, the `current` one that the state doesn't have yet, the
-   * one that each Region's applications already get (`served`), or a stored one with its date, and
-   * what screens call it.
+   * Which password will be set: a `generated` one, a `new` one that a person gives, the `current` one
+   * that the state doesn't have yet, the one that each Region's applications already get (`served`), or
+   * a stored one with its date, and what screens call it.
    */
   readonly password:
+    | 'generated'
     | 'new'
     | 'current'
     | 'served'
