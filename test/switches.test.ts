@@ -141,6 +141,12 @@ for (const [utility, variant, fault, kind] of [
   })
 }
 
+testWith({ cliAnswersBeforeJoin: 2 }, 'HSMs that join late are waited for', async (behaviour) => {
+  const { a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', { behaviour })
+  await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)
+  expect(await changed()).toEqual(idsOf(a))
+})
+
 testWith(
   { tokenSeconds: 100, cliTokenNumbers: 'plain' },
   'the time that a quorum token has left is read',
@@ -185,6 +191,19 @@ testWith(
 )
 
 testWith(
+  { cliQuorumsNeedLogin: true },
+  'doctor quotes the utility, and blames no connection',
+  async (behaviour) => {
+    await using host = await openHost('two-regions.yaml', behaviour, {})
+    const { exitCode, stdout } = await host.doctor()
+    expect([exitCode, stdout]).toEqual([
+      6,
+      expect.stringMatching(/unexpected output.*must be logged in/s),
+    ])
+  },
+)
+
+testWith(
   { posesAsAws: true },
   "a real state isn't kept in the folder of a simulated one",
   async (behaviour) => {
@@ -225,6 +244,7 @@ async function openHost(sample: string, behaviour: Behaviour, settings: object) 
   Object.assign(process.env, sim.env, { NEW: NEW.reveal() })
   return {
     sim,
+    doctor: () => run('doctor --file', file),
     rotate: () => run('rotate:start -y --new-password env:NEW --file', file),
     changed: async () =>
       (await sim.check('CU:app_crypto', NEW.reveal())).hsms.map(({ match }) => match),

@@ -1,4 +1,5 @@
 import { scopeKey } from '../aws/aws.js'
+import type { Message } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import type { Login } from '../common/password.js'
@@ -22,7 +23,8 @@ export type AdminCluster = Omit<Member, 'role'>
 interface AdminAnswer {
   readonly target: Target
   readonly login: Login
-  readonly isAccepted: boolean
+  /** Null if the login was accepted. */
+  readonly failure: Message | null
 }
 
 /**
@@ -56,7 +58,7 @@ export class AdminPasswords {
     private readonly name: string,
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPasswordFlag[],
-    private readonly readers: Pick<ReadOptions, 'operator' | 'aws' | 'runShell'>,
+    private readonly readers: Pick<ReadOptions, 'operator' | 'aws' | 'runShell' | 'init'>,
     private readonly memory = new AdminMemory(),
   ) {}
 
@@ -103,8 +105,10 @@ export class AdminPasswords {
     const label = `the password of ${cluster.admin.name} (${scope})`
     const key = JSON.stringify([cluster.admin.name, source, sharing])
     this.#keys.add(key)
+    // `init` knows nothing of a secret that only `--admin-password` names.
+    const init = source === cluster.adminPassword ? this.readers.init : undefined
     return cached(this.memory.reads, key, () =>
-      readPassword(source, { label, user: cluster.admin, ...this.readers, scope: cluster }),
+      readPassword(source, { label, user: cluster.admin, ...this.readers, init, scope: cluster }),
     )
   }
 

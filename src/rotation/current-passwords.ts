@@ -1,11 +1,13 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
 // "serves" the passwords that its applications get: see `servedLogins`.
 
-import { type Hint, LockstepError, Message } from '../common/errors.js'
+import { formatCluster } from '../clusters/cluster.js'
+import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { MistypedPassword } from '../common/second-try.js'
+import { shortenList } from '../common/text.js'
 import {
   matchUsers,
   typedLogins,
@@ -13,8 +15,8 @@ import {
   type UserSource,
 } from '../family/given-passwords.js'
 import { describeTotalLock } from '../hsm/listed-users.js'
-import { choiceOfPasswordHints } from '../regions/advice/choose-password.js'
-import { clearRefusal } from '../regions/logins/login.js'
+import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
+import { WHICH_IS_RIGHT } from '../regions/next-step.js'
 import { loginsSetByHand, servedLogins } from '../regions/region.js'
 import { includesLogin, loginFor, loginsOf, oneForEachSlot, slotsOf } from '../regions/slots.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
@@ -22,6 +24,7 @@ import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
 import { generationById, hasLogin, wantedGeneration } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
+import { typeItHints } from './advice.js'
 import {
   type GivenPasswords,
   type LoginSituation,
@@ -93,7 +96,7 @@ export function requireNotSetByHand(
   change: string,
   toSet: readonly Login[],
 ): void {
-  const { family, request, regions } = situation
+  const { family, regions } = situation
   const { settings } = family
   const history = storedHistory(situation)
   const undecided = slotsOf(settings).filter((slot) => !loginFor(slot, given.current))
@@ -108,30 +111,34 @@ export function requireNotSetByHand(
         `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
         `It's in the applications' secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      choiceOfPasswordHints(family, login.user, history, request.skip),
+      typeItHints(situation, login.user, WHICH_IS_RIGHT),
     )
   }
 }
 
 /**
- * Tries a current password on one cluster after the other, and tells whether any HSM accepts it. If
- * none does, and a person has typed it, the new refusals are removed, so that a typo isn't stored.
+ * Tries a current password on one cluster after the other. If no HSM accepts it, and a person has
+ * typed it, the new refusals are removed, so that a typo isn't stored.
+ * @returns null if any HSM accepts it, or else what has failed
  */
-export async function isAcceptedAnywhere(
+export async function tryCurrentPassword(
   { guard }: LoginSituation,
   given: GivenPasswords,
   clusters: readonly ActiveClusterWithState[],
   login: Login,
-): Promise<boolean> {
+): Promise<Message | null> {
   const untried = clusters.filter(
     ({ state, clusterId }) => !wasRefused(state.document, { clusterId }, login),
   )
+  const failures: FailedLogin[] = []
   for (const cluster of clusters) {
-    const { accepted } = await guard.tryPassword(cluster, login)
-    if (accepted.length > 0) return true
+    const result = await guard.tryPassword(cluster, login)
+    if (result.accepted.length > 0) return null
+    failures.push(...result.failures)
   }
   if (wasTyped(given, login)) for (const cluster of untried) await clearRefusal(cluster, login)
-  return false
+  const where = shortenList(clusters.map(formatCluster))
+  return describeFailedLogins(where, login.user, failures, 'the current password')
 }
 
 /**
@@ -141,7 +148,7 @@ export async function isAcceptedAnywhere(
 export function currentRefusedError(
   { family, regions }: Situation,
   given: GivenPasswords,
-  { login, message, otherWay }: { login: Login; message: string; otherWay: readonly Hint[] },
+  { login, message, otherWay }: { login: Login; message: Message; otherWay: readonly Hint[] },
 ): LockstepError {
   const lock = describeTotalLock(
     regions.flatMap(({ listings }) => listings),
@@ -155,8 +162,9 @@ export function currentRefusedError(
   const Refusal = isTyped ? MistypedPassword : LockstepError
   return new Refusal('LOGIN_REFUSED', message, [
     'No password has changed, but about five failed logins lock a user.',
-    ...again,
     ...otherWay,
+    // Two commands are enough of a choice.
+    ...(otherWay.filter((hint) => hint instanceof CommandLine).length > 1 ? [] : again),
   ])
 }
 

@@ -11,7 +11,6 @@ import type { RequiredSigners } from '../hsm/approvals/signers.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import type { Target } from '../hsm/target.js'
-import { adminFlags } from '../regions/advice/set-password.js'
 import {
   AdminGuard,
   adminRefusedError,
@@ -22,6 +21,7 @@ import {
 import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
 import { needsNewPassphrase } from '../regions/logins/login.js'
 import { readValidState } from '../regions/region.js'
+import { adminFlags } from '../regions/set-password-step.js'
 import { unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { OpenClones } from './clones.js'
@@ -61,6 +61,7 @@ export class ActingAdmins {
     this.#passwords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
       operator,
       aws,
+      init: family?.initCommand(),
     })
   }
 
@@ -152,7 +153,9 @@ export class ActingAdmins {
         await new AdminGuard(this.#withAdminState, false).logIn(session, cluster, targets)
       } else {
         const scope = { ...this.clones, adminPasswords: this.#passwords }
-        await sendAdminLogins(scope, session, cluster, targets)
+        const password = await this.#passwords.read(cluster)
+        const isTyped = this.#passwords.isTyped(cluster)
+        await sendAdminLogins(scope, session, cluster, { targets, password, isTyped })
       }
     }
   }

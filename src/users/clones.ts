@@ -22,7 +22,7 @@ import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.j
 import { openClient } from '../hsm/open-client.js'
 import { activeTargets, type Target } from '../hsm/target.js'
 import type { Transcript } from '../hsm/transcript.js'
-import type { CommandScope } from '../regions/advice/set-password.js'
+import type { CommandScope } from '../regions/set-password-step.js'
 
 const UTILITIES_AT_ONCE = 8
 

@@ -7,7 +7,6 @@ import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { SyncDestination } from '../hsm/copy-rules.js'
 import type { Target } from '../hsm/target.js'
-import { promptFlag } from '../regions/advice/choose-password.js'
 import {
   historyOf,
   type Region,
@@ -74,9 +73,10 @@ export async function stepOfFamily(family: OpenFamily, skip: Skip, seen: Seen): 
   const allRegions = await orError(readRegions(family, skip))
   const regions = allRegions instanceof LockstepError ? [] : readableRegions(allRegions)
   if (tried?.isProved && isNewToFamily(family, regions, tried.login)) {
+    const name = family.settings.users.length > 1 ? `${user.name}=` : ''
     return [
       "lockstep doesn't have this password. If your applications use it, make it the current one, which replaces the password on every HSM and in the secrets:",
-      family.repairCommand(skip, promptFlag(family, user)),
+      family.repairCommand(skip, `--current-password ${name}prompt`),
     ]
   }
   if (!needsFix) return []

@@ -7,7 +7,7 @@ import { wouldCopyFix } from '../hsm/copy-rules.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
 import { formatTarget } from '../hsm/target.js'
-import { adminFlags, setPasswordStep, userFlag } from '../regions/advice/set-password.js'
+import { adminFlags, setPasswordStep, userFlag } from '../regions/set-password-step.js'
 import type { OpenClones } from './clones.js'
 import { findManager, type Seen, stepOfFamily } from './managed-users.js'
 

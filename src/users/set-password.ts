@@ -12,7 +12,7 @@ import { type HsmSession, isRefusedAsLoggedIn, readListings } from '../hsm/hsm-c
 import { lacksUser, requireRotatable } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget } from '../hsm/target.js'
-import { userFlag } from '../regions/advice/set-password.js'
+import { userFlag } from '../regions/set-password-step.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,

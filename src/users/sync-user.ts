@@ -17,7 +17,7 @@ import {
 import { lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, type Target } from '../hsm/target.js'
-import { setPasswordStep } from '../regions/advice/set-password.js'
+import { setPasswordStep } from '../regions/set-password-step.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,

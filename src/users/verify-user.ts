@@ -4,7 +4,7 @@ import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
 import { shortenList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
-import type { UserListing } from '../hsm/hsm-client.js'
+import { speaksOfPassword, type UserListing } from '../hsm/hsm-client.js'
 import {
   describeMissingOrLocked,
   lacksUser,
@@ -17,7 +17,10 @@ import { forEachTarget, listEachTarget, type OpenClones } from './clones.js'
 import { requireUser } from './find-targets.js'
 import { stepForUser, verifyStep } from './next-step.js'
 
-/** What became of a login. With CMU, `locked` is a guess from the number of failed logins. */
+/**
+ * What became of a login. With CMU, `locked` is a guess from the number of failed logins.
+ * `no-answer` also covers a login that failed without a word about the password.
+ */
 export type LoginOutcome = 'accepted' | 'refused' | 'locked' | 'missing' | 'no-answer'
 
 /** The result of `users verify`. It contains no password. */
@@ -69,7 +72,7 @@ export async function verifyUser(
   const tried = { login, isProved: right.length > 0 }
   let next = await stepForUser(clones, { user, tried, right, wrong })
   if (next.length === 0 && errors.length > 0)
-    next = verifyStep(clones, user, 'Once every HSM answers, verify the password again')
+    next = verifyStep(clones, user, 'Once that is fixed, verify the password again')
   return {
     user: formatUser(user),
     logins: clones.targets.map((target) => ({
@@ -90,7 +93,7 @@ export function isWrong({ outcome }: { outcome: LoginOutcome }): boolean {
 /**
  * Logs in on one target and out again, in a session of its own. No login is sent if the target
  * lists the user as missing or locked on any HSM, since a cluster might accept it all the same.
- * @throws {LockstepError} if the target neither accepts nor refuses the login
+ * @throws {LockstepError} if the target gives no answer that tells whether the password is right
  */
 export async function tryLogin(
   { client, operator }: OpenClones,
@@ -103,12 +106,15 @@ export async function tryLogin(
     const listing = { target, users: await session.listUsers(target) }
     if (describeMissingOrLocked([listing], user))
       return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
-    if (await logIn(operator, session, target, login)) {
+    const failure = await logIn(operator, session, target, login)
+    if (failure === null) {
       await orError(session.logout())
       return { ...listing, outcome: 'accepted' }
     }
-    const outcome = mayBeLocked(listing, user) ? 'locked' : 'refused'
-    return { ...listing, outcome, refusal: refusedError(target, login) }
+    const refusal = refusedError(target, login, failure)
+    // A login that failed for another reason must not lead to a step that replaces a password.
+    if (!speaksOfPassword(failure.words)) throw new LockstepError(refusal.code, refusal.text)
+    return { ...listing, outcome: mayBeLocked(listing, user) ? 'locked' : 'refused', refusal }
   } finally {
     await session.close()
   }

@@ -7,7 +7,7 @@ import { Secret } from '../../src/common/secret.js'
 import { Families } from '../../src/family/families.js'
 import type { PasswordSource } from '../../src/family/password-source.js'
 import type { Member } from '../../src/family/settings.js'
-import { readStatus } from '../../src/regions/status.js'
+import { readStatus } from '../../src/regions/read-status.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
@@ -49,6 +49,17 @@ describe('logins', () => {
     expect(world.state(EU)?.revision).toBe(revision)
     expect(world.calls.hsmWrites).toEqual([])
     expect(world.calls.matching({ name: 'GetSecretValue', secret: ADMIN_SECRET })).toEqual([])
+  })
+
+  test.each([
+    ['known', /refused the password of CU:\w+\n {2}\| HSM Error: RET_USER_LOGIN_FAILURE$/],
+    ['nonsense', /^the login of CU:\w+ failed on .*\n {2}\| Twas brillig/],
+  ] as const)('with %s words, a failed login is quoted, and counts all the same', async (errorTexts, said) => {
+    const world = await rotated({ switches: { errorTexts } })
+    world.hsms.setPassword(USER, OTHER, EU)
+    expect((await check(world)).findings[0]?.message.toJSON()).toMatch(said)
+    expect((await check(world)).findings[0]?.message.headline).toMatch(/^an earlier login/)
+    expect(failedLogins(world)).toBe(1)
   })
 
   test('a refused password is tried again only with --retry, and a success clears the refusal', async () => {
@@ -159,7 +170,7 @@ describe('readiness', () => {
     ],
     [
       'has an empty secret',
-      'SECRET_UNUSABLE',
+      'PASSWORD_UNKNOWN',
       null,
       (world) => emptySecret(world, world.secretOf()),
     ],

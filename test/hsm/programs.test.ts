@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { afterEach, describe, expect, jest, test } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { systemClock } from '../../src/common/clock.js'
 import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
@@ -27,6 +28,8 @@ import {
 } from './fleet.js'
 
 const newFolder = tempFolders()
+// The pauses before a restart take no time.
+beforeEach(() => void jest.spyOn(systemClock, 'wait').mockResolvedValue())
 afterEach(() => void jest.restoreAllMocks().useRealTimers())
 
 /** No HSM listens there. */
@@ -158,7 +161,7 @@ describe('cloudhsm-cli', () => {
     --version) echo 'CloudHSM CLI, version 5.17.1-1.el9 (10.0.0.1)' ;;
     interactive*) echo "error: unexpected argument '--config' found" ;;
     --config*) cp "$2" "$0.cfg"
-      echo '2026-11-29T02:31:02.150Z ERROR unknown issuer' > session.log.2026-11-29
+      echo '2026-11-29T02:31:02.150+02:00 ERROR unknown issuer' > session.log.2026-11-29
       echo 'Error: "Could not read certificate"'; exit 1 ;;
   esac`
 
@@ -183,7 +186,11 @@ describe('cloudhsm-cli', () => {
           },
         },
       ],
-      logging: { log_type: 'file', log_file: expect.stringContaining('lockstep-session-') },
+      logging: {
+        log_type: 'file',
+        log_file: expect.stringContaining('lockstep-session-'),
+        log_interval: 'daily',
+      },
     })
   })
 
@@ -218,6 +225,7 @@ describe('cloudhsm-cli', () => {
   test.each([
     ['--config is not supported', 1, { code: 'CLIENT_CONFIG_UNUSABLE' }],
     ['permission denied', 1, { kind: 'not-understood' }],
+    ['CA certificate key too weak', 1, { hints: [expect.stringContaining('5.17.2')] }],
     ['received fatal alert: CertificateRequired', 1, { kind: 'turned-away' }],
   ])('a start that fails with "%s" and exit code %d is %j', async (words, exitCode, expected) => {
     const { a } = await startFleet('cloudhsm-cli')
@@ -226,6 +234,23 @@ describe('cloudhsm-cli', () => {
     )
     const client = await clientWith('cloudhsm-cli', path)
     await expect(client.open([a], new AbortController().signal)).rejects.toMatchObject(expected)
+  })
+
+  test.each([
+    [2, 'a session'],
+    [3, 'HSM_UNREACHABLE'],
+  ])('%d failed starts at open ports end with %s', async (failures, expected) => {
+    const { a, utilityPath } = await startFleet('cloudhsm-cli')
+    const path = await script(`[ "$1" = --version ] && exec echo 5.17.1
+      echo >> "$0.starts"
+      [ $(wc -l < "$0.starts") -gt ${failures} ] && exec '${utilityPath}' "$@"
+      echo 'Error: "Failed to initialize hsm1 context"'; exit 1`)
+    const client = await clientWith('cloudhsm-cli', path)
+    const outcome = await client.open([a], new AbortController().signal).then(
+      (session) => session.close().then(() => 'a session'),
+      (error) => error.code,
+    )
+    expect(outcome).toBe(expected)
   })
 
   test('a program that ignores --config is found out, although nothing shows its own', async () => {

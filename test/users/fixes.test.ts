@@ -206,7 +206,7 @@ describe("an admin's password that is outdated on one HSM", () => {
 
 test('a wrong passphrase is asked for again, and after three it is reported once', async () => {
   await start(CMU, {})
-  await lockstep(`init main --user app ${CLUSTERS}`)
+  await lockstep(`init main --user app ${CLUSTERS} --state file:main.state`)
   await lockstep('repair --current-password prompt')
   askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
   expect((await run('check')).exitCode).toBe(0)

@@ -68,6 +68,14 @@ describe('users verify', () => {
     expect(next.slice(1).map(String)).toEqual([`lockstep ${step}`])
   })
 
+  test("a failed login that doesn't mention the password is quoted, and leads to no write", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli', switches: { errorTexts: 'nonsense' } })
+    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    const { errors, next } = await verify(world, FIRST_PASSWORD)
+    expect(errors[0]?.message).toContain('Twas brillig')
+    expect(String(next.at(-1))).toContain('users verify')
+  })
+
   test('a user who has MFA gets no login', async () => {
     const world = newWorld({
       clusters: [{ region: US, hsms: 1, users: [{ ...BATCH, twoFactor: true }] }],

@@ -3,19 +3,19 @@
 
 import { chooseUtility } from '../../client-config/installation.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
-import { LockstepError, Message, orError } from '../../common/errors.js'
-import { formatUser } from '../../common/hsm-user.js'
+import { LockstepError, type Message, orError } from '../../common/errors.js'
 import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
 import { shortenList } from '../../common/text.js'
 import type { AdminPasswords } from '../../family/admin-passwords.js'
 import type { OpenFamily } from '../../family/family.js'
-import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
+import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
 import { targetIdsOf } from '../../hsm/listed-users.js'
 import { formatTarget, type Target } from '../../hsm/target.js'
-import { type CommandScope, setPasswordStep, userFlag } from '../advice/set-password.js'
+import { type CommandScope, setPasswordStep, userFlag } from '../set-password-step.js'
 import { includesLogin } from '../slots.js'
+import type { FailedLogin } from './login.js'
 
 /** What an admin's login needs to know about its command. */
 export interface AdminScope extends CommandScope {
@@ -24,8 +24,7 @@ export interface AdminScope extends CommandScope {
 }
 
 /** A login that `target` has just refused. `targets` are all of that cluster that were to be tried. */
-interface Refusal {
-  readonly target: Target
+interface Refusal extends FailedLogin {
   readonly targets: readonly Target[]
   readonly login: Login
   readonly text: Message
@@ -60,13 +59,16 @@ export function scopeOfRun(
 export async function outdatedAdminError(
   scope: AdminScope,
   session: HsmSession,
-  { target, targets, login, text }: Refusal,
+  { target, words, targets, login, text }: Refusal,
 ): Promise<LockstepError | null> {
-  const [accepting] = answeredWith(scope, login, true).filter(({ id }) => id !== target.id)
+  const accepting = answersTo(scope, login).find(
+    (one) => !one.failure && one.target.id !== target.id,
+  )
   if (accepting === undefined) return null
   const message = text.withDetails(
-    `${formatTarget(accepting)} has accepted the same password, so it's no typo.`,
+    `${formatTarget(accepting.target)} has accepted the same password, so it's no typo.`,
   )
+  if (!speaksOfPassword(words)) return new LockstepError('ADMIN_REFUSED', message)
   // The cluster's remaining HSMs weren't tried, and may refuse too.
   const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
   const [first, ...others] = listed instanceof LockstepError ? [] : listed
@@ -87,16 +89,13 @@ export function requireOtherPassword(
   targets: readonly Target[],
   login: Login,
 ): void {
-  const refusing = answeredWith(scope, login, false).find((target) =>
-    targets.some(({ id }) => id === target.id),
-  )
-  if (refusing === undefined) return
+  const failure = answersTo(scope, login).find(
+    (one) => one.failure && targets.some(({ id }) => id === one.target.id),
+  )?.failure
+  if (!failure) return
   throw new LockstepError(
     'ADMIN_REFUSED',
-    new Message(
-      `${formatTarget(refusing)} has just refused this password of ${formatUser(login.user)}`,
-      "You typed the same password twice, so lockstep didn't try it again.",
-    ),
+    failure.withDetails("You typed the same password twice, so lockstep didn't try it again."),
     [
       "To see whether other HSMs accept it, at one failed login on each that doesn't:",
       scope.commandLine('users verify', userFlag(login.user), ...scope.skip.flags),
@@ -104,9 +103,7 @@ export function requireOtherPassword(
   )
 }
 
-/** Returns the targets that have accepted, or that have refused, this login during the command. */
-function answeredWith({ adminPasswords }: AdminScope, login: Login, isAccepted: boolean): Target[] {
-  return adminPasswords.answers
-    .filter((answer) => answer.isAccepted === isAccepted && includesLogin([answer.login], login))
-    .map(({ target }) => target)
+/** Returns the answers that this login has got during the command. */
+function answersTo({ adminPasswords }: AdminScope, login: Login): AdminPasswords['answers'] {
+  return adminPasswords.answers.filter((answer) => includesLogin([answer.login], login))
 }

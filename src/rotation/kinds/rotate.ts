@@ -1,25 +1,23 @@
 // A rotation, `rotate start`: sets a new password in every Region. If the state lacks the current
 // password, the rotation first stores that, so that it can be rolled back.
 
-import { formatCluster } from '../../clusters/cluster.js'
 import { LockstepError, Message } from '../../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../../common/hsm-user.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.js'
 import { PROMPT } from '../../family/password-source.js'
 import type { FamilySettings } from '../../family/settings.js'
-import { adoptionHints } from '../../regions/advice/choose-password.js'
 import { servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
-import { skipOrFailoverHints, usualClosingHints } from '../advice.js'
+import { skipOrFailoverHints, stepOf, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
   currentSources,
   generationInUse,
-  isAcceptedAnywhere,
   loginsInUse,
+  tryCurrentPassword,
 } from '../current-passwords.js'
 import {
   type Choice,
@@ -64,7 +62,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     leavesAlone: () => false,
     notes: notesOnRollback,
     hintsForUnusableRegion: skipOrFailoverHints,
-    closingHints: usualClosingHints,
+    again: () => null,
   }
 }
 
@@ -96,7 +94,8 @@ function usersToSet(
  * With `alternate`, throws unless all Regions' applications have the same user. The new password is
  * for the other user, which no application may be using.
  */
-function requireOneServedUser({ family, request, regions }: Situation): void {
+function requireOneServedUser(situation: Situation): void {
+  const { family, regions } = situation
   if (!family.settings.alternate) return
   const served = regions.flatMap(({ region }) =>
     servedLogins(family.settings, region).map(({ user }) => ({ user, region: region.name })),
@@ -110,7 +109,7 @@ function requireOneServedUser({ family, request, regions }: Situation): void {
       "the Regions' applications have different users",
       `${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
     ),
-    ['First give all Regions the same user:', family.repairCommand(request.skip)],
+    stepOf(situation),
   )
 }
 
@@ -125,7 +124,7 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       "the current password is refused, so a job's first rotation couldn't be rolled back",
-      adoptionHints(family, family.settings.users[0]),
+      unknownPasswordHints(situation, family.settings.users[0]),
     )
   }
   return []
@@ -144,15 +143,15 @@ async function sourceAccepts(
   const [source] = situation.regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const login of logins) {
-    if (await isAcceptedAnywhere(situation, given, [source], login)) continue
-    const message = `${formatCluster(source)} refused the current password of ${formatUser(login.user)}`
+    const message = await tryCurrentPassword(situation, given, [source], login)
+    if (message === null) continue
     if (includesLogin(given.current, login)) {
       const otherWay = [
         'A rotation also works if you give no current password, but then you may have no rollback.',
       ]
       throw currentRefusedError(situation, given, { login, message, otherWay })
     }
-    const warning = `${message}, so you can't roll back to it.`
+    const warning = message.withDetails("So you can't roll back to the current password.")
     situation.family.operator.report({ type: 'warning', message: warning })
     return false
   }

@@ -114,7 +114,7 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   if (typeof plan.password === 'object')
     rows.unshift([
       'Password',
-      `the one that lockstep stored on ${formatMinute(plan.password.createdAt)}`,
+      `the ${plan.password.name} one, which dates from ${formatMinute(plan.password.createdAt)}`,
     ])
   if (plan.bakeTimeMs > 0 && plan.stages.length > 0)
     rows.push([
@@ -124,7 +124,14 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
   if (plan.pauseBefore !== null) rows.push(['Pause', `before ${plan.pauseBefore}`])
   const publishing = plan.stages.flat().filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
-  if (secrets.length > 0)
+  if (plan.password === 'generated') {
+    const get = plan.hasApplications ? 'password get' : 'password get --admin'
+    const place =
+      secrets.length > 0
+        ? `It will be in the secret ${shortenList(secrets)} in ${namesOf(publishing)}.`
+        : `It will be in the state, where "lockstep ${get}" finds it.`
+    rows.unshift(['Password', `lockstep generates it, and doesn't show it. ${place}`])
+  } else if (secrets.length > 0)
     rows.push(['Secret', `${shortenList(secrets)} gets the password in ${namesOf(publishing)}`])
   return rows
 }
@@ -137,7 +144,7 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const [first, second] = stages
   if (first === undefined && plan.restartsAll)
     return 'only as long as your after-change hook takes to restart the applications'
-  if (first === undefined) return "none, unless an HSM refuses the applications' password"
+  if (first === undefined) return 'none, unless an HSM refuses the current password'
   if (isDowntimeUnknown(plan))
     return 'none in Regions whose applications already work with the password that you give'
   if (hooks['before-change']) {

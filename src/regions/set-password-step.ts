@@ -1,15 +1,15 @@
 // The advice that leads to `users set-password`. The `users` commands give it for any user, and
 // every command that logs in as an admin gives it for an admin whose password is outdated.
-import type { CommandLine, Hint } from '../../common/errors.js'
-import { findUser, type HsmUserRef, normalizeUserType, sameUser } from '../../common/hsm-user.js'
-import type { Skip } from '../../common/skip.js'
-import { shellWord } from '../../common/text.js'
-import type { UtilityName } from '../../common/utility.js'
-import { adminOf, type OpenFamily } from '../../family/family.js'
-import { capabilitiesOf } from '../../hsm/capabilities.js'
-import type { UserListing } from '../../hsm/hsm-client.js'
-import { canLogIn, targetIdsOf } from '../../hsm/listed-users.js'
-import { formatTarget, type Target } from '../../hsm/target.js'
+import type { CommandLine, Hint } from '../common/errors.js'
+import { findUser, type HsmUserRef, normalizeUserType, sameUser } from '../common/hsm-user.js'
+import type { Skip } from '../common/skip.js'
+import { shellWord } from '../common/text.js'
+import type { UtilityName } from '../common/utility.js'
+import { adminOf, type OpenFamily } from '../family/family.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import type { UserListing } from '../hsm/hsm-client.js'
+import { canLogIn, targetIdsOf } from '../hsm/listed-users.js'
+import { formatTarget, type Target } from '../hsm/target.js'
 
 /** The clusters that a command works on, from which it builds the commands that it suggests. */
 export interface CommandScope {
