@@ -360,7 +360,7 @@ Resources:
     Condition: HasJobs
     Properties:
       AlarmName: lockstep-not-working
-      AlarmDescription: "A Region refuses its applications' password. To see what to do, run: lockstep check"
+      AlarmDescription: "A Region refuses its current password. To see what to do, run: lockstep check"
       Metrics:
         - Id: checks
           Expression: >-

@@ -11,14 +11,12 @@ import { activeHsms, type Cluster, formatCluster, type Hsm } from './cluster.js'
 export function requireActive(cluster: Cluster, skip: Skip, hint?: string): void {
   const { state, hsms } = cluster
   const [hsm] = inactiveHsms(cluster, skip)
-  if (hsm?.state === 'DEGRADED') {
-    const meanwhile = hint ? [] : [`Until then, you can leave it out with --skip ${hsm.hsmId}.`]
-    throw inactiveError(cluster, hsm).withHints(...meanwhile)
-  }
   if (hsm !== undefined) {
-    throw inactiveError(cluster, hsm).withHints(
-      hint ?? `Wait until it's ACTIVE, or leave it out with --skip ${hsm.hsmId}.`,
-    )
+    const hints = hsm.state === 'DEGRADED' ? [] : [hint ?? "Wait until it's ACTIVE."]
+    // A cluster's last HSM can't be skipped.
+    if (hint === undefined && activeHsms(cluster, skip).length > 0)
+      hints.push(`Until then, you can leave it out with --skip ${hsm.hsmId}.`)
+    throw inactiveError(cluster, hsm).withHints(...hints)
   }
   const skipsHsm = hsms.some(({ hsmId }) => skip.hsms.includes(hsmId))
   if (state === 'ACTIVE' || (state === 'DEGRADED' && skipsHsm)) return

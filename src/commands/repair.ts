@@ -5,7 +5,7 @@ import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
 export default class Repair extends ChangeCommand {
   static override summary =
-    'Set the latest password on every HSM again, and give it to the applications.'
+    'Set the current password on every HSM again, and give it to the applications.'
   static override description =
     'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. If you have changed the password by hand, give it with --current-password. With --restart, it rehearses your hooks.'
   static override examples = [

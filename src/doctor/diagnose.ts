@@ -26,7 +26,7 @@ import type { Operator } from '../common/operator.js'
 import { Skip } from '../common/skip.js'
 import { counted } from '../common/text.js'
 import { UTILITIES, type UtilityName } from '../common/utility.js'
-import type { OpenFamily } from '../family/family.js'
+import { InitCommand, type OpenFamily } from '../family/family.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { HsmClient, UserListing } from '../hsm/hsm-client.js'
@@ -41,7 +41,7 @@ import { diagnoseSecrets } from './secrets.js'
 /** The result of `doctor`. It concerns this host, and says nothing about the family's passwords. */
 export interface Diagnosis {
   readonly checks: readonly DoctorCheck[]
-  /** Hints on what to do next, once all checks pass. */
+  /** The one next step. */
   readonly next: readonly Hint[]
 }
 
@@ -62,10 +62,12 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
   // session reports a faulty file again.
   const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]
   const alike = groupBy(all, ({ region, message }) => `${region} ${message.headline}`)
-  return {
-    checks: [...alike.values()].map(([first]) => first),
-    next: ['No login was tried. To try the password in each Region:', family.commandLine('check')],
-  }
+  const checks = [...alike.values()].map(([first]) => first)
+  const next = [
+    'No login was tried. To try the password in each Region:',
+    family.commandLine('check'),
+  ]
+  return { checks, next: stepForProblems(checks, family.commandLine('doctor')) ?? next }
 }
 
 /**
@@ -86,11 +88,31 @@ export async function diagnoseHost(aws: Aws, operator: Operator): Promise<Diagno
   throwIfInterrupted(operator.signal)
   return {
     checks,
-    next: [
+    next: stepForProblems(checks, new CommandLine('lockstep doctor')) ?? [
       'To check certificates, routes and secrets too, describe a family first:',
       new CommandLine('lockstep init NAME --user USER'),
     ],
   }
+}
+
+/** Returns a check's last sentence and command if that command is `init`, and otherwise nothing. */
+export function initStepOf({ hints }: DoctorCheck): readonly Hint[] {
+  return hints.at(-1) instanceof InitCommand ? hints.slice(-2) : []
+}
+
+/** Returns null if there is no problem. One `init` cures all missing secrets. */
+function stepForProblems(
+  checks: readonly DoctorCheck[],
+  again: CommandLine,
+): readonly Hint[] | null {
+  const problems = checks.filter(({ code }) => code !== null)
+  if (problems.length === 0) return null
+  return (
+    problems.map(initStepOf).find((step) => step.length > 0) ?? [
+      'When you have fixed that, look again:',
+      again,
+    ]
+  )
 }
 
 async function diagnoseRegion(

@@ -135,7 +135,8 @@ function forLostRegion(facts: Facts, cure: Cure | null): Hint[] | null {
   const isAnyDown = refusing.length > 0 || facts.status.regions.some(({ stopped }) => stopped)
   const isStuck = isAnyDown && cure !== null && awaitedRegions(facts, cure.usual).length > 0
   if (silent.length === 0 && !isStuck) return null
-  const later = cure ? propose(facts, cure.usual) : []
+  // After a pause, a person must also learn how to go on if the Region was away only briefly.
+  const later = cure && (facts.change || silent.length === 0) ? propose(facts, cure.usual) : []
   const lost = [...new Set([...skip.regions, ...silent])]
   if (lost.length < family.settings.regions.length) return [...later, ...failoverStep(family, lost)]
   return [CHECK_NETWORK, ...later]
@@ -236,7 +237,7 @@ function plainRepair(facts: Facts): Cure | null {
   const password = `${status.wanted?.name ?? 'current'} password`
   const advice =
     refusing.length > 0
-      ? `Unless you have changed it on purpose, set the ${password} on every HSM, which also unlocks or creates the user.`
+      ? `Set the ${password} again, unless you have changed it on purpose. That also unlocks or creates the user.`
       : `Give every HSM and every Region's applications the ${password}.`
   return { usual: { advice: afterFix(facts, advice), command: 'repair', sets: sets ?? 'any' } }
 }
@@ -300,7 +301,8 @@ function forAdmins({ family, status, change }: Facts): Hint[] {
 }
 
 function afterFix({ change }: Facts, advice: string): string {
-  return change === 'failed' ? `Fix the cause first. ${advice}` : advice
+  if (change !== 'failed') return advice
+  return `When you have fixed the cause, ${advice.charAt(0).toLowerCase()}${advice.slice(1)}`
 }
 
 function checkStep(family: OpenFamily): Hint[] {

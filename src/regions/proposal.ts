@@ -84,11 +84,12 @@ export function explain(
   return sentences.filter(Boolean).join(' ').replace(/\.$/, ':')
 }
 
-/** A command that has to wait for a Region comes without `--skip`, so that it can't run too early. */
+/** A command that has to wait for a Region doesn't skip it, so that it can't run too early. */
 function commandOf(scene: Scene, proposal: Proposal): CommandLine {
   const { family, skip } = scene
   const { command, flags = [] } = proposal
-  const skipped = awaitedRegions(scene, proposal).length > 0 ? new Skip([], skip.hsms) : skip
+  const awaited = awaitedRegions(scene, proposal)
+  const skipped = new Skip(skip.regions.filter((name) => !awaited.includes(name)), skip.hsms)
   return family.commandLine(command, ...flags, ...skipped.flags)
 }
 
@@ -98,10 +99,10 @@ function commandOf(scene: Scene, proposal: Proposal): CommandLine {
  */
 export function awaitedRegions(scene: Scene, proposal: Effect): RegionName[] {
   const { skip, silent = [], refusing = [] } = scene
-  const stopsWorking = regionsToStop(scene, proposal).some((name) => !refusing.includes(name))
+  const stops = [...regionsToStop(scene, proposal), ...silent.filter((name) => !wasRead(scene, name))]
   // No failover can start a Region whose password lockstep doesn't know, so typing it can't wait.
-  const mustWait = silent.length > 0 || (stopsWorking && proposal.sets !== 'typed')
-  return mustWait ? [...new Set([...skip.regions, ...silent])] : []
+  const mustWait = stops.some((name) => !refusing.includes(name)) && proposal.sets !== 'typed'
+  return [...(mustWait ? skip.regions : []), ...silent]
 }
 
 function describeStop(
@@ -113,7 +114,7 @@ function describeStop(
   const known = regionsToStop(scene, proposal)
   const unread = (proposal.only ?? awaited).filter(
     (name) =>
-      !readableRegions(scene.allRegions).some((region) => region.name === name) &&
+      !wasRead(scene, name) &&
       members.some(({ region, role }) => region === name && role !== 'cold'),
   )
   const names = formatList(regions.filter((name) => [...known, ...unread].includes(name)))
@@ -124,8 +125,8 @@ function describeStop(
       ? `You must stop the applications in ${names} first.`
       : `You may have to stop the applications in ${names} first.`
   return isSure
-    ? `That stops the applications in ${names} for a moment.`
-    : `That may stop the applications in ${names} for a moment.`
+    ? `It stops the applications in ${names} for a moment.`
+    : `It may stop the applications in ${names} for a moment.`
 }
 
 /** Returns those Regions that were read whose applications may be running, and would have to stop. */
@@ -160,6 +161,10 @@ function mayReplaceUnseen(scene: Scene, { sets, only }: Effect): boolean {
 
   const written = only ?? [...regions.map(({ name }) => name), ...awaitedRegions(scene, { sets })]
   return sets !== 'new' && sets !== 'typed' && !written.every(isClean)
+}
+
+function wasRead({ allRegions }: Scene, name: RegionName): boolean {
+  return readableRegions(allRegions).some((region) => region.name === name)
 }
 
 function hasHsms({ clusters }: Region): boolean {

@@ -109,7 +109,7 @@ export function requireNotSetByHand(
       'PASSWORD_UNKNOWN',
       new Message(
         `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
-        `It's in the applications' secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
+        `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
       typeItHints(situation, login.user, WHICH_IS_RIGHT),
     )

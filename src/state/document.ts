@@ -191,7 +191,7 @@ export function parseState(text: Secret | null, now: number): ParsedState {
   const kept = state.generations.map((generation) => generation.id)
   const needed = [state.decisions.at(-1)?.generation, state.serving]
   if (needed.some((generation) => generation && !kept.includes(generation)))
-    return { damage: 'It lacks the wanted or the served password.' }
+    return { damage: 'It names a password that it does not have.' }
   return { state }
 }
 

@@ -47,7 +47,7 @@ export const yesFlag = Flags.boolean({ char: 'y', summary: "Don't ask for confir
 export const dryRunFlag = Flags.boolean({ summary: 'Show the plan, and change nothing' })
 
 export const retryFlag = Flags.boolean({
-  summary: 'Try a stored password once more, although it was refused',
+  summary: 'Try a password once more, although it was refused',
 })
 
 export const outFlag = Flags.string({ summary: 'Write the result to this file', helpValue: 'FILE' })

@@ -9,7 +9,7 @@ const TITLES: Record<Step, string> = {
   prepare: 'Try the passwords before any change',
   'before-change': 'Stop applications (before-change)',
   set: 'Set the password',
-  publish: "Put the password into the applications' secret",
+  publish: 'Put the password into the secret',
   'after-change': 'Start applications (after-change)',
   'login-again': "Log in again, to see that the user isn't locked",
   bake: 'Wait for the bake time, and log in every minute',

@@ -41,20 +41,23 @@ export async function followAdvice(trial: Trial): Promise<void> {
   const { judge, random } = trial
   let screen = random.chance(0.7) ? lastScreen(trial) : null
   for (let steps = 0; judge.verdict === null; steps++) {
-    let step = screen && chooseStep(trial, screen)
-    if (step === null) {
-      const after = { line: { command: 'check', skip: [] }, said: null } as const
-      const check = await attempt(trial, after.line)
-      if (check === null || isRefusalHidden(trial)) return
-      // A ready family has a step only if it has never been rotated.
-      const isReady = !(check instanceof Error) && check.summary === 'ready'
-      step = chooseStep(trial, { next: nextOf(check), after })
-      if (isReady && (step === null || steps >= MAX_STEPS)) return
-      if (step === null) return judge.fail(10, "the family isn't ready, and check has no step")
-    }
-    if (steps >= MAX_STEPS) return judge.fail(10, `${MAX_STEPS} steps don't make the family ready`)
+    const step = (screen && chooseStep(trial, screen)) ?? (await stepOfCheck(trial))
+    if (step === null) return
+    if (steps === MAX_STEPS) return judge.fail(10, `${MAX_STEPS} steps don't make the family ready`)
     screen = { next: nextOf(await takeStep(trial, step)), after: step }
   }
+}
+
+/** Returns null if the family is ready, and has been rotated. */
+async function stepOfCheck(trial: Trial): Promise<Step | null> {
+  const after = { line: { command: 'check', skip: [] }, said: null } as const
+  const check = await attempt(trial, after.line)
+  if (check === null || isRefusalHidden(trial)) return null
+  const step = chooseStep(trial, { next: nextOf(check), after })
+  const isReady = !(check instanceof Error) && check.summary === 'ready'
+  if (step === null && !isReady)
+    trial.judge.fail(10, "the family isn't ready, and check has no step")
+  return step
 }
 
 /** Returns the last command's screen, unless something has happened since that it couldn't know. */

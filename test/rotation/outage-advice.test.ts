@@ -65,7 +65,8 @@ test("the status and a check don't offer to finish a rotation without a Region t
     const commands = commandsIn([...next, ...findings.flatMap((finding) => finding.next)])
     // A rollback would stop nothing, since the remaining Regions still have the previous password.
     const withSkip = commands.filter((command) => /(?<!rollback payments) --skip/.test(command))
-    expect([commands.includes('lockstep rotate resume payments'), withSkip]).toEqual([true, []])
+    const last = skip.regions.length > 0 ? 'lockstep rotate resume payments' : FAILOVER
+    expect([commandsIn(next).at(-1), withSkip]).toEqual([last, []])
   }
 })
 

@@ -116,7 +116,7 @@ export function refusedError(
   return new LockstepError(
     'LOGIN_REFUSED',
     describeFailedLogins(formatTarget(target), user, failure ? [failure] : []),
-    ['Applications that still use an old password may have locked the user.'],
+    ['Applications that still use the previous password may have locked the user.'],
   )
 }
 

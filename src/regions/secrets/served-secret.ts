@@ -149,7 +149,7 @@ export class ServedSecret {
    * Checks that an update would leave the old password in none of the secret's values. An
    * application that read such a value would lock its user. An admin's secret is exempt, because
    * another value there may be the password for other clusters.
-   * @throws {LockstepError} `SECRET_UNUSABLE` if a value would keep the old password
+   * @throws {LockstepError} `SECRET_UNUSABLE` if a value would keep the previous password
    */
   requireNoLeftovers(): void {
     if (this.login === null || this.format !== APPLICATION_FORMAT) return
@@ -158,7 +158,7 @@ export class ServedSecret {
     throw new LockstepError(
       'SECRET_UNUSABLE',
       new Message(
-        `${this.secret.label} would keep the old password in ${shortenList(keys)}`,
+        `${this.secret.label} would keep the previous password in ${shortenList(keys)}`,
         `lockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
       ),
       ['Remove the password there, or make it a value of its own.', OTHER_FORM_HINT],

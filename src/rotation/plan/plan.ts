@@ -250,7 +250,7 @@ function requireIdle(draft: Draft, { state }: Region): void {
     const startOver = 'To start over with yet another password, you would have to add --take-over.'
     throw new LockstepError(
       'UNFINISHED_CHANGE',
-      new Message("an earlier password change isn't finished", startOver),
+      new Message("the last password change isn't finished", startOver),
       stepOf(draft),
     )
   }

@@ -42,7 +42,7 @@ async function publishSecret(
   try {
     const leftovers = await served.put(login)
     if (leftovers.length > 0) {
-      const message = `In ${label}, the old password is still part of ${formatList(leftovers)}.`
+      const message = `In ${label}, the previous password is still part of ${formatList(leftovers)}.`
       family.operator.report({ type: 'warning', message })
     }
     await awaitLogin(family, served, login)

@@ -132,13 +132,13 @@ function remarksOn(cluster: Cluster, verbose: boolean): Text {
 
 /**
  * Warns while a migration to another HSM type can still be rolled back, because that rollback
- * restores the old passwords.
+ * restores the previous passwords.
  * Source: AWS CloudHSM User Guide, `hsm1-to-hsm2-migration`.
  */
 function migrationWarnings(cluster: Cluster): string[] {
   const until = cluster.hsmTypeRollbackExpiration
   if (until === null || Date.parse(until) <= Date.now()) return []
   return [
-    `${formatCluster(cluster)} was migrated to another HSM type. You can roll that back until ${formatMinute(until)}, which restores the old passwords.`,
+    `${formatCluster(cluster)} was migrated to another HSM type. You can roll that back until ${formatMinute(until)}, which restores the previous passwords.`,
   ]
 }

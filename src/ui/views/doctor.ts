@@ -1,8 +1,6 @@
-import type { Hint } from '../../common/errors.js'
 import { counted } from '../../common/text.js'
-import type { Diagnosis } from '../../doctor/diagnose.js'
+import { type Diagnosis, initStepOf } from '../../doctor/diagnose.js'
 import type { DoctorCheck } from '../../doctor/doctor-check.js'
-import { InitCommand } from '../../family/family.js'
 import { Hanging, indented, type Line } from '../lines.js'
 import { joinText, marks, paint } from '../style.js'
 
@@ -20,15 +18,8 @@ export function renderDiagnosis({ checks, next }: Diagnosis): Line[] {
   })
   const problems = checks.filter(({ code }) => code !== null)
   const gaps = checks.every(({ checked }) => checked) ? '' : " Lines with a ? weren't checked."
-  if (problems.length === 0) return [...lines, '', `Found no problem.${gaps}`, ...next]
-
-  const hints = problems.map(initStepOf).find((step) => step.length > 0) ?? []
-  return [...lines, '', `Found ${counted(problems.length, 'problem')}.${gaps}`, ...hints]
-}
-
-/** Returns a check's last sentence and command if that command is `init`, and otherwise nothing. */
-function initStepOf({ hints }: DoctorCheck): readonly Hint[] {
-  return hints.at(-1) instanceof InitCommand ? hints.slice(-2) : []
+  const found = problems.length === 0 ? 'no problem' : counted(problems.length, 'problem')
+  return [...lines, '', `Found ${found}.${gaps}`, ...next]
 }
 
 function renderCheck(check: DoctorCheck): Line[] {

@@ -44,7 +44,7 @@ const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
 }
 
 const TERMS: readonly Fact[] = [
-  ['Works', "A login with the applications' password succeeded on each of the Region's clusters."],
+  ['Works', "A login with the current password succeeded on each of the Region's clusters."],
   [
     'Recovery time',
     "The time from the start of the first failover until lockstep saw the Region work, including the operator's answers. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic. A record without a failover measures the failback.",

@@ -153,7 +153,7 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   }
   const demand = `you must stop the applications in ${namesOf(stages.flat())} first`
   if (!KIND_VIEWS[kind].offersPause || second === undefined || pauseBefore !== null) return demand
-  return `${demand}. To stop them one stage at a time, add --pause-before ${second[0]?.region}, or let a before-change hook stop them.`
+  return `${demand}. To stop them one stage at a time, let a before-change hook stop them, or rotate this family with --pause-before ${second[0]?.region}.`
 }
 
 /**

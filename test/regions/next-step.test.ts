@@ -1,0 +1,139 @@
+// Promise 10: a screen ends with one next step, which does no harm that it hasn't named.
+import { readdirSync, readFileSync } from 'node:fs'
+import { expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { Secret } from '../../src/common/secret.js'
+import { readStatus } from '../../src/regions/read-status.js'
+import { drawLines, type Line, paragraphs } from '../../src/ui/lines.js'
+import { renderCheck } from '../../src/ui/views/check.js'
+import { planHeadline } from '../../src/ui/views/plan-wording.js'
+import { renderPause } from '../../src/ui/views/results.js'
+import { projectPath } from '../helpers/project.js'
+import { commandsIn, textOf } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
+import { AP, EU, US, USER } from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
+
+const BY_HAND = new Secret('changed-by-hand')
+const REPAIR = 'lockstep repair payments'
+const TYPE_IT = `${REPAIR} --current-password prompt`
+const SIX_HSMS = [US, EU, AP].map((region) => ({ region, hsms: 2 }))
+
+test.each([
+  ['the HSMs and the secrets', [US, EU, AP], [TYPE_IT]],
+  ['the HSMs and one secret', [US], [TYPE_IT]],
+  ['only the HSMs', [], [REPAIR, TYPE_IT]],
+])('after a change by hand on %s, the last command of check keeps that password', async (_, secrets, commands) => {
+  const world = await rotated({ utility: 'cmu', clusters: SIX_HSMS })
+  world.hsms.setPassword(USER, BY_HAND)
+  for (const region of secrets) world.overwriteSecret(region, BY_HAND)
+  const screen = await screenOfCheck(world)
+  expect([commandsIn(screen), String(screen.at(-1))]).toEqual([commands, TYPE_IT])
+
+  const currentPasswords = [{ user: null, source: world.sourceOf(BY_HAND) }]
+  await world.change('repair', { currentPasswords })
+  expect(world.hsms.accept(USER, BY_HAND)).toBe(true)
+  expect(commandsIn(await screenOfCheck(world))).toEqual([])
+})
+
+test('for a user who is locked during a pause, check names the resume and its password, and no repair', async () => {
+  const world = await rotated({ hooks: true })
+  await world.change('rotate', { pauseBefore: EU })
+  world.hsms.lock(USER, EU)
+  const screen = await screenOfCheck(world)
+  expect(commandsIn(screen)).toEqual(
+    ['rollback', 'resume'].map((name) => `lockstep rotate ${name} payments`),
+  )
+  expect(String(screen.at(-2))).toMatch(
+    /new password.* stops the applications in eu-west-1 and ap-southeast-2/,
+  )
+})
+
+test('the plan of a repair calls its password what the status calls it', async () => {
+  const world = await rotated()
+  const names: string[] = []
+  async function look(): Promise<void> {
+    const { plan, status } = await world.change('repair', { dryRun: true })
+    names.push(
+      `${status.wanted?.name} ${/the (\w+) password/.exec(plan ? planHeadline(plan) : '')?.[1]}`,
+    )
+  }
+  await look()
+  await world.change('rotate', { skip: skipping(EU) })
+  await look()
+  await world.change('repair')
+  await world.change('rollback', { skip: skipping(EU) })
+  await look()
+  expect(names).toEqual(['current current', 'new new', 'previous previous'])
+})
+
+test('a ready family has a step only if it has never been rotated', async () => {
+  const world = new World()
+  await world.change('repair')
+  expect(commandsIn(await screenOfCheck(world))).toEqual(['lockstep rotate start payments'])
+  await world.change('rotate')
+  expect(commandsIn(await screenOfCheck(world))).toEqual([])
+})
+
+test('an overdue rotation is the step of the status too', async () => {
+  const world = await rotated({ settings: { everyMs: 3_600_000 } })
+  await world.time.pass(2 * 3_600_000)
+  expect(commandsIn((await world.run(readStatus)).next)).toEqual(['lockstep rotate start payments'])
+})
+
+test('a locked user comes before a missing backup, which is the step after that', async () => {
+  const world = await rotated({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
+  world.hsms.allBackups = []
+  world.hsms.lock(USER, EU)
+  expect(commandsIn(await screenOfCheck(world)).at(-1)).toBe(REPAIR)
+  await world.change('repair')
+  expect(textOf((await screenOfCheck(world)).slice(-3))).toContain('restore-backup')
+})
+
+test("--verbose adds each finding's own advice, and still ends with the one step", async () => {
+  const world = new World({ secrets: 'none' })
+  const [plain, verbose] = [await screenOfCheck(world), await screenOfCheck(world, true)]
+  expect([textOf(plain).includes(TYPE_IT), textOf(verbose).includes(TYPE_IT)]).toEqual([
+    false,
+    true,
+  ])
+  expect(verbose.slice(-2)).toEqual(plain.slice(-2))
+})
+
+test.each([
+  'before-change',
+  'setPassword',
+  'after-change',
+])('a pause at %s fits on 24 rows, has no line twice, and has no date', async (name) => {
+  const world = await rotated({
+    hooks: true,
+    clusters: SIX_HSMS,
+    settings: { everyMs: 86_400_000 },
+  })
+  world.calls.at({ name, region: EU }, 'deny', 'always')
+  const result = await world.change('rotate')
+  const lines = result.error ? renderPause(result, result.error) : []
+  const rows = drawLines(paragraphs([lines, result.status.next]), { isTTY: true, columns: 80 })
+  expect(result.outcome).toBe('paused')
+  // The shell's prompt needs the last row.
+  expect(rows.length).toBeLessThan(24)
+  expect([new Set(rows).size, /\d{4}-\d\d-\d\d/.test(rows.join())]).toEqual([rows.length, false])
+})
+
+test("screens and pages call a user's password only new, current or previous", () => {
+  const otherWords =
+    /\b(old|older|newer|latest|earlier|stored|served|wanted|applications') password/
+  const files = ['src', 'docs', 'templates'].flatMap((folder) =>
+    readdirSync(projectPath(folder), { recursive: true, encoding: 'utf8' })
+      .filter((name) => /\.(ts|md)$/.test(name) && !name.startsWith('simulator'))
+      .map((name) => projectPath(folder, name)),
+  )
+  const lines = files.flatMap((file) => readFileSync(file, 'utf8').split('\n'))
+  const texts = lines.filter((line) => !/^\s*(\/\/|\/?\*+ )/.test(line))
+  expect(texts.filter((line) => otherWords.test(line))).toEqual([])
+})
+
+async function screenOfCheck(world: World, verbose = false): Promise<Line[]> {
+  const families = [await world.run(checkFamily)]
+  return renderCheck({ checkedAt: '2026-12-02T03:15:00Z', families }, verbose)
+}
