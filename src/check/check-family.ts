@@ -153,7 +153,7 @@ export async function checkFamily(
   for (const health of checked) checkKeys(health, keys)
   checkState(family, status, shared)
   compareOtherUsers(family, checked, shared)
-  checkCoverage(checked, skip, shared)
+  checkCoverage(family, checked, skip, shared)
 
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
   const next = stepAfterCheck(family, checked, findings, skip)
@@ -288,11 +288,11 @@ function compareOtherUsers(
 }
 
 /** Adds findings for what the check left out: skipped Regions and HSMs, or all logins. */
-function checkCoverage(checked: readonly RegionHealth[], skip: Skip, findings: Findings): void {
+function checkCoverage(family: OpenFamily, checked: readonly RegionHealth[], skip: Skip, findings: Findings): void {
   if (skip.names.length > 0)
     findings.add('note', 'NOT_CHECKED', `you skipped ${formatList(skip.names)}`)
   if (checked.every(({ hsmCount }) => hsmCount === 0))
-    findings.add('unknown', 'NOT_CHECKED', 'no login was tried, because only cold Regions are left')
+    findings.add('unknown', 'NOT_CHECKED', 'no login was tried, because only cold Regions are left', skip.regions.length > 0 ? ['To check the other Regions too:', family.commandLine('check')] : ['Start a cluster.'])
 }
 
 function summarizeRegion(

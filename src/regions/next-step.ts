@@ -93,14 +93,6 @@ export function nextStep(scene: Scene & Seen, status: Facts['status']): readonly
   )
 }
 
-/** Returns the step for Regions that may be lost, of which the family must have others. */
-export function failoverStep(family: OpenFamily, lost: readonly RegionName[]): Hint[] {
-  return [
-    `If you have lost ${formatList(lost)}, fail over:`,
-    family.commandLine('dr failover', ...lost.map((region) => `--lost ${region}`)),
-  ]
-}
-
 /** The step if no Region answers. */
 const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
 
@@ -131,15 +123,17 @@ function offer(facts: Facts, cure: Cure | null): Hint[] | null {
  * down, and its cure would have to wait: a failover starts that Region without stopping any other.
  */
 function forLostRegion(facts: Facts, cure: Cure | null): Hint[] | null {
-  const { family, skip, silent = [], refusing = [] } = facts
-  const isAnyDown = refusing.length > 0 || facts.status.regions.some(({ stopped }) => stopped)
+  const { family, skip, silent = [] } = facts
+  const isAnyDown = regionsDown(facts).length > 0
   const isStuck = isAnyDown && cure !== null && awaitedRegions(facts, cure.usual).length > 0
   if (silent.length === 0 && !isStuck) return null
   // After a pause, a person must also learn how to go on if the Region was away only briefly.
   const later = cure && (facts.change || silent.length === 0) ? propose(facts, cure.usual) : []
   const lost = [...new Set([...skip.regions, ...silent])]
-  if (lost.length < family.settings.regions.length) return [...later, ...failoverStep(family, lost)]
-  return [CHECK_NETWORK, ...later]
+  if (lost.length === family.settings.regions.length) return [CHECK_NETWORK, ...later]
+  const advice = `If you have lost ${formatList(lost)}, fail over.`
+  const flags = lost.map((region) => `--lost ${region}`)
+  return [...later, explainFailover(facts, advice), family.commandLine('dr failover', ...flags)]
 }
 
 function forOtherRun(facts: Facts, cure: Cure | null): Hint[] | null {
@@ -285,11 +279,21 @@ function afterFailover(facts: Facts, failover: EndedFailover): readonly Hint[] {
   const unknown = failover.lacksPassword
     ? { usual: typedPassword(family, family.settings.users[0], WHICH_IS_RIGHT) }
     : null
-  const again = [
-    'After you have started or fixed a Region, and before its applications start:',
-    failover.again(),
-  ]
+  const advice = 'After you have started or fixed a Region, fail over again before its applications start.'
+  const again = [explainFailover(facts, advice), failover.again()]
   return offer(facts, passwordSetByHand(facts) ?? unknown) ?? followedBy(obstacle, again)
+}
+
+/** A failover changes only the Regions that are down, and waits for no other. */
+function explainFailover(facts: Facts, advice: string): string {
+  const scene = { ...facts, skip: Skip.NOTHING, silent: [] }
+  return explain(scene, { advice, sets: 'any', only: regionsDown(facts).filter((name) => !facts.silent?.includes(name)) })
+}
+
+function regionsDown({ status, refusing = [] }: Facts): RegionName[] {
+  return status.regions
+    .filter(({ region, stopped }) => stopped || refusing.includes(region))
+    .map(({ region }) => region)
 }
 
 function forAdmins({ family, status, change }: Facts): Hint[] {

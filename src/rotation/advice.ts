@@ -4,7 +4,7 @@ import type { Hint } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
-import { failoverStep, typedPassword } from '../regions/next-step.js'
+import { type Seen, typedPassword } from '../regions/next-step.js'
 import { propose, type Scene } from '../regions/proposal.js'
 import { statusOf } from '../regions/read-status.js'
 import { isUnfinished } from '../state/history.js'
@@ -26,10 +26,9 @@ export interface UnusableRegion {
  */
 export function skipOrFailoverHints(situation: Situation, unusable: UnusableRegion): Hint[] {
   const { name, mayBeLost, others } = unusable
-  const lost = [...situation.request.skip.regions, name]
   return [
     ...(others === 'keep-running' ? skipRegionHints(situation, name) : []),
-    ...(others !== 'none' && mayBeLost ? failoverStep(situation.family, lost) : []),
+    ...(others !== 'none' && mayBeLost ? stepOf(situation, { silent: [name] }) : []),
   ]
 }
 
@@ -37,10 +36,10 @@ export function skipRegionHints({ family }: Situation, region: RegionName): Hint
   return rerunHints(family.operator, `To go on without ${region}`, `--skip ${region}`)
 }
 
-/** Returns the family's next step, for an error that the states or the secrets have caused. */
-export function stepOf(situation: Situation): readonly Hint[] {
+/** Returns the family's next step, for an error that it covers. */
+export function stepOf(situation: Situation, seen?: Seen): readonly Hint[] {
   const { family, allRegions, skip } = sceneOf(situation)
-  return statusOf(family, allRegions, skip).next
+  return statusOf(family, allRegions, skip, seen).next
 }
 
 /**

@@ -3,10 +3,12 @@ import type { RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { HSM_WRITES } from '../world/calls.js'
+import { STATE } from '../world/layout.js'
+import { RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
 import type { Claims, CommandLine, Run } from './commands.js'
 import { attempt, currentLogins, isRefusalHidden } from './recovery.js'
 import { MAX_READ_LAG_MS } from './refusals.js'
-import type { Trial } from './trial.js'
+import { MAX_LATENCY_MS, type Trial } from './trial.js'
 
 const MAX_STEPS = 5
 
@@ -60,26 +62,32 @@ async function stepOfCheck(trial: Trial): Promise<Step | null> {
   return step
 }
 
-/** Returns the last command's screen, unless something has happened since that it couldn't know. */
+/** Exception "outdated-step": the last command's screen counts only if it could know all that has happened. */
 function lastScreen({ world, judge, runs }: Trial): Screen | null {
   const run = runs.at(-1)
   const end = run?.process.end
   if (run === undefined || !end || 'error' in end) return null
   const since = run.startedAt - MAX_READ_LAG_MS
-  const isOutdated = world.calls.all.some(
-    (call) =>
-      (call.name === 'PutSecretValue' || HSM_WRITES.includes(call.name)) &&
-      (call.pid === run.process.pid
-        ? call.isAnswered === null
-        : isActive(runs[call.pid - 1], since)),
+  const hasOtherWrite = world.calls.all.some(
+    ({ name, pid, sentAt, isAnswered }) =>
+      (name === 'PutSecretValue' || HSM_WRITES.includes(name)) &&
+      pid !== run.process.pid &&
+      sentAt >= since - (isAnswered ? MAX_LATENCY_MS : RESPONSE_TIMEOUT_MS),
   )
-  if (isOutdated || judge.lastMeddledAt >= since) return null
+  if (hasOtherWrite || judge.lastMeddledAt >= since || hasMissedDecision(world, run)) return null
   return { next: nextOf(end.value), after: { line: run.line, said: null } }
+}
 
-  function isActive(other: Run | undefined, since: number): boolean {
-    const calls = world.calls.matching({ pid: other?.process.pid ?? 0 })
-    return calls.some(({ sentAt, isAnswered }) => sentAt >= since || !isAnswered)
+/** Tells whether only Regions that a run couldn't read know of the last decision. */
+function hasMissedDecision(world: World, { process: { pid } }: Run): boolean {
+  function lastOf(regions: readonly string[]): string | undefined {
+    return regions.flatMap((region) => world.state(region)?.decisions.at(-1)?.at ?? []).sort().at(-1)
   }
+  const { regions } = world.settings
+  const read = regions.filter((region) =>
+    world.calls.matching({ pid, region, secret: STATE }).some(({ isAnswered }) => isAnswered),
+  )
+  return lastOf(read) !== lastOf(regions)
 }
 
 function nextOf(result: Claims | Error | null): readonly Hint[] {
@@ -101,11 +109,16 @@ function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
     const line = parse(trial, command, after.line)
     const isFalse =
       said.includes('If you have lost') ||
+      (said.includes('After you have started') && leavesOnlyCold(trial, line)) ||
       (said.includes('If you have changed') && findByHand(trial).length === 0)
     if (line === null || isFalse) return []
     return { line, said: command.startsWith('again') ? after.said : said }
   })
   return (random.chance(0.7) ? steps.at(-1) : steps[0]) ?? null
+}
+
+function leavesOnlyCold({ world }: Trial, line: CommandLine | null): boolean {
+  return world.hsms.all.every(({ region }) => line?.skip.includes(region))
 }
 
 /** Returns null for a command that isn't one of `COMMANDS`, or needs a password that nobody has. */

@@ -17,6 +17,9 @@ import { MAX_READ_LAG_MS } from './refusals.js'
 /** No story makes this many calls, unless a command never ends. */
 const MAX_CALLS = 20_000
 
+/** The longest that a call to AWS or an HSM takes, unless it has a fault. */
+export const MAX_LATENCY_MS = 1500
+
 /** A hook can take long enough for a lease to need renewing. */
 export const MAX_HOOK_MS = 8 * 60_000
 
@@ -39,7 +42,7 @@ export class Trial {
 
     const { calls, cloud } = this.world
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
-    const latencyMs = random.pick([50, 300, 1500])
+    const latencyMs = random.pick([50, 300, MAX_LATENCY_MS])
     cloud.secrets.setReadLag(null, readLagMs)
     const hookMs = random.pick([latencyMs, latencyMs, 20_000, MAX_HOOK_MS])
     calls.latencyMs = (call) => random.upTo(isHook(call) ? hookMs : latencyMs)
