@@ -250,14 +250,14 @@ export function adminRefusedError(
   }
   const scope = family?.adminPasswords.wasGiven(cluster.clusterId) ? `${cluster.clusterId}=` : ''
   const hints: Hint[] = [
-    cluster.state ? `${warning} lockstep won't try the stored password again by itself.` : warning,
+    cluster.state ? `${warning} lockstep won't try that password again by itself.` : warning,
     ...rerunHints(operator, 'To type the password instead', `--admin-password ${scope}prompt`),
   ]
   const retry = operator.rerun?.('--retry')
   // The `users` commands have no --retry, and a typed password that works clears the refusal.
   if (family && retry !== null) {
     hints.push(
-      'After you have corrected the stored password, try it once more:',
+      "After you have corrected the admin's password, try it once more:",
       retry ?? family.commandLine('check', '--admin-login --retry'),
     )
   }
@@ -270,7 +270,6 @@ function noAdminError(
   failures: readonly FailedLogin[],
 ): LockstepError {
   const { operator } = family
-  const flag = `--admin-password ${cluster.clusterId}=`
   return new LockstepError(
     'ADMIN_REFUSED',
     new Message(
@@ -278,14 +277,8 @@ function noAdminError(
       ...quoteFailures(failures),
     ),
     [
-      "If the cluster was started from a backup, get the admin's password of that time:",
-      family.commandLine(
-        'password get',
-        `--admin --at DATE --region ${cluster.region} --to file:old-admin`,
-      ),
-      ...rerunHints(operator, 'To use that file', `${flag}file:old-admin`),
-      ...rerunHints(operator, 'To type a password instead', `${flag}prompt`),
-      'To try the same passwords again, add --retry. About five failed logins lock an admin.',
+      `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
+      ...rerunHints(operator, 'To type a password', `--admin-password ${cluster.clusterId}=prompt`),
     ],
   )
 }
