@@ -288,11 +288,23 @@ function compareOtherUsers(
 }
 
 /** Adds findings for what the check left out: skipped Regions and HSMs, or all logins. */
-function checkCoverage(family: OpenFamily, checked: readonly RegionHealth[], skip: Skip, findings: Findings): void {
+function checkCoverage(
+  family: OpenFamily,
+  checked: readonly RegionHealth[],
+  skip: Skip,
+  findings: Findings,
+): void {
   if (skip.names.length > 0)
     findings.add('note', 'NOT_CHECKED', `you skipped ${formatList(skip.names)}`)
   if (checked.every(({ hsmCount }) => hsmCount === 0))
-    findings.add('unknown', 'NOT_CHECKED', 'no login was tried, because only cold Regions are left', skip.regions.length > 0 ? ['To check the other Regions too:', family.commandLine('check')] : ['Start a cluster.'])
+    findings.add(
+      'unknown',
+      'NOT_CHECKED',
+      'no login was tried, because only cold Regions are left',
+      skip.regions.length > 0
+        ? ['To check the other Regions too:', family.commandLine('check')]
+        : ['Start a cluster.'],
+    )
 }
 
 function summarizeRegion(

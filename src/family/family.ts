@@ -14,7 +14,6 @@ import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
 import { type ShieldedOperator, withShield } from '../common/shield.js'
-import { Skip } from '../common/skip.js'
 import { firstLine, shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { SignatureCollector } from '../hsm/approvals/collector.js'
@@ -314,11 +313,6 @@ export class OpenFamily {
   /** Builds the command that creates the family's missing secrets. */
   initCommand(): InitCommand {
     return new InitCommand(String(this.commandLine('init')))
-  }
-
-  /** Builds the command that sets the stored passwords again. */
-  repairCommand(skip = Skip.NOTHING, ...flags: string[]): CommandLine {
-    return this.commandLine(this.settings.repairedBy, ...flags, ...skip.flags)
   }
 
   get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {

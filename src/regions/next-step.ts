@@ -12,11 +12,19 @@ import { unlessExpired } from '../state/document.js'
 import {
   awaitsDecidedChange,
   type History,
+  newGeneration,
   rollbackToSuggest,
   wantedGeneration,
 } from '../state/history.js'
 import { awaitedRegions, explain, type Proposal, propose, type Scene } from './proposal.js'
-import { historyOf, loginsSetByHand, readableRegions, refusedLogins } from './region.js'
+import {
+  historyOf,
+  loginsSetByHand,
+  readableRegions,
+  refusedLogins,
+  servedLogins,
+} from './region.js'
+import { oneForEachSlot } from './slots.js'
 import type { Status } from './status.js'
 
 /** What a command knows about a family beyond its states, its secrets and its logins. */
@@ -211,12 +219,12 @@ function repair(facts: Facts): Cure | null {
       clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId))),
   )
   if (awaitsHsm) return null
-  if (refusing.length === 0) return { usual }
 
   const { settings } = family
   const [refused] = readableRegions(allRegions).flatMap((one) => refusedLogins(settings, one))
+  if (refused === undefined) return { usual }
   const lead = 'If you have changed the password on purpose, type it.'
-  const typed = typedPassword(family, refused?.user ?? settings.users[0], lead)
+  const typed = typedPassword(family, refused.user, lead)
   // If no Region takes the password any more, a person has probably changed it.
   const isEverywhere = status.regions.every(
     ({ region, clusters }) => refusing.includes(region) || clusters.every(({ hsms }) => !hsms[0]),
@@ -225,15 +233,18 @@ function repair(facts: Facts): Cure | null {
 }
 
 function plainRepair(facts: Facts): Cure | null {
-  const { status, history, refusing = [] } = facts
-  const sets = wantedGeneration(history)
-  if (sets === undefined && status.regions.every(({ serves }) => serves === null)) return null
+  const { family, status, history, allRegions, refusing = [] } = facts
+  const served = readableRegions(allRegions).flatMap((one) => servedLogins(family.settings, one))
+  if (history.decisions.length === 0 && served.length === 0) return null
+  // The first repair takes the password from a secret.
+  const sets =
+    wantedGeneration(history) ?? newGeneration(oneForEachSlot(family.settings, served), 'given', 0)
   const password = `${status.wanted?.name ?? 'current'} password`
   const advice =
     refusing.length > 0
       ? `Set the ${password} again, unless you have changed it on purpose. That also unlocks or creates the user.`
       : `Give every HSM and every Region's applications the ${password}.`
-  return { usual: { advice: afterFix(facts, advice), command: 'repair', sets: sets ?? 'any' } }
+  return { usual: { advice: afterFix(facts, advice), command: 'repair', sets } }
 }
 
 /** Returns what is left to do after a change, if the states show nothing. */
@@ -279,7 +290,8 @@ function afterFailover(facts: Facts, failover: EndedFailover): readonly Hint[] {
   const unknown = failover.lacksPassword
     ? { usual: typedPassword(family, family.settings.users[0], WHICH_IS_RIGHT) }
     : null
-  const advice = 'After you have started or fixed a Region, fail over again before its applications start.'
+  const advice =
+    'After you have started or fixed a Region, fail over again before its applications start.'
   const again = [explainFailover(facts, advice), failover.again()]
   return offer(facts, passwordSetByHand(facts) ?? unknown) ?? followedBy(obstacle, again)
 }
@@ -287,7 +299,11 @@ function afterFailover(facts: Facts, failover: EndedFailover): readonly Hint[] {
 /** A failover changes only the Regions that are down, and waits for no other. */
 function explainFailover(facts: Facts, advice: string): string {
   const scene = { ...facts, skip: Skip.NOTHING, silent: [] }
-  return explain(scene, { advice, sets: 'any', only: regionsDown(facts).filter((name) => !facts.silent?.includes(name)) })
+  return explain(scene, {
+    advice,
+    sets: 'any',
+    only: regionsDown(facts).filter((name) => !facts.silent?.includes(name)),
+  })
 }
 
 function regionsDown({ status, refusing = [] }: Facts): RegionName[] {
@@ -296,10 +312,11 @@ function regionsDown({ status, refusing = [] }: Facts): RegionName[] {
     .map(({ region }) => region)
 }
 
-function forAdmins({ family, status, change }: Facts): Hint[] {
-  if (status.state === 'current') return change && change !== 'ended' ? checkStep(family) : []
+function forAdmins({ family, status, change, refusing = [] }: Facts): Hint[] {
+  if (status.state === 'current' && refusing.length === 0)
+    return change && change !== 'ended' ? checkStep(family) : []
   return [
-    "Until the admins' change has ended, some clusters may refuse admin-password. To finish it:",
+    "Some clusters may refuse admin-password until both admins' passwords have been replaced everywhere:",
     family.commandLine('rotate admin'),
   ]
 }

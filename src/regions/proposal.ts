@@ -89,7 +89,10 @@ function commandOf(scene: Scene, proposal: Proposal): CommandLine {
   const { family, skip } = scene
   const { command, flags = [] } = proposal
   const awaited = awaitedRegions(scene, proposal)
-  const skipped = new Skip(skip.regions.filter((name) => !awaited.includes(name)), skip.hsms)
+  const skipped = new Skip(
+    skip.regions.filter((name) => !awaited.includes(name)),
+    skip.hsms,
+  )
   return family.commandLine(command, ...flags, ...skipped.flags)
 }
 
@@ -99,7 +102,10 @@ function commandOf(scene: Scene, proposal: Proposal): CommandLine {
  */
 export function awaitedRegions(scene: Scene, proposal: Effect): RegionName[] {
   const { skip, silent = [], refusing = [] } = scene
-  const stops = [...regionsToStop(scene, proposal), ...silent.filter((name) => !wasRead(scene, name))]
+  const stops = [
+    ...regionsToStop(scene, proposal),
+    ...silent.filter((name) => !wasRead(scene, name)),
+  ]
   // No failover can start a Region whose password lockstep doesn't know, so typing it can't wait.
   const mustWait = stops.some((name) => !refusing.includes(name)) && proposal.sets !== 'typed'
   return [...(mustWait ? skip.regions : []), ...silent]
@@ -117,9 +123,14 @@ function describeStop(
       !wasRead(scene, name) &&
       members.some(({ region, role }) => region === name && role !== 'cold'),
   )
-  const names = formatList(regions.filter((name) => [...known, ...unread].includes(name)))
+  // If an HSM refuses the password, applications that are logged in elsewhere may block its repair.
+  const unsure = [...unread, ...(scene.refusing ?? [])].filter(
+    (name) =>
+      !known.includes(name) && (proposal.only?.includes(name) ?? true) && !isStopped(scene, name),
+  )
+  const names = formatList(regions.filter((name) => [...known, ...unsure].includes(name)))
   if (names === '') return null
-  const isSure = unread.length === 0 && proposal.sets !== 'any' && proposal.sets !== 'typed'
+  const isSure = unsure.length === 0 && proposal.sets !== 'any' && proposal.sets !== 'typed'
   if (hooks['before-change'] === undefined)
     return isSure
       ? `You must stop the applications in ${names} first.`
@@ -161,6 +172,12 @@ function mayReplaceUnseen(scene: Scene, { sets, only }: Effect): boolean {
 
   const written = only ?? [...regions.map(({ name }) => name), ...awaitedRegions(scene, { sets })]
   return sets !== 'new' && sets !== 'typed' && !written.every(isClean)
+}
+
+function isStopped({ allRegions }: Scene, name: RegionName): boolean {
+  return readableRegions(allRegions).some(
+    (one) => one.name === name && countsAsStopped(one.state.document),
+  )
 }
 
 function wasRead({ allRegions }: Scene, name: RegionName): boolean {

@@ -11,7 +11,7 @@ import {
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
-import { Skip } from '../common/skip.js'
+import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
@@ -119,7 +119,7 @@ export function damageError(
     new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
     [
       "Rebuild it from the other Regions' states. That also finishes an unfinished change, so it may stop applications:",
-      family.repairCommand(Skip.NOTHING, '--take-over'),
+      family.commandLine(family.settings.repairedBy, '--take-over'),
     ],
   )
 }

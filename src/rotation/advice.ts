@@ -68,8 +68,7 @@ export function unknownPasswordHints(situation: Situation, user: HsmUserRef): Hi
   ]
 }
 
-/** Returns what a step has to go by during a change. */
-export function sceneOf({ family, request, regions }: Situation): Scene {
+function sceneOf({ family, request, regions }: Situation): Scene {
   const allRegions = new Map(regions.map(({ region }) => [region.name, region]))
   return { family, allRegions, skip: request.skip }
 }

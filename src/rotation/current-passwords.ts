@@ -146,7 +146,7 @@ export async function tryCurrentPassword(
  * @param refusal.otherWay how to go on without that password
  */
 export function currentRefusedError(
-  { family, request, regions }: Situation,
+  { family, regions }: Situation,
   given: GivenPasswords,
   { login, message, otherWay }: { login: Login; message: Message; otherWay: readonly Hint[] },
 ): LockstepError {
@@ -159,9 +159,8 @@ export function currentRefusedError(
   const again = isTyped
     ? rerunHints(family.operator, 'To type the password again')
     : rerunHints(family.operator, 'To try the same password once more', '--retry')
-  // Two commands are enough of a choice, and pasting one --retry after another would lock the user.
-  const commands = otherWay.filter((hint) => hint instanceof CommandLine)
-  const offersAgain = commands.length < 2 && (isTyped || !request.retry)
+  // Two commands are enough of a choice.
+  const offersAgain = otherWay.filter((hint) => hint instanceof CommandLine).length < 2
   const Refusal = isTyped ? MistypedPassword : LockstepError
   return new Refusal('LOGIN_REFUSED', message, [
     'No password has changed, but about five failed logins lock a user.',

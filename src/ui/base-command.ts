@@ -146,14 +146,16 @@ export abstract class BaseCommand extends Command {
 
   /**
    * Returns this run's command line with `flag` added, for use in a hint. See `Operator.rerun`.
-   * @returns null if the command has no such flag, and undefined if the line may contain a password
+   * @returns null if the flag can't be added, and undefined if the line may contain a password
    */
   protected rerun(flag?: string): CommandLine | null | undefined {
     const added = flag?.split(' ') ?? []
     const [name] = added
     if (name !== undefined && !(name.slice('--'.length) in this.ctor.flags)) return null
     if (this.argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return undefined
-    const words = this.argv.map(shellWord)
+    // Pasting one --retry after another would lock the user, so no hint repeats that flag.
+    if (flag === '--retry' && this.argv.includes(flag)) return null
+    const words = this.argv.filter((word) => word !== '--retry').map(shellWord)
     const isThere = words.some((_, start) => added.every((word, at) => words[start + at] === word))
     return new CommandLine('lockstep', this.commandName, ...words, !isThere && flag)
   }

@@ -2,11 +2,13 @@
 // change such a user, and take their next step from the family.
 import { type Hint, LockstepError, orError } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { SyncDestination } from '../hsm/copy-rules.js'
 import type { Target } from '../hsm/target.js'
+import { statusOf } from '../regions/read-status.js'
 import {
   historyOf,
   type Region,
@@ -23,8 +25,8 @@ import type { OpenClones } from './clones.js'
 /** What a `users` command has seen of one user. */
 export interface Seen {
   readonly user: HsmUserRef
-  /** Whether the user is missing, locked or refused somewhere, or a person wants to change it. */
-  readonly needsFix: boolean
+  /** The Regions in which the user is missing, locked or refused, or a person wants to change it. */
+  readonly regions: readonly RegionName[]
   /** The login that `users verify` has tried, and whether any target has accepted it. */
   readonly tried?: { readonly login: Login; readonly isProved: boolean } | undefined
 }
@@ -48,7 +50,7 @@ export async function requireUnmanaged(
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${holder} has the password of ${formatUser(user)}`,
-      await stepOfFamily(family, skip, { user, needsFix: true }),
+      await stepOfFamily(family, skip, { user, regions: to.map(({ target }) => target.region) }),
     )
   }
 }
@@ -68,33 +70,38 @@ export async function findManager(
 }
 
 /** Returns the next step for a user that this family manages, or none if nothing is to be done. */
-export async function stepOfFamily(family: OpenFamily, skip: Skip, seen: Seen): Promise<Hint[]> {
-  const { user, needsFix, tried } = seen
+export async function stepOfFamily(
+  family: OpenFamily,
+  skip: Skip,
+  seen: Seen,
+): Promise<readonly Hint[]> {
+  const { user, tried } = seen
   const allRegions = await orError(readRegions(family, skip))
-  const regions = allRegions instanceof LockstepError ? [] : readableRegions(allRegions)
+  if (allRegions instanceof LockstepError) return allRegions.hints
+  const regions = readableRegions(allRegions)
   if (tried?.isProved && isNewToFamily(family, regions, tried.login)) {
-    const name = family.settings.users.length > 1 ? `${user.name}=` : ''
+    const { next } = statusOf(family, allRegions, skip, { unknownPasswordOf: user })
+    return ["lockstep doesn't have this password.", ...next]
+  }
+  if (seen.regions.length === 0) return []
+  if (isStandby(family, regions, user) && !tried) {
+    const { next } = statusOf(family, allRegions, skip, { isDue: true })
     return [
-      "lockstep doesn't have this password. If your applications use it, make it the current one, which replaces the password on every HSM and in the secrets:",
-      family.repairCommand(skip, `--current-password ${name}prompt`),
+      `Applications don't use ${user.name} now, so only a rotation unlocks or creates it.`,
+      ...next,
     ]
   }
-  if (!needsFix) return []
-  if (tried && !tried.isProved) {
-    return [
-      `Your password may be mistyped or outdated. To try the one that lockstep has for ${user.name}:`,
-      family.commandLine('check', ...skip.flags),
-    ]
-  }
-  if (isStandby(family, regions, user)) {
-    return [
-      `Applications don't use ${user.name} now, so only a rotation unlocks or creates it, which gives it a new password and switches them to it:`,
-      family.commandLine('rotate start', ...skip.flags),
-    ]
-  }
+
+  // A Region may rightly refuse any other password than the one that its applications have.
+  const refusing = regions
+    .filter(({ name }) => seen.regions.includes(name))
+    .filter((region) => !tried || includesLogin(servedLogins(family.settings, region), tried.login))
+    .map(({ name }) => name)
+  if (refusing.length > 0 && tried?.isProved !== false)
+    return statusOf(family, allRegions, skip, { refusing }).next
   return [
-    `To set the current password of ${user.name} on every HSM, which replaces any other, and unlocks or creates the user:`,
-    family.repairCommand(skip),
+    `Your password may be mistyped or outdated. To try the current password in each Region:`,
+    family.commandLine('check', ...skip.flags),
   ]
 }
 

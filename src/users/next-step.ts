@@ -28,10 +28,10 @@ export function verifyStep(clones: OpenClones, user: HsmUserRef, purpose: string
  */
 export async function stepForUser(clones: OpenClones, difference: Difference): Promise<Hint[]> {
   const { user, tried, right, wrong } = difference
-  const needsFix = wrong.length > 0
-  const targets = (needsFix ? wrong : right).map(({ target }) => target)
+  const targets = (wrong.length > 0 ? wrong : right).map(({ target }) => target)
   const family = await findManager(clones, user, targets)
-  if (family) return stepOfFamily(family, clones.skip, { user, needsFix, tried })
+  const regions = wrong.map(({ target }) => target.region)
+  if (family) return [...(await stepOfFamily(family, clones.skip, { user, regions, tried }))]
 
   const [first, ...others] = wrong
   if (first === undefined) return []

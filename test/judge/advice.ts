@@ -81,7 +81,10 @@ function lastScreen({ world, judge, runs }: Trial): Screen | null {
 /** Tells whether only Regions that a run couldn't read know of the last decision. */
 function hasMissedDecision(world: World, { process: { pid } }: Run): boolean {
   function lastOf(regions: readonly string[]): string | undefined {
-    return regions.flatMap((region) => world.state(region)?.decisions.at(-1)?.at ?? []).sort().at(-1)
+    return regions
+      .flatMap((region) => world.state(region)?.decisions.at(-1)?.at ?? [])
+      .sort()
+      .at(-1)
   }
   const { regions } = world.settings
   const read = regions.filter((region) =>
@@ -137,7 +140,7 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
     ...base,
     skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
     to: base.to ?? (valuesOf('to') as RegionName[]),
-    retry: base.retry || text.includes('--retry'),
+    retry: text.includes('--retry'),
     takeOver: base.takeOver || text.includes('--take-over'),
     restart: base.restart || text.includes('--restart'),
     adminLogin: base.adminLogin || text.includes('--admin-login'),

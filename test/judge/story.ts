@@ -70,7 +70,7 @@ export async function playStory(seed: number): Promise<Story> {
 }
 
 /** Plays random commands and mishaps, and then recovers from them. A seed always gives the same story. */
-export async function playWithEnding(seed: number, ending: keyof typeof ENDINGS): Promise<Story> {
+async function playWithEnding(seed: number, ending: keyof typeof ENDINGS): Promise<Story> {
   const trial = new Trial(seed)
   const { world, random, judge, log } = trial
   const hasJobs = world.settings.everyMs !== undefined

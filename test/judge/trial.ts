@@ -65,9 +65,11 @@ export class Trial {
     const plans: PlanSummary[] = []
     const process = world.start(
       async (family) => {
-        // A job can't be given the flags with which a person decides.
+        // A job takes none of the flags with which a person decides, and no run gets a second --retry.
         family.operator.rerun = (flag) =>
-          line.command === 'job' ? null : new Command('again', flag)
+          line.command === 'job' || (line.retry && flag === '--retry')
+            ? null
+            : new Command('again', flag)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.say(`run ${process.pid} ends: ${formatResult(result)}`)

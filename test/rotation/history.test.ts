@@ -43,7 +43,7 @@ test('the history says whether a password was generated or given', async () => {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
     pauseBefore: EU,
   })
-  expect((await historyOf(world)).at(-1)).toBe('chose an earlier password, unfinished')
+  expect((await historyOf(world)).at(-1)).toBe('chose a previous password, unfinished')
 })
 
 test.each([

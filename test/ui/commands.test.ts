@@ -398,6 +398,18 @@ describe('a typo', () => {
       '\n  lockstep repair payments -y --retry',
     )
   })
+
+  test.each([
+    'repair payments -y',
+    'check payments --admin-login',
+  ])("in the admin's secret gets no second --retry from %s, which would end by locking the admin", async (line) => {
+    const file = join(fleet.dir, 'wrong-admin.yaml')
+    await writeFile(file, SETTINGS.replace(/admin-password: .*/, 'admin-password: env:WRONG'))
+    process.env['WRONG'] = 'TEST-mistyped'
+    const { stdout, stderr } = await run(`${line} --retry --file ${file}`)
+    expect(stdout + stderr).toMatch(/password of CO:admin/)
+    expect(stdout + stderr).not.toMatch(/lockstep .*--retry/)
+  })
 })
 
 describe('a misplaced password', () => {

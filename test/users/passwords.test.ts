@@ -7,7 +7,7 @@ import { openClones } from '../../src/users/clones.js'
 import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
 import { verifyUser } from '../../src/users/verify-user.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen } from '../helpers/screens.js'
+import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import {
   ADMIN,
@@ -65,7 +65,7 @@ describe('users verify', () => {
     await world.change('repair')
     world.hsms.setPassword(USER, OTHER, place)
     const { next } = await verify(world, typed, OWN_USER)
-    expect(next.slice(1).map(String)).toEqual([`lockstep ${step}`])
+    expect(commandsIn(next)).toEqual([`lockstep ${step}`])
   })
 
   test("a failed login that doesn't mention the password is quoted, and leads to no write", async () => {

@@ -122,6 +122,11 @@ function failoverWording(plan: PlanSummary, parts: Parts): Wording {
 function failbackWording(plan: PlanSummary, { users, where }: Parts): Wording {
   if (plan.stages.length === 0)
     return setting(plan, 'Fail back, and change no password unless a login fails')
+  if (plan.stages.flat().every(({ clusters }) => clusters.length === 0)) {
+    const cold = formatList(plan.stages.flat().map(({ region }) => region))
+    const headline = `Fail back, and give the ${passwordOf(plan)} to the cold standby in ${cold}`
+    return { headline, question: 'Fail back?' }
+  }
   return setting(plan, `Fail back, and set the ${passwordOf(plan)} of ${users} in ${where}`)
 }
 
