@@ -20,22 +20,22 @@ import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
-import { followedBy } from '../regions/next-step.js'
+import { followedBy } from '../regions/next-step/choose.js'
 import { statusOf } from '../regions/read-status.js'
-import type { Status } from '../regions/status.js'
+import { describeFamily, type Status } from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
 import {
   type Finding,
   Findings,
-  findHindrances,
+  findUncured,
   type Readiness,
   readinessOf,
   withStep,
   worstFirst,
 } from './findings.js'
 import { checkKeys } from './keys.js'
-import { type RegionCheckOptions, type RegionHealth, regionsOf, seenIn } from './region-health.js'
+import { factsOf, type RegionCheckOptions, type RegionHealth, regionsOf } from './region-health.js'
 import { checkSecrets } from './secrets.js'
 
 /** The result of checking a family. It contains no password. Times are UTC, ISO 8601. */
@@ -140,7 +140,7 @@ export async function checkFamily(
   throwIfInterrupted(operator.signal)
 
   const regions = regionsOf(checked)
-  const status = statusOf(family, regions, skip)
+  const status = describeFamily(family, regions)
   const keys = checked.flatMap((health) => health.keys)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
   const [restorePoints, simulated] = await Promise.all([
@@ -185,15 +185,15 @@ function stepAfterCheck(
   findings: readonly Finding[],
   skip: Skip,
 ): readonly Hint[] {
-  const { obstacle, shortcoming } = findHindrances(findings)
+  const { obstacle, first } = findUncured(findings)
   const again = [
     'When you have fixed that, check again:',
     family.operator.rerun?.() ?? family.commandLine('check', ...skip.flags),
   ]
   return statusOf(family, regionsOf(checked), skip, {
-    ...seenIn(checked),
-    obstacle: obstacle && followedBy(obstacle.next, again),
-    shortcoming: shortcoming && followedBy(shortcoming.next, again),
+    ...factsOf(checked),
+    obstacleAdvice: obstacle && followedBy(obstacle.next, again),
+    notReadyAdvice: first && followedBy(first.next, again),
   }).next
 }
 
@@ -238,7 +238,7 @@ async function searchClones(
   }
 }
 
-function checkState(family: OpenFamily, status: Status, findings: Findings): void {
+function checkState(family: OpenFamily, status: Omit<Status, 'next'>, findings: Findings): void {
   const { state, dueAt, isOverdue, regions } = status
   const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
   if (state === 'empty')
@@ -247,6 +247,12 @@ function checkState(family: OpenFamily, status: Status, findings: Findings): voi
       'PASSWORD_UNKNOWN',
       "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
       ['To store the password without changing it:', family.commandLine('repair', ...flags)],
+    )
+  if (regions.length === 1)
+    findings.add(
+      'note',
+      'ONE_REGION',
+      `${status.family} has only one Region, so there is none to fail over to`,
     )
   if (family.settings.state.kind === 'file')
     findings.add(

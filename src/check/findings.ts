@@ -22,6 +22,7 @@ export const FINDING_CODES = {
   NO_BACKUP: 'A cold Region has no backup to start from.',
   OLD_BACKUP: "A cold Region's newest backup is over 90 days old.",
   ONE_HSM: "A cluster has one HSM, on which AWS's clients use no key by default.",
+  ONE_REGION: 'The family has no Region to fail over to.',
   USERS_DIFFER: "A user that isn't the family's is missing or locked on some HSMs.",
   NOT_CHECKED: "Something was skipped, or couldn't be searched or compared.",
 } as const
@@ -39,7 +40,7 @@ export interface Finding {
   /** Null if the finding concerns the whole family. */
   readonly region: RegionName | null
   readonly message: Message
-  /** The advice for this finding alone. A note may have none. */
+  /** The finding's own advice, or else the family's next step. A note may have none. */
   readonly next: readonly Hint[]
 }
 
@@ -122,16 +123,16 @@ export function worstFirst(findings: readonly Finding[]): Finding[] {
 }
 
 /**
- * Returns the first finding that would make a change fail, and the first that only keeps the family
- * from being ready. Notes are neither, and nor is what a change would cure.
+ * Of the findings that no change cures, returns the `first`, and the first `obstacle`, which would also
+ * make a change fail. Notes don't count.
  */
-export function findHindrances(findings: readonly Finding[]): {
+export function findUncured(findings: readonly Finding[]): {
+  first: Finding | undefined
   obstacle: Finding | undefined
-  shortcoming: Finding | undefined
 } {
   const open = findings.filter((finding) => finding.severity !== 'note' && !isCurable(finding))
   const obstacle = open.find(({ code }) => code in ERROR_CODES && code !== 'KEYS_MISSING')
-  return { obstacle, shortcoming: open[0] }
+  return { first: open[0], obstacle }
 }
 
 /** Gives the family's next step to the findings that have no advice of their own, except notes. */

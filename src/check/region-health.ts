@@ -5,7 +5,8 @@ import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import type { TokenKey, UserListing } from '../hsm/hsm-client.js'
-import type { Seen } from '../regions/next-step.js'
+import { mayBeLocked } from '../hsm/listed-users.js'
+import type { RunFacts } from '../regions/next-step/inputs.js'
 import type { Region } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
@@ -65,13 +66,16 @@ export interface KeyListing {
 }
 
 /** Returns what the logins in these Regions have shown, for choosing the next step. */
-export function seenIn(checked: readonly RegionHealth[]): Seen {
+export function factsOf(checked: readonly RegionHealth[]): RunFacts {
   function where(test: (health: RegionHealth) => boolean | null): RegionName[] {
     return checked.filter(test).map(({ name }) => name)
   }
   return {
     working: where(({ accepted }) => accepted),
     refusing: where(({ findings }) => findings.has('LOGIN_REFUSED')),
+    locked: where(({ family, listings }) =>
+      family.settings.users.some((user) => listings.some((one) => mayBeLocked(one, user))),
+    ),
     silent: where(({ isSilent }) => isSilent),
   }
 }

@@ -24,7 +24,7 @@ export async function checkSecrets(
     const { secret, description, isInconsistent } = served
     if (isInconsistent) {
       findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, [
-        'To bring its PIN and its other keys up to date, which restarts the applications there:',
+        'A repair brings its PIN and its other keys up to date. It restarts the applications there, and replaces any password that was set by hand:',
         health.commandLine('repair'),
       ])
     }
@@ -53,7 +53,7 @@ function checkWantedPassword(health: RegionHealth, regions: readonly Region[]): 
       'SECRET_CHANGED',
       new Message(
         `the secret in ${name} has a password that lockstep didn't set`,
-        'If a tool such as CloudFormation has overwritten it, see "A secret was overwritten" in docs/when-it-stops.md.',
+        'If a tool such as CloudFormation has overwritten it, "A secret was overwritten" in docs/when-it-stops.md shows how to put the current password back.',
       ),
     )
   } else if (state === 'pending') {

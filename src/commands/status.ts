@@ -4,7 +4,7 @@ import { BaseCommand } from '../ui/base-command.js'
 import { exitCodeOf, renderError } from '../ui/errors.js'
 import { familiesArg, fileFlag, formatFlag, outFlag, skipFlag, verboseFlag } from '../ui/flags.js'
 import { paragraphs } from '../ui/lines.js'
-import { renderStatus } from '../ui/views/status.js'
+import { byUrgency, renderStatus } from '../ui/views/status.js'
 import { renderStatusPage } from '../ui/views/status-page.js'
 import { lastStep } from '../ui/views/step.js'
 
@@ -33,7 +33,10 @@ export default class ShowStatus extends BaseCommand {
     this.operator.note(...errors.flatMap((error) => [...renderError(error), '']))
     await this.writeReport(report, {
       table: () =>
-        paragraphs([...families.map((one) => renderStatus(one, flags)), lastStep(families)]),
+        paragraphs([
+          ...families.map((one) => renderStatus(one, flags)),
+          lastStep(byUrgency(families)),
+        ]),
       html: () => renderStatusPage(report),
     })
     const regions = families.flatMap((status) => status.regions)

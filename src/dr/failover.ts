@@ -2,8 +2,8 @@
 
 import { checkBackups, type RestorePoint } from '../check/backups.js'
 import { checkRegion } from '../check/check-region.js'
-import { type Finding, findHindrances, withStep, worstFirst } from '../check/findings.js'
-import { type RegionHealth, regionsOf, seenIn } from '../check/region-health.js'
+import { type Finding, findUncured, withStep, worstFirst } from '../check/findings.js'
+import { factsOf, type RegionHealth, regionsOf } from '../check/region-health.js'
 import { isoTime } from '../common/clock.js'
 import {
   type CommandLine,
@@ -20,7 +20,7 @@ import { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import type { Seen } from '../regions/next-step.js'
+import type { RunFacts } from '../regions/next-step/inputs.js'
 import { statusOf } from '../regions/read-status.js'
 import { type ChangeRequest, type ChangeResult, hasEnded } from '../rotation/change.js'
 import { failoverKind } from '../rotation/kinds/failover.js'
@@ -147,26 +147,24 @@ async function checkRemainingRegion(
   const listed = await orError(family.listClusters(name))
   const keys = family.settings.alternate
   const health = await checkRegion(family, name, { listed, skip, keys, isFailover: true })
-  if (health.works && family.settings.secret === undefined) noteOwnCopy(health)
+  if (health.works) notePassword(health)
   return { ...health, workedAt: health.works ? isoTime(family.clock.now()) : null }
 }
 
 /**
- * Adds a note that the login used lockstep's own copy of the password. Without a secret, lockstep
- * can't see which password the applications have. If an unfinished change hasn't reached the
- * Region, the note says instead that its applications need the previous password.
+ * Adds a note if an unfinished change hasn't reached a Region that works. Without a secret, it
+ * otherwise says that lockstep can't see which password the applications have.
  */
-function noteOwnCopy({ family, name, region, findings }: RegionHealth): void {
+function notePassword({ family, name, region, findings }: RegionHealth): void {
+  const hasSecret = family.settings.secret !== undefined
   if (region && isPending(region.state.document)) {
     const message = new Message(
       `${name} still has the password from before the unfinished change`,
-      `Applications there need that password, or they lock their user.`,
+      !hasSecret && 'Applications there need that password, or they lock their user.',
     )
-    findings.add('note', 'BEHIND', message, [
-      'To write it to a file:',
-      family.commandLine('password get', `--region ${name} --to file:app-password`),
-    ])
-  } else {
+    const get = family.commandLine('password get', `--region ${name} --to file:app-password`)
+    findings.add('note', 'BEHIND', message, hasSecret ? [] : ['To write it to a file:', get])
+  } else if (!hasSecret) {
     const message =
       "lockstep tried its own copy of the password, and can't see your applications' copy"
     findings.add('note', 'NOT_CHECKED', message)
@@ -217,26 +215,19 @@ async function conclude(
     findings: worstFirst(regions.flatMap(({ findings }) => findings)),
     change: repair instanceof LockstepError ? null : repair,
   }
-  const seen = seenInFailover(family, skip, request, checked, failover)
-  const { next } = statusOf(family, regionsOf(checked), skip, seen)
-  const warning =
-    'Turn scheduled rotations off until you have failed back, or one may stop your Regions.'
-  const isScheduled = family.settings.everyMs !== undefined && failover.lost.length > 0
-  return {
-    ...failover,
-    findings: withStep(failover.findings, next),
-    next: isScheduled ? [warning, ...next] : next,
-  }
+  const facts = factsOfFailover(family, skip, request, checked, failover)
+  const { next } = statusOf(family, regionsOf(checked), skip, facts)
+  return { ...failover, findings: withStep(failover.findings, next), next }
 }
 
 /** Collects what the choice of the next step goes by. */
-function seenInFailover(
+function factsOfFailover(
   family: OpenFamily,
   skip: Skip,
   request: FailoverRequest,
   checked: readonly RegionHealth[],
   { outcome, error, lost, findings, change }: Omit<Failover, 'next'>,
-): Seen {
+): RunFacts {
   const { commandLine = family.commandLine.bind(family) } = request
   const others = new Skip(
     skip.regions.filter((region) => !lost.includes(region)),
@@ -244,14 +235,14 @@ function seenInFailover(
   )
   const broken = checked.filter(needsRepair)
   const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
-  const advice = [...(error?.hints ?? findHindrances(findings).shortcoming?.next ?? [])]
+  const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]
   if (error !== null && broken.length > 1)
     advice.unshift(
       'If one Region is in the way, add --skip with its name to repair the others first.',
     )
   return {
-    ...seenIn(checked),
-    obstacle: advice,
+    ...factsOf(checked),
+    obstacleAdvice: advice,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:

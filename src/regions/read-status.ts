@@ -2,9 +2,10 @@ import { hasCode, LockstepError, throwIfInterrupted, withoutErrors } from '../co
 import { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { nextStep, type Seen } from './next-step.js'
+import { nextStep } from './next-step/choose.js'
+import { type RunFacts, stepInputs } from './next-step/inputs.js'
 import { type RegionsByName, readRegions } from './region.js'
-import { describeFamily, type Status } from './status.js'
+import type { Status } from './status.js'
 
 /** The result of the `status` command. `readAt` is UTC, ISO 8601. */
 export interface StatusReport {
@@ -44,16 +45,16 @@ export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promi
 
 /**
  * Computes a family's status and its next step from Regions that were already read.
- * @param seen what else the command has found out
+ * @param facts what else the command has found out
  */
 export function statusOf(
   family: OpenFamily,
   allRegions: RegionsByName,
   skip: Skip,
-  seen: Seen = {},
+  facts: RunFacts = {},
 ): Status {
-  const status = describeFamily(family, allRegions)
-  return { ...status, next: nextStep({ family, allRegions, skip, ...seen }, status) }
+  const inputs = stepInputs(family, allRegions, skip, facts)
+  return { ...inputs.status, next: nextStep(inputs) }
 }
 
 async function isSimulated(family: OpenFamily, { regions }: Status): Promise<boolean> {

@@ -147,7 +147,8 @@ export interface ClusterStatus {
   readonly refused: readonly string[]
 }
 
-const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
+/** The states in which a family needs attention. */
+export const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
 
 /** How long a password may be due before it's overdue, so that a daily job has time to rotate it. */
 const GRACE_MS = 25 * 60 * 60 * 1000

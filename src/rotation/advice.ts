@@ -4,10 +4,15 @@ import type { Hint } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
-import { type Seen, typedPassword } from '../regions/next-step.js'
-import { propose, type Scene } from '../regions/proposal.js'
-import { statusOf } from '../regions/read-status.js'
-import { isUnfinished } from '../state/history.js'
+import { nextStep } from '../regions/next-step/choose.js'
+import { type RunFacts, type StepInputs, stepInputs } from '../regions/next-step/inputs.js'
+import {
+  keepPasswordSetByHand,
+  newPassword,
+  setAsNew,
+  typedPassword,
+} from '../regions/next-step/suggestions.js'
+import { wordStep } from '../regions/next-step/wording.js'
 import type { Situation } from './situation.js'
 
 /** A Region that doesn't answer, or whose cluster can't be changed. */
@@ -28,7 +33,7 @@ export function skipOrFailoverHints(situation: Situation, unusable: UnusableRegi
   const { name, mayBeLost, others } = unusable
   return [
     ...(others === 'keep-running' ? skipRegionHints(situation, name) : []),
-    ...(others !== 'none' && mayBeLost ? stepOf(situation, { silent: [name] }) : []),
+    ...(others !== 'none' && mayBeLost ? familyStep(situation, { silent: [name] }) : []),
   ]
 }
 
@@ -37,9 +42,15 @@ export function skipRegionHints({ family }: Situation, region: RegionName): Hint
 }
 
 /** Returns the family's next step, for an error that it covers. */
-export function stepOf(situation: Situation, seen?: Seen): readonly Hint[] {
-  const { family, allRegions, skip } = sceneOf(situation)
-  return statusOf(family, allRegions, skip, seen).next
+export function familyStep(situation: Situation, facts?: RunFacts): readonly Hint[] {
+  return nextStep(inputsOf(situation, facts))
+}
+
+/** Returns the step for a secret with a password that lockstep didn't set. */
+export function byHandHints(situation: Situation): Hint[] {
+  const inputs = inputsOf(situation)
+  const suggestion = keepPasswordSetByHand(inputs)
+  return suggestion ? wordStep(inputs, suggestion) : []
 }
 
 /**
@@ -47,28 +58,30 @@ export function stepOf(situation: Situation, seen?: Seen): readonly Hint[] {
  * @param lead the sentence that says when that is right
  */
 export function typeItHints(situation: Situation, user: HsmUserRef, lead: string): Hint[] {
-  return propose(sceneOf(situation), typedPassword(situation.family, user, lead))
+  const inputs = inputsOf(situation)
+  return wordStep(inputs, { usual: typedPassword(inputs, user, lead) })
 }
 
 /**
- * Returns the step that rotates, which needs no password of the user.
- * @param advice the sentences that say when that is right, and that it replaces the password
+ * Returns the step for a person's password that no HSM accepts.
+ * @param lead the sentence that says when that is right
  */
-export function rotateHints(situation: Situation, advice: string, ...flags: string[]): Hint[] {
-  const isUnderWay = situation.regions.some(({ region }) => isUnfinished(region.state.document))
-  const all = isUnderWay ? [...flags, '--take-over'] : flags
-  return propose(sceneOf(situation), { advice, command: 'rotate start', flags: all, sets: 'new' })
+export function setAsNewHints(situation: Situation, user: HsmUserRef, lead: string): Hint[] {
+  const inputs = inputsOf(situation)
+  const generated = newPassword(inputs, 'If no password works, replace it with a new one.')
+  return wordStep(inputs, { usual: setAsNew(inputs, user, lead) ?? generated })
 }
 
 /** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
 export function unknownPasswordHints(situation: Situation, user: HsmUserRef): Hint[] {
-  return [
-    ...rotateHints(situation, "If you don't know the password, replace it with a new one."),
-    ...typeItHints(situation, user, 'If you know the password, type it.'),
-  ]
+  const inputs = inputsOf(situation)
+  return wordStep(inputs, {
+    usual: typedPassword(inputs, user, 'If you know the password, keep it.'),
+    other: newPassword(inputs, "If you don't know the password, replace it with a new one."),
+  })
 }
 
-function sceneOf({ family, request, regions }: Situation): Scene {
+function inputsOf({ family, request, regions }: Situation, facts?: RunFacts): StepInputs {
   const allRegions = new Map(regions.map(({ region }) => [region.name, region]))
-  return { family, allRegions, skip: request.skip }
+  return stepInputs(family, allRegions, request.skip, facts)
 }

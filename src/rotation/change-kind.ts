@@ -2,7 +2,7 @@
 // kinds/. The plan and `converge` ask the kind, and never which kind it is.
 
 import type { Hint } from '../common/errors.js'
-import type { Again } from '../regions/next-step.js'
+import type { RerunCommand } from '../regions/next-step/inputs.js'
 import type { UnusableRegion } from './advice.js'
 import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
@@ -61,5 +61,5 @@ export interface ChangeKind {
   hintsForUnusableRegion(situation: Situation, unusable: UnusableRegion): Hint[]
 
   /** Returns the command that finishes a paused run, or null if the state tells which that is. */
-  again(situation: Situation): Again | null
+  rerun(situation: Situation): RerunCommand | null
 }

@@ -16,7 +16,6 @@ import {
 } from '../family/given-passwords.js'
 import { describeTotalLock } from '../hsm/listed-users.js'
 import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
-import { WHICH_IS_RIGHT } from '../regions/next-step.js'
 import { loginsSetByHand, servedLogins } from '../regions/region.js'
 import { includesLogin, loginFor, loginsOf, oneForEachSlot, slotsOf } from '../regions/slots.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
@@ -24,7 +23,7 @@ import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
 import { generationById, hasLogin, wantedGeneration } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
-import { typeItHints } from './advice.js'
+import { byHandHints } from './advice.js'
 import {
   type GivenPasswords,
   type LoginSituation,
@@ -111,7 +110,7 @@ export function requireNotSetByHand(
         `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      typeItHints(situation, login.user, WHICH_IS_RIGHT),
+      byHandHints(situation),
     )
   }
 }
@@ -159,13 +158,13 @@ export function currentRefusedError(
   const again = isTyped
     ? rerunHints(family.operator, 'To type the password again')
     : rerunHints(family.operator, 'To try the same password once more', '--retry')
-  // Two commands are enough of a choice.
-  const offersAgain = otherWay.filter((hint) => hint instanceof CommandLine).length < 2
+  // A person has had a second try by then, and a further one would only bring the lock nearer.
+  const hasStep = otherWay.some((hint) => hint instanceof CommandLine)
   const Refusal = isTyped ? MistypedPassword : LockstepError
   return new Refusal('LOGIN_REFUSED', message, [
     'No password has changed, but about five failed logins lock a user.',
     ...otherWay,
-    ...(offersAgain ? again : []),
+    ...(hasStep ? [] : again),
   ])
 }
 

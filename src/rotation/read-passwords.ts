@@ -8,6 +8,7 @@ import type { MistypedPassword } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
 import { readLogins } from '../family/given-passwords.js'
 import { readAdminPasswords } from '../regions/logins/admin-state.js'
+import { includesLogins } from '../regions/slots.js'
 import { servedAnywhere } from './current-passwords.js'
 import { expectedStages, type Plan } from './plan/plan.js'
 import { type GivenPasswords, storedHistory } from './situation.js'
@@ -43,7 +44,12 @@ export async function askAgain(
 ): Promise<GivenPasswords> {
   // The admin may still be logged in on some clusters.
   await plan.sessions.close()
-  if (typo.code === 'LOGIN_REFUSED') return readPasswords(plan, { next })
+  if (typo.code === 'LOGIN_REFUSED') {
+    const given = await readPasswords(plan, { next })
+    if (!includesLogins(given.current, current)) return given
+    const twice = "You typed the same password twice, so lockstep didn't try it again."
+    throw new LockstepError(typo.code, typo.text.withDetails(twice), typo.hints)
+  }
   plan.family.adminPasswords.forget()
   const tried = current.map((login) => ({ ...login, isTyped: false }))
   return readPasswords(plan, { current: tried, next })

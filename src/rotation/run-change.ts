@@ -3,7 +3,7 @@ import { withSecondTry } from '../common/second-try.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import type { Seen } from '../regions/next-step.js'
+import type { RunFacts } from '../regions/next-step/inputs.js'
 import { statusOf } from '../regions/read-status.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
@@ -101,8 +101,8 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   const working = ending.working.filter((name) => !silent.has(name))
   const status = statusOf(family, new Map([...allRegions, ...silent]), request.skip, {
     working,
-    shortcoming: issues[0]?.hints,
-    ...(error === null ? { change: 'ended' } : seenAtPause(plan, error, ending)),
+    notReadyAdvice: issues[0]?.hints,
+    ...(error === null ? { change: 'ended' } : factsOfPause(plan, error, ending)),
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
@@ -119,7 +119,7 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   }
 }
 
-function seenAtPause(plan: Plan, error: LockstepError, { silent }: ConvergeResult): Seen {
+function factsOfPause(plan: Plan, error: LockstepError, { silent }: ConvergeResult): RunFacts {
   const change = error.code === 'INTERRUPTED' ? 'paused' : 'failed'
-  return { change, silent, again: plan.kind.again(plan) }
+  return { change, silent, rerun: plan.kind.rerun(plan) }
 }

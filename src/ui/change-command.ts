@@ -20,7 +20,7 @@ import type { RecordedFlags, Recorder } from './recorder.js'
 import { renderPlan } from './views/plan.js'
 import { planQuestion } from './views/plan-wording.js'
 import { failureNotice, noticeOf, renderChange, renderPause } from './views/results.js'
-import { type FamilyStep, lastStep } from './views/step.js'
+import { type FamilyStep, lastStep, renderStep } from './views/step.js'
 
 /** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
@@ -156,11 +156,13 @@ export abstract class ChangeCommand extends BaseCommand {
     const { error, status } = result
     const delivery = families ? this.deliveryStep(families, result) : []
     if (error !== null)
-      this.operator.note(...paragraphs([renderPause(result, error), delivery, status.next]))
+      this.operator.note(
+        ...paragraphs([renderPause(result, error), delivery, renderStep(status.next)]),
+      )
     else {
       // Until applications have the password, nothing else matters.
       const step = delivery.length > 0 ? delivery : status.next
-      this.print(...paragraphs([renderChange(result, this.operator.verbose), step]))
+      this.print(...paragraphs([renderChange(result, this.operator.verbose), renderStep(step)]))
     }
     this.outbox.send(noticeOf(result))
     return result
@@ -198,7 +200,7 @@ export abstract class ChangeCommand extends BaseCommand {
       return result
     })
     this.operator.note(...notes)
-    const step = lastStep(worstLast(steps))
+    const step = lastStep(byOutcome(steps))
     if (shown.length === 0) this.operator.note(...step)
     else {
       const deliveries = shown.map(({ change }) =>
@@ -286,7 +288,7 @@ export abstract class ChangeCommand extends BaseCommand {
 }
 
 /** Sorts families so that the one with the worst outcome comes last. */
-export function worstLast<End extends Ending>(endings: readonly End[]): End[] {
+export function byOutcome<End extends Ending>(endings: readonly End[]): End[] {
   return WORST_FIRST.toReversed().flatMap((code) =>
     endings.filter((end) => exitCodeFor(end) === code),
   )

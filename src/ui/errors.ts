@@ -4,8 +4,9 @@
 import type { Command, Config } from '@oclif/core'
 import { CommandLine, EXIT, type Hint, hasCode, LockstepError, Message } from '../common/errors.js'
 import { formatList, nearest } from '../common/text.js'
-import { type Line, labeled } from './lines.js'
+import { type Line, labeled, paragraphs } from './lines.js'
 import { paint } from './style.js'
+import { renderStep } from './views/step.js'
 
 /** An error as `--json` prints it. */
 interface ErrorReport {
@@ -45,7 +46,7 @@ export function reportOf(error: unknown): ErrorReport {
 
 /** Renders an error for people, so that it ends with what to do. */
 export function renderError(error: unknown): Line[] {
-  return [...renderProblem(error), ...reportOf(error).hints]
+  return paragraphs([renderProblem(error), renderStep(reportOf(error).hints)])
 }
 
 /**

@@ -460,7 +460,7 @@ function summary({ state, findings }: FamilyCheck): string[] {
   return [
     state,
     ...findings
-      .filter(({ code }) => code !== 'ONE_HSM')
+      .filter(({ code }) => code !== 'ONE_HSM' && code !== 'ONE_REGION')
       .map(({ severity, code, region }) => [severity, code, region].join(' ').trim()),
   ]
 }

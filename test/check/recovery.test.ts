@@ -475,7 +475,7 @@ describe('dr failback', () => {
     await loseSource(world)
     world.calls.at({ name: 'after-change' }, 'deny')
     const { change } = await returnSource(world, true)
-    expect(change?.status.next.map(String).slice(1)).toEqual([
+    expect(commandsIn(change?.status.next ?? [])).toEqual([
       `lockstep dr failback payments --to ${US}`,
     ])
   })

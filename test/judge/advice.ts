@@ -1,7 +1,10 @@
+import { readFileSync } from 'node:fs'
 import { CommandLine as Command, type Hint, LockstepError } from '../../src/common/errors.js'
 import type { RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
+import { includesLogin } from '../../src/regions/slots.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
+import { projectPath } from '../helpers/project.js'
 import { HSM_WRITES } from '../world/calls.js'
 import { STATE } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
@@ -11,6 +14,10 @@ import { MAX_READ_LAG_MS } from './refusals.js'
 import { MAX_LATENCY_MS, type Trial } from './trial.js'
 
 const MAX_STEPS = 5
+
+const MANIFEST: Record<string, { flags: object }> = JSON.parse(
+  readFileSync(projectPath('oclif.manifest.json'), 'utf8'),
+).commands
 
 const COMMANDS: Record<string, CommandLine['command']> = {
   check: 'check',
@@ -98,12 +105,13 @@ function nextOf(result: Claims | Error | null): readonly Hint[] {
   return result === null || result instanceof Error ? [] : result.next
 }
 
-/** Of two commands, a person mostly pastes the last, but none whose condition is known to be false. */
+/** Of two commands, a person mostly pastes the last, but seldom one whose condition is false. */
 function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
   const { judge, random, log } = trial
   for (const hint of next) log.say(`    | ${String(hint).replace(/until .* UTC/, 'until TIME')}`)
   const commands = next.filter((hint) => hint instanceof Command).map(String)
   if (commands.length > 2) judge.fail(10, 'a step has more than two commands')
+  if (!commands.every(isValid)) judge.fail(10, 'a step has an unknown command or flag')
   // A sentence that doesn't lead to a command is about all of them.
   const common = next.filter((hint) => typeof hint === 'string' && !hint.endsWith(':'))
   const steps = commands.flatMap((command): Step | [] => {
@@ -111,7 +119,7 @@ function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
     const said = [...common, own].join(' ')
     const line = parse(trial, command, after.line)
     const isFalse =
-      said.includes('If you have lost') ||
+      (said.includes('If you have lost') && (leavesOnlyCold(trial, line) || random.chance(0.7))) ||
       (said.includes('After you have started') && leavesOnlyCold(trial, line)) ||
       (said.includes('If you have changed') && findByHand(trial).length === 0)
     if (line === null || isFalse) return []
@@ -120,11 +128,19 @@ function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
   return (random.chance(0.7) ? steps.at(-1) : steps[0]) ?? null
 }
 
+/** Tells whether lockstep has a command and its flags. Commands of other programs pass. */
+function isValid(text: string): boolean {
+  if (!text.startsWith('lockstep ')) return true
+  const id = /^lockstep (.*?) payments/.exec(text)?.[1]?.replace(' ', ':') ?? ''
+  const flags = text.match(/(?<= --)[\w-]+/g) ?? []
+  return id in MANIFEST && flags.every((flag) => flag in (MANIFEST[id]?.flags ?? {}))
+}
+
 function leavesOnlyCold({ world }: Trial, line: CommandLine | null): boolean {
   return world.hsms.all.every(({ region }) => line?.skip.includes(region))
 }
 
-/** Returns null for a command that isn't one of `COMMANDS`, or needs a password that nobody has. */
+/** Returns null for a command that isn't one of `COMMANDS`, or needs a password that the person lacks. */
 function parse(trial: Trial, text: string, last: CommandLine): CommandLine | null {
   function valuesOf(flag: string): string[] {
     const matches = [...text.matchAll(new RegExp(`--${flag} (\\S+)`, 'g'))]
@@ -135,7 +151,7 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
   const base: CommandLine | undefined = text.startsWith('again')
     ? last
     : command && { command, skip: [] }
-  if (base === undefined || /--(new|admin)-password/.test(text)) return null
+  if (base === undefined || text.includes('--admin-password')) return null
   const line: CommandLine = {
     ...base,
     skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
@@ -147,13 +163,16 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
     // The admin's password has been corrected with the other faults.
     wrongAdmin: false,
   }
-  const [source] = valuesOf('current-password')
-  if (source === undefined) return line
-  const name = /^(\w+)=/.exec(source)?.[1]
-  const typed = [...findByHand(trial), ...currentLogins(trial, line)].find(
-    ({ user }) => name === undefined || user.name === name,
-  )
-  return typed ? { ...line, current: [typed] } : null
+  const known = [...findByHand(trial), ...currentLogins(trial, line)]
+  function typedFor(flag: string): (Login | undefined)[] {
+    const names = valuesOf(flag).map((source) => /^(\w+)=/.exec(source)?.[1])
+    return names.map((name) => known.find(({ user }) => name === undefined || user.name === name))
+  }
+
+  const [current, next] = [typedFor('current-password'), typedFor('new-password')]
+  if (!current.every((login) => login !== undefined) || !next.every((login) => login !== undefined))
+    return null
+  return { ...line, ...(current.length > 0 && { current }), ...(next.length > 0 && { next }) }
 }
 
 /** Runs a step, and compares what it has done with what it has said. */
@@ -175,10 +194,10 @@ async function takeStep(trial: Trial, { line, said }: Step): Promise<Claims | Er
     if (isStopped && !named.includes(region))
       judge.fail(10, `a step stops ${region}, which works, without having said so`)
   }
-  const lost = byHand.find(
-    (login) => !line.current?.[0]?.password.equals(login.password) && !isAt(trial, login),
-  )
-  if (lost && !said.includes('replace'))
+  const typed = [...(line.current ?? []), ...(line.next ?? [])]
+  const lost = byHand.find((login) => !includesLogin(typed, login) && !isAt(trial, login))
+  const replacesAll = line.command === 'rotate' || typed.length > 0
+  if (lost && !(replacesAll ? /replace/ : /replaces? any password that was set by hand/).test(said))
     judge.fail(10, `a step replaces a person's password in ${lost.place}, without having said so`)
   return result
 }

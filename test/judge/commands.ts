@@ -3,6 +3,7 @@ import type { Hint, LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import type { OpenFamily } from '../../src/family/family.js'
+import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
@@ -27,6 +28,8 @@ export interface CommandLine
   readonly neighbor?: 'before' | 'after' | undefined
   /** The passwords of `--current-password`. */
   readonly current?: readonly Login[]
+  /** The passwords of `--new-password`. */
+  readonly next?: readonly Login[]
   readonly wrongAdmin?: boolean
   /** The clusters that get the admin's first password, by `--admin-password CLUSTER=SOURCE`. */
   readonly restored?: readonly ClusterId[]
@@ -73,6 +76,10 @@ export async function runCommand(
   const { world } = surroundings
   const { command, retry, adminLogin, current = [], answersAfterMs } = line
   const skip = skipping(...line.skip)
+  function flagOf({ user, password }: Login): UserPasswordFlag {
+    return { user: user.name, source: world.sourceOf(password) }
+  }
+
   const request = {
     ...line,
     skip,
@@ -82,9 +89,8 @@ export async function runCommand(
       await family.clock.wait(answersAfterMs ?? 0)
       return world.confirm(plan)
     },
-    currentPasswords: current.map(({ user, password }) => {
-      return { user: user.name, source: world.sourceOf(password) }
-    }),
+    currentPasswords: current.map(flagOf),
+    newPasswords: line.next?.map(flagOf),
   }
   switch (command) {
     case 'check':
@@ -151,6 +157,7 @@ export function formatCommand(line: CommandLine, log: Log): string {
     ...current.map(
       ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
     ),
+    line.next && '--new-password',
     line.to?.[0] && `--to ${line.to}`,
     line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,

@@ -3,11 +3,15 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
+import { PROMPT } from '../../src/family/password-source.js'
 import { readStatus } from '../../src/regions/read-status.js'
 import { drawLines, type Line, paragraphs } from '../../src/ui/lines.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { planHeadline } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
+import { byUrgency } from '../../src/ui/views/status.js'
+import { lastStep, renderStep } from '../../src/ui/views/step.js'
+import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { commandsIn, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -34,6 +38,58 @@ test.each([
   await world.change('repair', { currentPasswords })
   expect(world.hsms.accept(USER, BY_HAND)).toBe(true)
   expect(commandsIn(await screenOfCheck(world))).toEqual([])
+})
+
+test('for a secret that a tool has overwritten, one choice needs no password', async () => {
+  const world = await rotated()
+  world.overwriteSecret(EU, BY_HAND)
+  expect(commandsIn(await screenOfCheck(world))).toEqual([
+    'lockstep rotate start payments',
+    TYPE_IT,
+  ])
+})
+
+test.each([
+  ['in one Region', EU, [REPAIR]],
+  ['everywhere', undefined, ['lockstep rotate start payments --new-password prompt', REPAIR]],
+])("for a user who is locked %s, no step has a password that couldn't be tried", async (_, place, commands) => {
+  const world = await rotated()
+  world.hsms.lock(USER, place)
+  expect(commandsIn(await screenOfCheck(world))).toEqual(commands)
+})
+
+test("a refused password that is typed twice costs one login, and the step doesn't ask for it again", async () => {
+  const world = await rotated()
+  world.typed.push(BY_HAND, BY_HAND)
+  const currentPasswords = [{ user: null, source: PROMPT }]
+  const { hints } = await errorOf(world.change('repair', { currentPasswords }))
+  expect(
+    world.calls.matching({ name: 'login', region: EU, outcome: 'login-refused' }),
+  ).toHaveLength(1)
+  expect(commandsIn(hints)).toEqual(['lockstep rotate start payments --new-password prompt'])
+})
+
+test('if two users were changed by hand, one command asks for both', async () => {
+  const world = await rotated({ users: [USER, 'app_second'] })
+  for (const user of [USER, 'app_second']) world.overwriteSecret(EU, BY_HAND, user)
+  expect(commandsIn((await errorOf(world.change('repair'))).hints)).toEqual([
+    `${REPAIR} --current-password ${USER}=prompt --current-password app_second=prompt`,
+  ])
+})
+
+test("the status of several families ends with a paused family's step, not with a first rotation", async () => {
+  const paused = await rotated()
+  await paused.change('rotate', { pauseBefore: EU })
+  const families = [await paused.run(readStatus), await new World().run(readStatus)]
+  expect(commandsIn(lastStep(byUrgency(families))).at(-1)).toBe('lockstep rotate resume payments')
+})
+
+test('a family with only one Region is ready, with a note', async () => {
+  const world = await rotated({ clusters: SIX_HSMS.slice(0, 1) })
+  expect(await world.run(checkFamily)).toMatchObject({
+    state: 'ready',
+    findings: [{ code: 'ONE_REGION' }],
+  })
 })
 
 test('for a user who is locked during a pause, check names the resume and its password, and no repair', async () => {
@@ -113,11 +169,15 @@ test.each([
   world.calls.at({ name, region: EU }, 'deny', 'always')
   const result = await world.change('rotate')
   const lines = result.error ? renderPause(result, result.error) : []
-  const rows = drawLines(paragraphs([lines, result.status.next]), { isTTY: true, columns: 80 })
+  const rows = drawLines(paragraphs([lines, renderStep(result.status.next)]), {
+    isTTY: true,
+    columns: 80,
+  })
   expect(result.outcome).toBe('paused')
   // The shell's prompt needs the last row.
   expect(rows.length).toBeLessThan(24)
-  expect([new Set(rows).size, /\d{4}-\d\d-\d\d/.test(rows.join())]).toEqual([rows.length, false])
+  expect(rows.filter((row, at) => row !== '' && rows.indexOf(row) !== at)).toEqual([])
+  expect(rows.join()).not.toMatch(/\d{4}-\d\d-\d\d/)
 })
 
 test("screens and pages call a user's password only new, current or previous", () => {

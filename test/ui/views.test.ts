@@ -15,6 +15,7 @@ import { planHeadline, planQuestion } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { renderStatusPage } from '../../src/ui/views/status-page.js'
+import { renderStep } from '../../src/ui/views/step.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
@@ -193,7 +194,7 @@ function screenOfRun(world: World, result: ChangeResult): string {
     ...steps,
     ...progress.stop(),
     '',
-    ...paragraphs([end, result.status.next]),
+    ...paragraphs([end, renderStep(result.status.next)]),
   ])
 }
 

@@ -3,7 +3,7 @@ import { type CommandLine, LockstepError } from '../../common/errors.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { type FamilyResult, rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
-import { ChangeCommand, type ChangeOutput, worstLast } from '../../ui/change-command.js'
+import { byOutcome, ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
 import {
   changeFlags,
   currentPasswordFlag,
@@ -14,7 +14,7 @@ import {
 } from '../../ui/flags.js'
 import { paragraphs } from '../../ui/lines.js'
 import { hasTerminal } from '../../ui/prompts.js'
-import { noticeOf, renderIdle, renderResults, stepOf } from '../../ui/views/results.js'
+import { familyStepOf, noticeOf, renderIdle, renderResults } from '../../ui/views/results.js'
 import { lastStep } from '../../ui/views/step.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
@@ -113,7 +113,7 @@ export default class Start extends ChangeCommand {
     const deliveries = families.map((one) =>
       'working' in one ? this.deliveryStep(chosen, one) : [],
     )
-    const step = lastStep(worstLast(families).map(stepOf))
+    const step = lastStep(byOutcome(families).map(familyStepOf))
     this.print(...paragraphs([renderResults(families), ...deliveries, step]))
     this.exitWithWorst(families)
     return { families }

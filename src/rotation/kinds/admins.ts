@@ -60,7 +60,7 @@ const ADMINS_KIND: ChangeKind = {
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
   hintsForUnusableRegion: () => [],
-  again: () => null,
+  rerun: () => null,
 }
 
 /**

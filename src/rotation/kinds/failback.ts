@@ -7,7 +7,7 @@ import { formatList } from '../../common/text.js'
 import { servedLogins } from '../../regions/region.js'
 import { isUpToDate } from '../../regions/status.js'
 import { wantedGeneration } from '../../state/history.js'
-import { skipOrFailoverHints, stepOf } from '../advice.js'
+import { familyStep, skipOrFailoverHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { hasStages, regionNames } from '../plan/stages.js'
 import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
@@ -33,7 +33,7 @@ export function failbackKind(to: readonly RegionName[]): ChangeKind {
       ]
     },
     // `rotate resume` would also stop the Regions that have the traffic.
-    again: () => ({
+    rerun: () => ({
       advice: 'Fail back again.',
       command: 'dr failback',
       flags: to.map((region) => `--to ${region}`),
@@ -84,6 +84,6 @@ function requireNoSplit(situation: Situation, to: readonly RegionName[]): void {
       `a failback would leave ${names} on another password than the rest`,
       `${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
     ),
-    stepOf(situation),
+    familyStep(situation),
   )
 }

@@ -45,7 +45,7 @@ export function failoverKind(): ChangeKind {
     leavesAlone: (situation, listed) => !needsFailover(situation, listed),
     notes: notesOnJob,
     hintsForUnusableRegion,
-    again: () => null,
+    rerun: () => null,
   }
 }
 

@@ -1,8 +1,8 @@
 // A repair, `repair` or `rotate resume`: sets the wanted password again in every Region. It decides
 // nothing, unless it adopts a current password, which means that it stores it as the wanted one.
 
-import { type Hint, LockstepError } from '../../common/errors.js'
-import { formatUser, type HsmUserRef } from '../../common/hsm-user.js'
+import { LockstepError } from '../../common/errors.js'
+import { formatUser } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
 import type { UserPasswordFlag } from '../../family/given-passwords.js'
 import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../../regions/slots.js'
@@ -13,7 +13,7 @@ import {
   newGeneration,
   wantedGeneration,
 } from '../../state/history.js'
-import { rotateHints, skipOrFailoverHints, unknownPasswordHints } from '../advice.js'
+import { setAsNewHints, skipOrFailoverHints, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -34,6 +34,9 @@ import {
   withOwnDecision,
 } from '../situation.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
+
+const SURE =
+  "If you're sure of this password, keep it, and leave the prompt for the current one empty."
 
 export interface RepairOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
@@ -63,7 +66,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     leavesAlone: () => false,
     notes: () => [],
     hintsForUnusableRegion: skipOrFailoverHints,
-    again: () => null,
+    rerun: () => null,
   }
 }
 
@@ -89,7 +92,7 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
       plain.requireReady(situation, given)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
-    again: ({ family }) => ({
+    rerun: ({ family }) => ({
       advice: 'Rehearse again.',
       command: 'repair',
       flags: ['--restart'],
@@ -143,26 +146,11 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
     const otherWay = wasTyped(given, login)
-      ? setAsNewHints(situation, login.user)
+      ? setAsNewHints(situation, login.user, SURE)
       : unknownPasswordHints(situation, login.user)
     throw currentRefusedError(situation, given, { login, message, otherWay })
   }
   return unknown
-}
-
-/** A repair can't store a password that every HSM refuses, but a rotation can set it. */
-function setAsNewHints(situation: Situation, user: HsmUserRef): Hint[] {
-  const { alternate, users } = situation.family.settings
-  const noCurrent = 'If lockstep asks for the current password, just press Enter.'
-  if (alternate)
-    return rotateHints(situation, `If no password works, replace it with a new one. ${noCurrent}`)
-  // A rotation refuses a password that is in use, so any other user gets a generated one.
-  const others = users.length > 1 ? ' The other users get generated passwords.' : ''
-  return rotateHints(
-    situation,
-    `If you're sure of the password, let it replace the one on the HSMs, which also unlocks the user.${others} ${noCurrent}`,
-    `--new-password ${users.length > 1 ? `${user.name}=` : ''}prompt`,
-  )
 }
 
 function choose(situation: Situation, given: GivenPasswords): Choice {

@@ -3,7 +3,7 @@
 import { type Hint, LockstepError } from '../../common/errors.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
 import { isKnown, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
-import { rotateHints, skipOrFailoverHints, typeItHints } from '../advice.js'
+import { setAsNewHints, skipOrFailoverHints, typeItHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { requireNotSetByHand, servedAnywhere } from '../current-passwords.js'
 import {
@@ -42,7 +42,7 @@ export function rollbackKind(): ChangeKind {
     leavesAlone: () => false,
     notes: notesOnRepetition,
     hintsForUnusableRegion: skipOrFailoverHints,
-    again: () => null,
+    rerun: () => null,
   }
 }
 
@@ -67,10 +67,10 @@ function hintsWithoutTarget(situation: Situation): Hint[] {
     return typeItHints(
       situation,
       served.user,
-      'If a secret still has the previous password, type it.',
+      'If a secret still has the previous password, return to it.',
     )
-  const advice = 'If you know the previous password, let it replace the current one.'
-  return rotateHints(situation, advice, '--new-password prompt')
+  const [user] = situation.family.settings.users
+  return setAsNewHints(situation, user, 'If you know the previous password, return to it.')
 }
 
 function choose(situation: Situation): Choice {

@@ -10,7 +10,7 @@ import type { FamilySettings } from '../../family/settings.js'
 import { servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
-import { skipOrFailoverHints, stepOf, unknownPasswordHints } from '../advice.js'
+import { familyStep, skipOrFailoverHints, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -62,7 +62,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     leavesAlone: () => false,
     notes: notesOnRollback,
     hintsForUnusableRegion: skipOrFailoverHints,
-    again: () => null,
+    rerun: () => null,
   }
 }
 
@@ -109,7 +109,7 @@ function requireOneServedUser(situation: Situation): void {
       "the Regions' applications have different users",
       `${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
     ),
-    stepOf(situation),
+    familyStep(situation),
   )
 }
 

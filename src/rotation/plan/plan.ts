@@ -48,7 +48,7 @@ import {
 import { unlessExpired } from '../../state/document.js'
 import { hasUser, isUnfinished } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
-import { stepOf, type UnusableRegion } from '../advice.js'
+import { familyStep, type UnusableRegion } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { usersInUse } from '../current-passwords.js'
 import { isUp, type ListedRegion, mustStop } from '../region-condition.js'
@@ -243,7 +243,7 @@ function requireIdle(draft: Draft, { state }: Region): void {
         `${family.settings.name} is in use by ${lease.holder}`,
         `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
       ),
-      mustFinish ? stepOf(draft) : takeOver,
+      mustFinish ? familyStep(draft) : takeOver,
     )
   }
   if (mustFinish) {
@@ -251,7 +251,7 @@ function requireIdle(draft: Draft, { state }: Region): void {
     throw new LockstepError(
       'UNFINISHED_CHANGE',
       new Message("the last password change isn't finished", startOver),
-      stepOf(draft),
+      familyStep(draft),
     )
   }
 }

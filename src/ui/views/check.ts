@@ -131,7 +131,15 @@ export function groupFindings(
  * Says in one line whether a family is ready. It names the Regions that are in the family's state,
  * unless all of them are.
  */
-export function headlineOf({ family, state, regions }: FamilyCheck): string {
+export function headlineOf({ family, state, regions, findings }: FamilyCheck): string {
+  const silent = findings.flatMap(
+    ({ code, region }) => (code === 'AWS_UNREACHABLE' && region) || [],
+  )
+  if (silent.length > 0 && state !== 'ready') {
+    const verdict =
+      state === 'unknown' ? `can't tell whether ${family} is ready` : `${family} isn't ready`
+    return `${verdict}, and there is no answer from ${formatList([...new Set(silent)])}`
+  }
   const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
   const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
   if (state === 'unknown') return `can't tell whether ${family} is ready${where}`

@@ -15,7 +15,7 @@ export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
   if (works)
     return {
       tone: 'ok',
-      text: `${region} works: a login with the current password succeeded`,
+      text: `${region} works: a login succeeded with the password that its applications get`,
     }
   if (works === false) {
     const isRefused = findings.some(({ code }) => code === 'LOGIN_REFUSED')

@@ -111,7 +111,7 @@ export function renderResults(results: readonly FamilyResult[]): Line[] {
     const { family, outcome } = result
     const notice = noticeOf(result)
     if (notice === null) return [family, ...describeIdle(result)]
-    const { next } = stepOf(result)
+    const { next } = familyStepOf(result)
     const [first = '', ...rest] = notice.lines.filter((line) => !next.some((hint) => hint === line))
     const tone = outcome === 'done' ? 'ok' : 'warning'
     if (tone !== 'ok') details.push([joinText([marks()[tone], `${family}: ${first}`]), ...rest])
@@ -121,7 +121,7 @@ export function renderResults(results: readonly FamilyResult[]): Line[] {
 }
 
 /** Returns the next step of one family of `rotate start --all`. */
-export function stepOf(result: FamilyResult): FamilyStep {
+export function familyStepOf(result: FamilyResult): FamilyStep {
   const { family } = result
   if (result.outcome === 'failed') return { family, next: result.error.hints }
   return { family, next: noticeOf(result) === null ? [] : (result.status?.next ?? []) }

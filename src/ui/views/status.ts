@@ -6,12 +6,13 @@ import { summarizeUsers } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
 import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
-import type {
-  ClusterStatus,
-  DecisionStatus,
-  GenerationStatus,
-  RegionStatus,
-  Status,
+import {
+  type ClusterStatus,
+  type DecisionStatus,
+  type GenerationStatus,
+  type RegionStatus,
+  type Status,
+  WORST_FIRST,
 } from '../../regions/status.js'
 import { indented, type Line, marked, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
@@ -64,6 +65,12 @@ export function renderStatus(
   ]
 }
 
+/** Sorts families so that the one whose step is the most urgent comes last. */
+export function byUrgency(families: readonly Status[]): Status[] {
+  const order = ['current', ...WORST_FIRST.toReversed()]
+  return families.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))
+}
+
 /** Returns why Regions couldn't be read, without duplicates. */
 export function errorsOf({ regions }: Status): Message[] {
   const messages = regions.flatMap(({ error }) => error?.text ?? [])
@@ -74,6 +81,12 @@ export function errorsOf({ regions }: Status): Message[] {
 export function verdictOn({ family, state, regions, wanted, history }: Status): Verdict {
   const { tone } = STATES[state]
   const where = nameRegions(regions, (region) => region.state === state)
+  const stopped = nameRegions(regions, (region) => region.stopped)
+  if (stopped !== '')
+    return {
+      tone: 'failed',
+      text: `The applications of ${family} may be down in ${stopped}, where a password change is unfinished`,
+    }
   if (state === 'unknown') return { tone, text: `Can't read the status of ${family} in ${where}` }
   if (state === 'changing')
     return { tone, text: `A password change of ${family} is unfinished in ${where}` }
@@ -178,7 +191,7 @@ function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[
 }
 
 function remarksOnRegion(
-  { serves, stopped, pausedBy, inUse, clusters }: RegionStatus,
+  { serves, pausedBy, inUse, clusters }: RegionStatus,
   status: Status,
 ): string[] {
   const remarks: string[] = []
@@ -198,7 +211,6 @@ function remarksOnRegion(
   const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
   if (approvers.size > 0)
     remarks.push(`${foreignText(formatList([...approvers]))} approved the last change`)
-  if (stopped) remarks.push('applications may not work until the change is finished')
   return remarks
 }
 

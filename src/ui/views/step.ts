@@ -1,4 +1,4 @@
-import type { Hint } from '../../common/errors.js'
+import { CommandLine, type Hint } from '../../common/errors.js'
 import type { Line } from '../lines.js'
 import { paint } from '../style.js'
 
@@ -16,5 +16,13 @@ export function lastStep(families: readonly FamilyStep[]): Line[] {
   const last = families.findLast(({ next }) => next.length > 0)
   if (last === undefined) return []
   const isShared = families.every(({ next }) => next.join() === last.next.join())
-  return isShared ? [...last.next] : [paint('heading', `Next, for ${last.family}:`), ...last.next]
+  const heading = isShared ? [] : [paint('heading', `Next, for ${last.family}:`)]
+  return [...heading, ...renderStep(last.next)]
+}
+
+/** Renders a step. If it has two commands, an empty line sets the second choice off from the first. */
+export function renderStep(hints: readonly Hint[]): Line[] {
+  return hints.flatMap((hint, at) =>
+    typeof hint === 'string' && hints[at - 1] instanceof CommandLine ? ['', hint] : hint,
+  )
 }

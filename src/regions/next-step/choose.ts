@@ -1,0 +1,178 @@
+// Chooses a family's one next step. Findings and errors say what is wrong, and this file says what to
+// do first. docs/when-it-stops.md has the same order as a table.
+
+import { CommandLine, type Hint } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { Skip } from '../../common/skip.js'
+import { formatList } from '../../common/text.js'
+import { unlessExpired } from '../../state/document.js'
+import { wantedGeneration } from '../../state/history.js'
+import type { EndedFailover, StepInputs, SuggestedCommand, Suggestion } from './inputs.js'
+import {
+  finishChange,
+  keepPasswordSetByHand,
+  plainRepair,
+  repairRegions,
+  rerunPausedCommand,
+  rotateIfNeeded,
+  typedPassword,
+} from './suggestions.js'
+import { awaitedRegions, wordStep } from './wording.js'
+
+const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
+
+/** Returns the first step that applies, or none if nothing needs to be done. */
+export function nextStep(inputs: StepInputs): readonly Hint[] {
+  if (inputs.family.settings.stateName === 'admin-state') return stepForAdmins(inputs)
+  if (inputs.failover) return stepAfterFailover(inputs, inputs.failover)
+  return (
+    stepForLostRegion(inputs) ??
+    stepForOtherRun(inputs) ??
+    worded(inputs, keepPasswordSetByHand(inputs)) ??
+    stepForObstacle(inputs) ??
+    worded(inputs, neededChange(inputs)) ??
+    inputs.notReadyAdvice ??
+    stepAfterChange(inputs) ??
+    worded(inputs, rotateIfNeeded(inputs)) ??
+    []
+  )
+}
+
+/** Completes an error's advice with the step that comes after it, unless it has its own command. */
+export function followedBy(advice: readonly Hint[], then: readonly Hint[]): readonly Hint[] {
+  return advice.some((hint) => hint instanceof CommandLine) ? advice : [...advice, ...then]
+}
+
+/** Returns the change that would make every Region right, once nothing is in its way. */
+function neededChange(inputs: StepInputs): Suggestion | null {
+  return (
+    keepPasswordSetByHand(inputs) ??
+    rerunPausedCommand(inputs) ??
+    finishChange(inputs) ??
+    repairRegions(inputs)
+  )
+}
+
+/**
+ * A Region that doesn't answer may be lost. So may a skipped one, which matters if another Region is
+ * down, and its change would have to wait: a failover starts that Region without stopping any other.
+ */
+function stepForLostRegion(inputs: StepInputs): Hint[] | null {
+  const { family, skip, silent, change } = inputs
+  const needed = neededChange(inputs)?.usual
+  const isStuck =
+    needed && regionsDown(inputs).length > 0 && awaitedRegions(inputs, needed).length > 0
+  if (silent.length === 0 && !isStuck) return null
+
+  // After a pause, a person must also learn how to go on if the Region was away only briefly.
+  const other = change || silent.length === 0 ? needed : undefined
+  const lost = [...skip.regions, ...silent]
+  if (lost.length === family.settings.regions.length)
+    return [CHECK_NETWORK, ...(other ? wordStep(inputs, { usual: other }) : [])]
+  const command = family.commandLine('dr failover', ...lost.map((region) => `--lost ${region}`))
+  const usual = failOver(inputs, `If you have lost ${formatList(lost)}, fail over.`, command)
+  return wordStep(inputs, { usual, other })
+}
+
+function stepForOtherRun(inputs: StepInputs): Hint[] | null {
+  const { family, regions } = inputs
+  if (!regions.some(({ state }) => unlessExpired(state.document.lease, family.clock.now())))
+    return null
+  const repair = plainRepair(inputs)
+  const needed = neededChange(inputs) ?? (repair ? { usual: repair } : rotateIfNeeded(inputs))
+  if (needed === null) return null
+  const { usual, other } = needed
+  return [
+    'If another run is still at work, wait until it has ended. If it was killed, take over from it.',
+    ...wordStep(inputs, { usual: withTakeOver(usual), other: other && withTakeOver(other) }),
+  ]
+}
+
+function stepForObstacle({ obstacleAdvice, status }: StepInputs): readonly Hint[] | undefined {
+  return obstacleAdvice ?? status.regions.find(({ error }) => error)?.error?.hints
+}
+
+/** Returns what is left to do if the states show nothing: to look again, or at what was skipped. */
+function stepAfterChange(inputs: StepInputs): Hint[] | null {
+  const { skip, change, status } = inputs
+  if (change === 'failed' || change === 'paused') return checkStep(inputs)
+  const repair = plainRepair(inputs)
+  const needsRepairLater =
+    skip.names.length > 0 && (change === 'ended' || status.state === 'behind')
+  if (repair === null || !needsRepairLater) return null
+  const advice = `When you no longer need to skip ${formatList(skip.names)}, repair the family.`
+  const only = skip.regions.length > 0 ? { only: skip.regions } : {}
+  return wordStep({ ...inputs, skip: Skip.NOTHING }, { usual: { ...repair, advice, ...only } })
+}
+
+/** The Regions that work have the traffic now, so only a person's own password leads to a repair. */
+function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonly Hint[] {
+  const { family, skip, silent, obstacleAdvice = [] } = inputs
+  if (failover.isDone) return failbackStep(inputs, failover)
+  if (skip.regions.length + silent.length === family.settings.regions.length)
+    return [`${CHECK_NETWORK} Also check which Regions you have named in --lost.`]
+  if (silent.length > 0) {
+    const command = failover.again(...silent.map((region) => `--lost ${region}`))
+    const advice = `If you have lost ${formatList(silent)} too, say so.`
+    return wordStep(inputs, { usual: failOver(inputs, advice, command) })
+  }
+  const byHand = keepPasswordSetByHand(inputs)
+  if (byHand) return wordStep(inputs, byHand)
+  if (failover.lacksPassword) {
+    const lead = 'Give lockstep the password that your applications use.'
+    return wordStep(inputs, { usual: typedPassword(inputs, family.settings.users[0], lead) })
+  }
+  const advice =
+    'After you have started or fixed a Region, fail over again before its applications start.'
+  return followedBy(
+    obstacleAdvice,
+    wordStep(inputs, { usual: failOver(inputs, advice, failover.again()) }),
+  )
+}
+
+function failbackStep(inputs: StepInputs, { lost, failback }: EndedFailover): Hint[] {
+  if (lost.length === 0) return []
+  const isScheduled = inputs.family.settings.everyMs !== undefined
+  const advice = `When you have ${formatList(lost)} back, fail back before applications start there.`
+  const sets = wantedGeneration(inputs.history) ?? 'any'
+  return [
+    ...(isScheduled
+      ? ['If a job rotates this family, turn it off until you have failed back.']
+      : []),
+    ...wordStep(inputs, { usual: { advice, command: failback, sets, only: lost } }),
+  ]
+}
+
+function stepForAdmins(inputs: StepInputs): Hint[] {
+  const { family, status, change = 'ended', refusing } = inputs
+  if (status.state === 'current' && refusing.length === 0)
+    return change === 'ended' ? [] : checkStep(inputs)
+  return [
+    "Some clusters may refuse admin-password until both admins' passwords have been replaced everywhere:",
+    family.commandLine('rotate admin'),
+  ]
+}
+
+/** A failover changes only the Regions that answer, and are down. */
+function failOver(inputs: StepInputs, advice: string, command: CommandLine): SuggestedCommand {
+  const only = regionsDown(inputs).filter((name) => !inputs.silent.includes(name))
+  return { advice, command, sets: 'any', only }
+}
+
+function regionsDown({ status, refusing }: StepInputs): RegionName[] {
+  return status.regions
+    .filter(({ region, stopped }) => stopped || refusing.includes(region))
+    .map(({ region }) => region)
+}
+
+function withTakeOver(suggested: SuggestedCommand): SuggestedCommand {
+  return { ...suggested, flags: [...new Set([...(suggested.flags ?? []), '--take-over'])] }
+}
+
+function checkStep({ family }: StepInputs): Hint[] {
+  return ['To see whether every Region works:', family.commandLine('check')]
+}
+
+function worded(inputs: StepInputs, suggestion: Suggestion | null): Hint[] | null {
+  return suggestion && wordStep(inputs, suggestion)
+}
