@@ -131,7 +131,9 @@ function requireSameFamily(
   throw new LockstepError(
     'USAGE',
     `the family ${name} exists already, and doesn't match ${formatList(differing)}`,
-    [`To change that family, edit ${file}. To add another family, choose another name.`],
+    [
+      `To change that family, edit ${file}, or delete the family there and run init again. To add another family, choose another name.`,
+    ],
   )
 }
 

@@ -70,14 +70,14 @@ export async function prepareSecrets(
     const missing = all.filter(({ state }) => state === 'missing')
     throwIfInterrupted(family.operator.signal)
     if (missing.length > 0 && !(await confirm(missing.map(({ listed }) => listed))))
-      throw new LockstepError('SECRET_UNUSABLE', 'no secret was created')
+      throw new LockstepError('INTERRUPTED', 'no secret was created')
     const made = await Promise.all(byRegion.map((secrets) => createMissing(family, secrets)))
     created.push(...made.flat())
     throwIfInterrupted(family.operator.signal)
     const empty = all
       .filter(({ listed, state }) => listed.key === 'admin-password' && state === 'empty')
       .map(({ secret }) => secret)
-    for await (const secret of storeAdminPasswords(family, empty, offer)) filled.push(secret)
+    await storeAdminPasswords(family, empty, offer, filled)
   }
 
   const end = await orError(work())

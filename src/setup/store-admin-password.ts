@@ -33,15 +33,16 @@ export interface AdminOffer {
  * it. Clusters with an `admin` or `admin-password` of their own get their own question, and the first
  * of them must accept the answer.
  * @param offer returns whether a person can be asked
- * @returns each secret, as soon as it has the password
+ * @param filled gets each secret as soon as it has the password, so that an error loses none
  * @throws {LockstepError} `SECRET_UNUSABLE` if no password was typed, `ADMIN_REFUSED`, and the errors
  *   of AWS and the utility
  */
-export async function* storeAdminPasswords(
+export async function storeAdminPasswords(
   family: OpenFamily,
   empty: readonly AwsSecret[],
   offer: (offer: AdminOffer) => boolean,
-): AsyncGenerator<AwsSecret> {
+  filled: AwsSecret[],
+): Promise<void> {
   const { settings } = family
   const uses = settings.regions.flatMap((region) => adminSourcesIn(settings, region))
   for (const [member] of groupBy(settings.members, loginKey).values()) {
@@ -64,7 +65,7 @@ export async function* storeAdminPasswords(
       // Another run may have filled the secret while the person was typing.
       if ((await secret.read()) !== null) continue
       await secret.put({ id: randomUUID(), text })
-      yield secret
+      filled.push(secret)
     }
   }
 }

@@ -32,9 +32,12 @@ export function renderMissingSecrets(family: string, missing: readonly ListedSec
   const rows = missing.map(({ region, account, name, key }) => {
     return [region, account ?? 'not known', name, PURPOSES[key]]
   })
+  const unread = new Set(missing.filter(({ key }) => key === 'secret').map(({ name }) => name))
+  const warning = `No application reads the new secret ${shortenList([...unread])} yet. Applications that get their password elsewhere can't log in after a rotation.`
   return [
     paint('heading', `Secrets Manager lacks ${counted(missing.length, 'secret')} of ${family}`),
     ...columns([head, ...rows]),
+    ...(unread.size > 0 ? [marked('warning', warning)] : []),
   ]
 }
 
@@ -48,17 +51,15 @@ export function renderAdminOffer({ name, regions, cluster }: AdminOffer): Line[]
 /** Renders what was done about the secrets, what wasn't, and the next step. */
 export function renderPreparedSecrets(family: string, prepared: PreparedSecrets): Line[] {
   const { created, filled, problems, next } = prepared
+  const canceled = created.length > 0 ? 'Canceled.' : 'Canceled. No secret was created.'
   const lines = [
     ...placesOf(created).map((place) => marked('ok', `Created ${place}`)),
     ...placesOf(filled).map((place) => marked('ok', `Stored the admin's password in ${place}`)),
-    ...problems.flatMap(renderProblem),
+    ...problems.flatMap((error) =>
+      error.code === 'INTERRUPTED' ? canceled : renderProblem(error),
+    ),
   ]
   if (lines.length === 0) lines.push(marked('ok', `No secret of ${family} is missing`))
-  const unread = new Set(created.filter(({ key }) => key === 'secret').map(({ name }) => name))
-  if (unread.size > 0) {
-    const warning = `No application reads the new ${shortenList([...unread])} yet. Applications that get their password elsewhere can't log in after a rotation.`
-    lines.push(marked('warning', warning))
-  }
   return [...lines, '', ...next]
 }
 
