@@ -123,7 +123,7 @@ export function unknownCommand([first = '', second = '']: string[], config: Conf
   const last = typed.at(-1) ?? ''
   const words = names.flatMap((name) => name.split(' '))
   const shown = isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
-  const [inOwnTopic] = nearest(
+  const inOwnTopic = mostSimilar(
     last,
     inTopic.map((name) => name.slice(first.length + 1)),
   )
@@ -131,7 +131,10 @@ export function unknownCommand([first = '', second = '']: string[], config: Conf
     return new LockstepError(
       'USAGE',
       `"${first}" must be followed by one of its commands`,
-      inTopic.map((name) => new CommandLine(`lockstep ${name} --help`)),
+      inTopic.flatMap((name) => [
+        config.findCommand(name.replace(' ', ':'))?.summary?.replace(/\.$/, ':') ?? '',
+        new CommandLine(`lockstep ${name}`),
+      ]),
     )
   }
   const similar = inOwnTopic
@@ -142,7 +145,7 @@ export function unknownCommand([first = '', second = '']: string[], config: Conf
     `unknown command${shown}`,
     similar === undefined
       ? ['To list the commands:', new CommandLine('lockstep --help')]
-      : ['The nearest command is:', new CommandLine(`lockstep ${similar} --help`)],
+      : ['The nearest command is:', new CommandLine(`lockstep ${similar}`)],
   )
 }
 
