@@ -160,9 +160,8 @@ export class AdminGuard {
 
 /**
  * Logs a cluster's admin in on these targets, and stops at the first refusal. If a stored password
- * is refused, the state records
- * the refusal until all targets of the cluster accept the admin. The refusal of a typed password
- * isn't recorded, because a typo must not block other runs.
+ * is refused, the state records the refusal until all targets of the cluster accept the admin. The
+ * refusal of a typed password isn't recorded, because a typo must not block other runs.
  * @throws {LockstepError} `ADMIN_REFUSED`
  */
 export async function sendAdminLogins(
@@ -178,12 +177,11 @@ export async function sendAdminLogins(
   const { family, operator, adminPasswords } = scope
   const login = { user: cluster.admin, password }
   if (isTyped) requireOtherPassword(scope, targets, login)
-  for (const target of targets) {
-    const failure = await logIn(operator, session, target, login)
-    if (failure === null) {
-      adminPasswords.answers.push({ target, login, failure })
-      continue
-    }
+  const failure = await logInEach(operator, session, targets, login)
+  const accepting = failure ? targets.slice(0, targets.indexOf(failure.target)) : targets
+  adminPasswords.answers.push(...accepting.map((target) => ({ target, login, failure: null })))
+  if (failure) {
+    const { target } = failure
     const { text } = refusedError(target, login, failure)
     adminPasswords.answers.push({ target, login, failure: text })
     adminPasswords.refusedOn(cluster.clusterId).push(login)
