@@ -38,7 +38,7 @@ interface Capabilities {
 }
 
 /** What a person may have to do to a user with AWS's utility. */
-type ManualAction = 'create' | 'change-password' | 'delete'
+type ManualAction = 'create' | 'change-password'
 
 const CAPABILITIES: Record<UtilityName, Capabilities> = {
   cmu: {
@@ -57,12 +57,7 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualMode: "in CMU's server mode",
     manualCommand(action, { type, name }) {
       const who = `${normalizeUserType(type)} ${shellWord(name)}`
-      const command = {
-        create: `createUser ${who} -hpswd`,
-        'change-password': `changePswd ${who} -hpswd`,
-        delete: `deleteUser ${who}`,
-      }[action]
-      return new CommandLine(command)
+      return new CommandLine(action === 'create' ? 'createUser' : 'changePswd', who, '-hpswd')
     },
   },
   'cloudhsm-cli': {

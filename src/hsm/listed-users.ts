@@ -53,7 +53,7 @@ export function requireAdmin(
       .filter(({ type }) => normalizeUserType(type) === 'CO')
       .map(({ name }) => name)
     throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, [
-      `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}. With the "users" commands, use --admin.`,
+      `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}.`,
     ])
   }
   if (isLocked(listing, admin)) {
@@ -150,8 +150,12 @@ function isLocked({ users }: UserListing, user: HsmUserRef): boolean {
  * doesn't show locks.
  */
 export function mayBeLocked(listing: UserListing, user: HsmUserRef): boolean {
-  const failures = findUser(listing.users, user)?.loginFailureCount ?? 0
-  return isLocked(listing, user) || failures >= NEARLY_LOCKED
+  return isLocked(listing, user) || hasManyFailures(findUser(listing.users, user))
+}
+
+/** Tells whether a row counts so many failed logins that the user may be locked. */
+export function hasManyFailures(row: HsmUser | undefined): boolean {
+  return (row?.loginFailureCount ?? 0) >= NEARLY_LOCKED
 }
 
 /**

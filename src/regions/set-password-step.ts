@@ -50,12 +50,12 @@ export function setPasswordStep(
     ]
   }
   const to = listings.length === scope.targets?.length ? [] : [`--to ${targetIdsOf(listings)}`]
-  const flags = [userFlag(user), ...to, ...admin, ...scope.skip.flags]
+  const flags = [formatUserFlag(user), ...to, ...admin, ...scope.skip.flags]
   return [`${purpose}:`, scope.commandLine(command, ...flags)]
 }
 
 /** Builds the `--user` flag of the `users` commands. */
-export function userFlag({ type, name }: HsmUserRef): string {
+export function formatUserFlag({ type, name }: HsmUserRef): string {
   return `--user ${shellWord(type === 'CU' ? name : `${normalizeUserType(type)}:${name}`)}`
 }
 

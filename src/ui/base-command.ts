@@ -75,6 +75,21 @@ export abstract class BaseCommand extends Command {
   protected transcript: Transcript | undefined
   /** The Regions and HSMs of all `--skip` flags. Set by `parse`. */
   protected skip = Skip.NOTHING
+  /** What the operator reads after Ctrl-C, once a change has begun. */
+  protected readonly ctrlCTexts: Record<'canceling' | 'canceled' | 'exited', Line[]> = {
+    canceling: [
+      'Canceling. If this run has stopped applications, lockstep first tries to start them.',
+    ],
+    // The run may have taken over from another run, so it can't claim that nothing has changed.
+    canceled: [
+      'Canceled before any password was set. To see the state of each Region:',
+      new CommandLine('lockstep status'),
+    ],
+    exited: [
+      'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
+      new CommandLine('lockstep status'),
+    ],
+  }
   #flags: SharedFlags = {}
   #settingsFile: Promise<SettingsFile> | undefined
   #eventsFile: LogFile | undefined
@@ -165,13 +180,7 @@ export abstract class BaseCommand extends Command {
    * isn't 0, so that a script doesn't assume that the work is done.
    */
   protected cancel(): void {
-    // A run that has begun may have taken over from another run, so it can't claim that nothing has
-    // changed.
-    if (this.operator.progress.hasBegun)
-      this.operator.note(
-        'Canceled before any password was set. To see the state of each Region:',
-        new CommandLine('lockstep status'),
-      )
+    if (this.operator.progress.hasBegun) this.operator.note(...this.ctrlCTexts.canceled)
     else this.operator.note('Canceled. Nothing has changed.')
     process.exitCode = EXIT.nothingChanged
   }
@@ -268,12 +277,11 @@ export abstract class BaseCommand extends Command {
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
     const { hasBegun } = this.operator.progress
     if (hasBegun && !this.#stop.signal.aborted) {
-      const message =
-        'Canceling. If this run has stopped applications, lockstep first tries to start them.'
+      const { canceling } = this.ctrlCTexts
       // The terminal has just printed "^C", without a line break.
       if (signal === 'SIGINT')
-        this.operator.note('', message, 'To exit now without that, press Ctrl-C again.')
-      else this.operator.note(message)
+        this.operator.note('', ...canceling, 'To exit now without that, press Ctrl-C again.')
+      else this.operator.note(...canceling)
     }
     this.#stop.abort(signal)
     if (signal !== 'SIGINT') return
@@ -282,11 +290,7 @@ export abstract class BaseCommand extends Command {
     void this.operator.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
-    if (hasBegun)
-      this.operator.note(
-        'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
-        new CommandLine('lockstep status'),
-      )
+    if (hasBegun) this.operator.note(...this.ctrlCTexts.exited)
     await this.operator.endProgress()
     process.exit()
   }

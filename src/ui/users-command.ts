@@ -56,6 +56,12 @@ interface ChangeViews<Plan extends UserPlan> {
 
 /** The base class of the `users` commands. */
 export abstract class UsersCommand extends ClustersCommand {
+  protected override readonly ctrlCTexts = {
+    canceling: ['Canceling. If a write was sent, lockstep first waits for its answer.'],
+    canceled: ['Canceled. Nothing has changed.'],
+    exited: ['Exited, so only some HSMs may have the password. To finish, run your command again.'],
+  }
+
   /**
    * Finds the clusters, and opens the families that may manage their users. A mistake in another
    * family's settings stops only a command that changes a user, since that family's state may have
@@ -82,6 +88,10 @@ export abstract class UsersCommand extends ClustersCommand {
       if (flags['dry-run']) return false
       this.operator.note(...views.plan(plan), '')
       return flags.yes || this.operator.askYesNo(views.question)
+    }).finally(() => {
+      // The result or the error takes the place of the progress lines.
+      this.operator.progress.stop()
+      return this.operator.endProgress()
     })
     if (flags['dry-run']) {
       this.print(...views.plan(result.plan))

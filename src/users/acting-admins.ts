@@ -1,16 +1,23 @@
 import { type Hint, LockstepError, orError } from '../common/errors.js'
-import { formatUser, type HsmUserRef, isReserved, sameName, sameUser } from '../common/hsm-user.js'
+import {
+  findUser,
+  formatUser,
+  type HsmUserRef,
+  isReserved,
+  sameName,
+  sameUser,
+} from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { rerunHints } from '../common/operator.js'
-import { shortenList } from '../common/text.js'
+import { formatList, nearest, shortenList } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import { adminOf, type OpenFamily } from '../family/family.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
 import type { RequiredSigners } from '../hsm/approvals/signers.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, lacksUser, requireAdmin } from '../hsm/listed-users.js'
-import type { Target } from '../hsm/target.js'
+import { formatTarget, type Target } from '../hsm/target.js'
 import {
   AdminGuard,
   adminRefusedError,
@@ -107,6 +114,15 @@ export class ActingAdmins {
     if (fault && step) {
       const code = lacksUser(listing.users, admin) ? 'USER_NOT_FOUND' : 'ADMIN_REFUSED'
       throw new LockstepError(code, fault, step)
+    }
+    if (!findUser(listing.users, admin) && (this.options.admin || !this.clones.family)) {
+      const names = listing.users.filter(({ type }) => type === 'CO').map(({ name }) => name)
+      const [similar] = nearest(admin.name, names)
+      throw new LockstepError(
+        'USER_NOT_FOUND',
+        `${formatTarget(listing.target)} has no admin named ${admin.name}`,
+        [similar ? `Did you mean ${similar}?` : `In --admin, name ${formatList(names, 'or')}.`],
+      )
     }
     return requireAdmin(listing, admin, quorum, this.clones.family?.settings.signers)
   }

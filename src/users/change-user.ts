@@ -111,6 +111,7 @@ export async function changeUser<Plan extends UserPlan>(
       await sessions.close()
       const targets = [plan.from ?? [], writtenTargets(plan)].flat()
       for (const target of targets) await admins.readPassword(target)
+      operator.report({ type: 'step-started', step: 'prepare' })
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const now = await change.plan(sessions, admins)
       requireSamePlan(clones, plan, now.plan)
@@ -118,6 +119,7 @@ export async function changeUser<Plan extends UserPlan>(
       return now.session
     })
 
+    operator.report({ type: 'step-started', step: 'set' })
     const sent: Sent = {}
     for (const target of writtenTargets(plan)) {
       const options = writeOptions(clones, plan.user, target, sent)
@@ -126,6 +128,10 @@ export async function changeUser<Plan extends UserPlan>(
       if (error) return { outcome: 'partial', plan, sent, error }
     }
     return { outcome: 'done', plan, sent, error: null }
+  } catch (error) {
+    if (!(error instanceof LockstepError) || error.code !== 'ADMIN_REFUSED') throw error
+    const again = 'Nothing has changed. Once the admin can log in, run your command again.'
+    throw new LockstepError(error.code, error.text.withDetails(again), error.hints)
   } finally {
     await sessions.close()
   }
@@ -144,8 +150,7 @@ export async function planContext(
   notes: readonly string[],
 ): Promise<PlanContext> {
   const scope = admins.clusterOf(first)
-  const unchecked =
-    "There is no lockstep.yaml here, so lockstep couldn't check whether it rotates this user. If it does, use lockstep repair instead."
+  const unchecked = "With no lockstep.yaml, lockstep can't tell if it rotates this user."
   return {
     serverIds: Object.fromEntries(targets.map((target) => [target.id, serverIdOf(host, target)])),
     clientConfig: host.path,

@@ -5,7 +5,7 @@ import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.
 import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { looksLikeLocation } from '../common/ids.js'
-import { shortenList } from '../common/text.js'
+import { nearest, shortenList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { similarUsers, targetIdsOf } from '../hsm/listed-users.js'
@@ -31,6 +31,11 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
   )
   if (found.length > 0) return found
   const shown = looksLikeLocation(name) ? name : 'that place'
+  const [similar] = nearest(
+    name,
+    targets.map(({ region }) => region),
+  )
+  if (similar) throw new LockstepError('USAGE', `can't find ${shown}`, [`Did you mean ${similar}?`])
   const hints: Hint[] = [`Name one of these: ${shortenList(targets.map(({ id }) => id))}`]
   if (target === 'HSM')
     hints.push(

@@ -1,13 +1,14 @@
 import { serverIdOf } from '../client-config/host-config.js'
-import type { Hint, LockstepError } from '../common/errors.js'
+import { CommandLine, type Hint, type LockstepError } from '../common/errors.js'
 import { formatUser, type HsmUser, isReserved, sameName, sameUser } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import { counted } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { canLogIn, mayBeLocked, rowsByUser } from '../hsm/listed-users.js'
-import { formatTarget, type HsmLocation, locationOf } from '../hsm/target.js'
+import { type HsmLocation, locationOf } from '../hsm/target.js'
 import { listEachTarget, type OpenClones } from './clones.js'
+import { readPendingStep } from './managed-users.js'
 import { stepForUser, verifyStep } from './next-step.js'
 
 /** The users of cloned clusters. No listing shows passwords, so those aren't compared. */
@@ -49,17 +50,28 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
   const names = groupBy(differing, ({ name }) => name.toLowerCase())
   const remarks: string[] = []
   const fixable: HsmUser[] = []
-  for (const [listed] of names.values()) {
-    const user = commonestRow(listed, listings)
+  for (const [user] of names.values()) {
     const remark = remarkOn(clones, user, listings)
     if (remark === null) fixable.push(user)
     else remarks.push(remark)
   }
-  const [first, ...later] = fixable
-  if (first && later.length > 0)
-    remarks.push(
-      `The step below is for ${first.name}. Afterward, list the users again, for ${counted(later.length, 'more user')}.`,
-    )
+  // A user who is missing or locked comes before one who only has failed logins.
+  const urgent = fixable.filter((user) => !listings.every((listing) => canLogIn(listing, user)))
+  const ordered = [...new Set([...urgent, ...fixable])]
+  let next = ordered.length === 0 ? await stepWithoutFix(clones, listings, errors) : []
+  for (const [index, user] of ordered.entries()) {
+    next = await fixStep(clones, user, listings)
+    const later = ordered.length - index - 1
+    if (later === 0) break
+    if (next.at(-1) instanceof CommandLine) {
+      remarks.push(
+        `The step below is for ${user.name}. Afterward, list the users again, for ${counted(later, 'more user')}.`,
+      )
+      break
+    }
+    // A user for whom there is no command must not keep the others waiting.
+    remarks.push(...next.map(String))
+  }
   return {
     listings: listings.map(({ target, users }) => ({
       ...locationOf(target),
@@ -69,7 +81,7 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
     differing: differing.map(formatUser),
     errors,
     remarks,
-    next: first ? await fixStep(clones, first, listings) : lastStep(clones, listings, errors),
+    next,
   }
 }
 
@@ -77,6 +89,8 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
 function remarkOn({ utility }: OpenClones, user: HsmUser, listings: UserListing[]): string | null {
   const { name } = user
   if (isReserved(user)) return `AWS manages ${name}, so leave it as it is.`
+  if (findRow(listings, name, (row) => !sameUser(row, user)))
+    return `${name} has another role on some HSMs, which only AWS's utility can fix.`
   if (!listings.every((listing) => canLogIn(listing, user))) return null
   if (findRow(listings, name, (row) => row.userId !== user.userId))
     return `lockstep can't change the ID of ${name}, and rotates it by name anyway.`
@@ -84,50 +98,37 @@ function remarkOn({ utility }: OpenClones, user: HsmUser, listings: UserListing[
   return `lockstep can't change the MFA or quorum key of ${name}. Use AWS's ${capabilitiesOf(utility).commands.changeMfa}.`
 }
 
-/** Returns the step for a user who has another role, is missing or locked, or has failed logins. */
+/** Returns the step for a user who is missing or locked, or has failed logins. */
 async function fixStep(
   clones: OpenClones,
   user: HsmUser,
   listings: UserListing[],
 ): Promise<Hint[]> {
-  const { name } = user
-  const otherRole = findRow(listings, name, (row) => !sameUser(row, user))?.target
-  if (otherRole) {
-    const { manualMode, manualCommand } = capabilitiesOf(clones.utility)
-    return [
-      `${name} has another role on ${formatTarget(otherRole)}. If that user is wrong and owns no keys, delete it there, as an admin ${manualMode}:`,
-      manualCommand('delete', { name, type: user.type === 'CU' ? 'CO' : 'CU' }, otherRole.id),
-    ]
-  }
   const right = listings.filter((listing) => canLogIn(listing, user))
   const wrong = listings.filter((listing) => !right.includes(listing))
   if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
-  const purpose = `An HSM that counts failed logins of ${name} may have another password. To find out`
+  const purpose = `An HSM that counts failed logins of ${user.name} may have another password. To find out`
   return verifyStep(clones, user, purpose)
 }
 
 /** Returns the step for listings in which there is nothing to fix. */
-function lastStep(clones: OpenClones, listings: UserListing[], errors: LockstepError[]): Hint[] {
+async function stepWithoutFix(
+  clones: OpenClones,
+  listings: UserListing[],
+  errors: LockstepError[],
+): Promise<readonly Hint[]> {
   const { family, skip, commandLine } = clones
   if (errors.length > 0)
     return [
       'Once every HSM answers, list the users again:',
       commandLine('users list', ...skip.flags),
     ]
+  const pending = await readPendingStep(clones)
+  if (pending.length > 0) return pending
   const users = listings[0]?.users.filter((user) => user.type === 'CU' && !isReserved(user)) ?? []
   const user =
     users.find((row) => family?.settings.users.some((own) => sameUser(own, row))) ?? users[0]
   return user ? verifyStep(clones, user, `To try the password of a user, such as ${user.name}`) : []
-}
-
-/**
- * Returns a row with the role and ID that most targets list for this name. In a tie, the source
- * wins.
- */
-function commonestRow(user: HsmUser, listings: readonly UserListing[]): HsmUser {
-  const rows = listings.flatMap(({ users }) => users.filter((row) => sameName(row.name, user.name)))
-  const variants = [...groupBy(rows, ({ type, userId }) => `${type} ${userId}`).values()]
-  return variants.sort((a, b) => b.length - a.length)[0]?.[0] ?? user
 }
 
 /** Finds the first listing in which a row with this name passes the test. */

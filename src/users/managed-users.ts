@@ -5,13 +5,16 @@ import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import { asksForPassphrase } from '../family/settings.js'
 import type { SyncDestination } from '../hsm/copy-rules.js'
 import type { Target } from '../hsm/target.js'
 import { statusOf } from '../regions/read-status.js'
 import {
   historyOf,
   type Region,
+  type RegionsByName,
   readableRegions,
   readRegions,
   readValidState,
@@ -22,13 +25,19 @@ import { includesLogin, loginsOf } from '../regions/slots.js'
 import { hasUser, isKnown, wantedGeneration } from '../state/history.js'
 import type { OpenClones } from './clones.js'
 
-/** What a `users` command has seen of one user. */
-export interface Seen {
+/** What a `users` command has found out about one user. */
+interface UserFinding {
   readonly user: HsmUserRef
-  /** The Regions in which the user is missing, locked or refused, or a person wants to change it. */
-  readonly regions: readonly RegionName[]
-  /** The login that `users verify` has tried, and whether any target has accepted it. */
-  readonly tried?: { readonly login: Login; readonly isProved: boolean } | undefined
+  /** The Regions in which the user is missing or locked, or a person wants to change it. */
+  readonly unusableIn: readonly RegionName[]
+  /** The login that `users verify` has tried, with the Regions that gave each answer. */
+  readonly tried?:
+    | {
+        readonly login: Login
+        readonly acceptedIn: readonly RegionName[]
+        readonly refusedIn: readonly RegionName[]
+      }
+    | undefined
 }
 
 /**
@@ -50,7 +59,7 @@ export async function requireUnmanaged(
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${holder} has the password of ${formatUser(user)}`,
-      await stepOfFamily(family, skip, { user, regions: to.map(({ target }) => target.region) }),
+      await stepOfFamily(family, skip, { user, unusableIn: to.map(({ target }) => target.region) }),
     )
   }
 }
@@ -73,36 +82,64 @@ export async function findManager(
 export async function stepOfFamily(
   family: OpenFamily,
   skip: Skip,
-  seen: Seen,
+  { user, unusableIn, tried }: UserFinding,
 ): Promise<readonly Hint[]> {
-  const { user, tried } = seen
   const allRegions = await orError(readRegions(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.hints
   const regions = readableRegions(allRegions)
-  if (tried?.isProved && isNewToFamily(family, regions, tried.login)) {
+  const { login, acceptedIn = [], refusedIn = [] } = tried ?? {}
+  const isUnknown = login && acceptedIn.length > 0 && isNewToFamily(family, regions, login)
+  const isWrong = unusableIn.length + refusedIn.length > 0
+  const served = regions.flatMap((region) => servedLogins(family.settings, region))
+  const isIdle = isStandby(family, regions, user)
+  if (isIdle && !served.some((one) => sameUser(one.user, user))) {
+    const remark = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
+    return [...(isWrong || isUnknown ? [remark] : []), ...pendingStep(family, allRegions, skip)]
+  }
+  // A repair that is given the idle user's password would switch the applications to that user.
+  if (isUnknown && !isIdle) {
     const { next } = statusOf(family, allRegions, skip, { unknownPasswordOf: user })
     return ["lockstep doesn't have this password.", ...next]
   }
-  if (seen.regions.length === 0) return []
-  if (isStandby(family, regions, user) && !tried) {
-    const { next } = statusOf(family, allRegions, skip, { isDue: true })
+
+  const serving = regions
+    .filter((region) => login && includesLogin(servedLogins(family.settings, region), login))
+    .map(({ name }) => name)
+  const check = family.commandLine('check', ...skip.flags)
+  const unserved = [...new Set(acceptedIn)].filter((name) => !serving.includes(name))
+  if (unserved.length > 0)
     return [
-      `Applications don't use ${user.name} now, so only a rotation unlocks or creates it.`,
-      ...next,
+      `This may not be the current password in ${formatList(unserved)}. To try the one that applications use:`,
+      check,
     ]
-  }
+  if (!isWrong) return pendingStep(family, allRegions, skip)
 
   // A Region may rightly refuse any other password than the one that its applications have.
-  const refusing = regions
-    .filter(({ name }) => seen.regions.includes(name))
-    .filter((region) => !tried || includesLogin(servedLogins(family.settings, region), tried.login))
-    .map(({ name }) => name)
-  if (refusing.length > 0 && tried?.isProved !== false)
+  const refusing = [...unusableIn, ...refusedIn.filter((name) => serving.includes(name))]
+  if (refusing.length > 0 && (acceptedIn.length > 0 || refusedIn.length === 0))
     return statusOf(family, allRegions, skip, { refusing }).next
   return [
-    `Your password may be mistyped or outdated. To try the current password in each Region:`,
-    family.commandLine('check', ...skip.flags),
+    'Your password may be mistyped or outdated. To try the current password in each Region:',
+    check,
   ]
+}
+
+/**
+ * Returns the family's step, for a screen that has none of its own. That isn't worth a question for
+ * a passphrase, or an error.
+ */
+export async function readPendingStep({ family, skip }: OpenClones): Promise<readonly Hint[]> {
+  if (family === null || asksForPassphrase(family.settings)) return []
+  const allRegions = await orError(readRegions(family, skip))
+  return allRegions instanceof LockstepError ? [] : pendingStep(family, allRegions, skip)
+}
+
+/** Returns a family's step, unless that is only its first rotation. */
+function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): readonly Hint[] {
+  const { next } = statusOf(family, allRegions, skip)
+  const { decisions } = historyOf(readableRegions(allRegions))
+  const isRotation = String(next.at(-1)).startsWith('lockstep rotate start')
+  return isRotation && decisions.every(({ kind }) => kind === 'adopt') ? [] : next
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */

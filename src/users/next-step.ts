@@ -1,25 +1,33 @@
 // Chooses the one next step of the `users` commands: a sentence, and a command to paste.
 import type { Hint } from '../common/errors.js'
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
+import type { Login } from '../common/password.js'
 import { shortenList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { wouldCopyFix } from '../hsm/copy-rules.js'
 import type { UserListing } from '../hsm/hsm-client.js'
-import { lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
+import { canLogIn, lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
 import { formatTarget } from '../hsm/target.js'
-import { adminFlags, setPasswordStep, userFlag } from '../regions/set-password-step.js'
+import { adminFlags, formatUserFlag, setPasswordStep } from '../regions/set-password-step.js'
 import type { OpenClones } from './clones.js'
-import { findManager, type Seen, stepOfFamily } from './managed-users.js'
+import { findManager, stepOfFamily } from './managed-users.js'
 
 /** A user, with the targets on which it seems right, and those where it's missing, locked or refused. */
-interface Difference extends Pick<Seen, 'user' | 'tried'> {
+interface Difference {
+  readonly user: HsmUserRef
+  /** The login that `users verify` has tried. */
+  readonly tried?: Login
   readonly right: readonly UserListing[]
   readonly wrong: readonly UserListing[]
 }
 
 /** Returns the step that tries a user's password on every target. */
 export function verifyStep(clones: OpenClones, user: HsmUserRef, purpose: string): Hint[] {
-  return [`${purpose}:`, clones.commandLine('users verify', userFlag(user), ...clones.skip.flags)]
+  return [
+    `${purpose}:`,
+    clones.commandLine('users verify', formatUserFlag(user), ...clones.skip.flags),
+  ]
 }
 
 /**
@@ -30,8 +38,19 @@ export async function stepForUser(clones: OpenClones, difference: Difference): P
   const { user, tried, right, wrong } = difference
   const targets = (wrong.length > 0 ? wrong : right).map(({ target }) => target)
   const family = await findManager(clones, user, targets)
-  const regions = wrong.map(({ target }) => target.region)
-  if (family) return [...(await stepOfFamily(family, clones.skip, { user, regions, tried }))]
+  if (family) {
+    const refusing = wrong.filter((listing) => canLogIn(listing, user))
+    const finding = {
+      user,
+      unusableIn: regionsOf(wrong.filter((listing) => !refusing.includes(listing))),
+      tried: tried && {
+        login: tried,
+        acceptedIn: regionsOf(right),
+        refusedIn: regionsOf(refusing),
+      },
+    }
+    return [...(await stepOfFamily(family, clones.skip, finding))]
+  }
 
   const [first, ...others] = wrong
   if (first === undefined) return []
@@ -42,7 +61,9 @@ export async function stepForUser(clones: OpenClones, difference: Difference): P
   if (lacking[0])
     return syncStep(clones, difference, lacking) ?? createStep(clones, user, lacking[0])
 
-  const where = right.length > 0 ? shortenList(targetIdsOf(wrong)) : 'every HSM'
+  const leftOut = clones.skip.names.length + clones.inactive.length
+  const reachesAll = wrong.length === clones.targets.length && leftOut === 0
+  const where = reachesAll ? 'every HSM' : shortenList(targetIdsOf(wrong))
   if (wrong.every((listing) => mayBeLocked(listing, user))) {
     const purpose = `To unlock ${user.name} on ${where}, replace its password there with the one that it should have`
     return setPasswordStep(clones, user, [first, ...others], purpose, 'users unlock')
@@ -51,8 +72,12 @@ export async function stepForUser(clones: OpenClones, difference: Difference): P
   const set = setPasswordStep(clones, user, [first, ...others], purpose)
   if (right.length > 0) return set
   // People paste the last command, so that is the one that replaces nothing.
-  const retry = 'If you may have mistyped it, try again, but about five failed logins lock a user'
-  return [...set, ...verifyStep(clones, user, retry)]
+  const retry = 'Recommended: try again in case of a typo, but about five failed logins lock a user'
+  return ['There are two ways to go on.', ...set, ...verifyStep(clones, user, retry)]
+}
+
+function regionsOf(listings: readonly UserListing[]): RegionName[] {
+  return listings.map(({ target }) => target.region)
 }
 
 /** Returns the step that copies the user to `wrong`, or null if no sync would cure it there. */
@@ -78,7 +103,7 @@ function syncStep(
     ? `Unless ${user.name} is missing on purpose, copy it to ${shortenList(ids)}:`
     : `If you gave the password that ${user.name} should have, copy the user to ${shortenList(ids)}, which replaces the password there:`
   const places = `--from ${from.target.id} --to ${ids}`
-  return [sentence, commandLine('users sync', userFlag(user), places, ...admin)]
+  return [sentence, commandLine('users sync', formatUserFlag(user), places, ...admin)]
 }
 
 /**

@@ -1,18 +1,25 @@
 // The `users set-password` command, also called `users unlock`: writes a password that a person
 // gives, and verifies it by a login.
 import { requireActive } from '../clusters/active.js'
-import { type Hint, LockstepError, Message, Quotation } from '../common/errors.js'
-import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import { hsmIdsOf } from '../clusters/cluster.js'
+import { type Hint, LockstepError, Message, orError, Quotation } from '../common/errors.js'
+import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { shellWord, shortenList } from '../common/text.js'
+import { formatList, shellWord, shortenList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
-import { type HsmSession, isRefusedAsLoggedIn, readListings } from '../hsm/hsm-client.js'
+import {
+  HsmFailure,
+  type HsmSession,
+  isRefusedAsLoggedIn,
+  readListings,
+} from '../hsm/hsm-client.js'
 import { lacksUser, requireRotatable } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
-import { formatTarget } from '../hsm/target.js'
-import { userFlag } from '../regions/set-password-step.js'
+import { formatTarget, locationOf, type Target } from '../hsm/target.js'
+import { formatUserFlag } from '../regions/set-password-step.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
@@ -23,10 +30,10 @@ import {
   type Write,
   writtenTargets,
 } from './change-user.js'
-import type { OpenClones } from './clones.js'
+import { listEachTarget, type OpenClones } from './clones.js'
 import { findTargets, requireUser } from './find-targets.js'
-import { requireUnmanaged } from './managed-users.js'
-import { verifyStep } from './next-step.js'
+import { readPendingStep, requireUnmanaged } from './managed-users.js'
+import { stepForUser, verifyStep } from './next-step.js'
 import { tryLogin } from './verify-user.js'
 
 /** What `users set-password` was asked to do. */
@@ -53,12 +60,14 @@ export async function setPassword(
       const password = await clones.readPassword(request.password, { label, user, isNew: true })
       return (write) => setAndVerify(clones, write, { user, password })
     },
+  }).catch((error) => {
+    throw error instanceof HsmFailure ? error.withHints(...skipStep(clones, request, error)) : error
   })
   if (result.outcome === 'declined') return { ...result, next: [] }
   const hasSkipped = request.to === undefined && clones.skip.names.length > 0
   const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
-  return { ...result, outcome, next: nextStep(clones, request, result) }
+  return { ...result, outcome, next: await nextStep(clones, request, result) }
 }
 
 async function planWrites(
@@ -100,12 +109,54 @@ async function planWrites(
   await admins.checkStates(writtenTargets({ to }))
   const notes = [
     `Applications that use another password will lock ${user.name}.`,
+    ...describeAdminSource(clones, user, writtenTargets({ to })),
     ...describeOmitted(clones, request),
     ...describeRequiredSigners(signers, 1),
   ]
   const command = capabilitiesOf(clones.utility).commands.setPassword
   const context = await planContext(clones, admins, having[0].target, notes)
   return { plan: { command, user, to, ...context }, session }
+}
+
+/** Every later command would be refused if `admin-password` kept another password. */
+function describeAdminSource(
+  { families }: OpenClones,
+  user: HsmUserRef,
+  targets: readonly Target[],
+): string[] {
+  const sources = families
+    .flatMap(({ settings }) => settings.members)
+    .filter(({ admin, adminPassword }) => sameUser(admin, user) && adminPassword.kind !== 'prompt')
+    .filter(({ clusterId }) => targets.some((target) => target.clusterId === clusterId))
+    // A command may contain the password itself.
+    .map(({ adminPassword: { kind, value } }) =>
+      kind === 'command' ? 'a command' : `${kind}:${value}`,
+    )
+  return [...new Set(sources)].map(
+    (source) =>
+      `admin-password (${source}) must have the same password. This command doesn't change it.`,
+  )
+}
+
+/** Offers to go on without HSMs that don't answer, or without their Region if that is all of a cluster. */
+function skipStep(
+  { operator, targets }: OpenClones,
+  { to }: SetPasswordRequest,
+  { code, where }: HsmFailure,
+): Hint[] {
+  const { region, clusterId, hsmIds } = where
+  const all = hsmIdsOf(targets.filter((target) => target.clusterId === clusterId))
+  const names: readonly string[] =
+    hsmIds.length > 0 && hsmIds.length < all.length ? hsmIds : [region]
+  const isNeeded =
+    to?.some((name) => names.includes(name)) ||
+    targets.every((target) => names.includes(target.region))
+  if (code !== 'HSM_UNREACHABLE' || isNeeded) return []
+  return rerunHints(
+    operator,
+    `To go on without ${formatList(names)}, where the password then stays as it is`,
+    `--skip ${names}`,
+  )
 }
 
 function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordRequest): string[] {
@@ -133,7 +184,9 @@ async function setAndVerify(clones: OpenClones, write: Write, login: Login): Pro
 
   const { outcome, refusal } = await tryLogin(clones, target, login)
   if (outcome === 'accepted') {
-    sent[target.id] = answer.kind === 'done' ? 'verified' : 'accepted'
+    const type = answer.kind === 'done' ? 'verified' : 'accepted'
+    sent[target.id] = type
+    clones.operator.report({ type, user, ...locationOf(target) })
     return admins.forgetRefusalOf(login.user, target)
   }
   sent[target.id] = 'unknown'
@@ -148,20 +201,25 @@ async function setAndVerify(clones: OpenClones, write: Write, login: Login): Pro
   throw new LockstepError('USER_LOGGED_IN', message)
 }
 
-function nextStep(
+async function nextStep(
   clones: OpenClones,
   { admin }: SetPasswordRequest,
   { plan, sent, error }: Omit<UserResult, 'next'>,
-): Hint[] {
+): Promise<readonly Hint[]> {
   const { user } = plan
   const written = writtenTargets(plan)
   const left = written.filter(({ id }) => sent[id] !== 'verified' && sent[id] !== 'accepted')
   if (left.length === 0) {
-    if (written.length === clones.targets.length) return []
+    if (written.length === clones.targets.length) return readPendingStep(clones)
+    const listed = written.length < plan.to.length && (await orError(listEachTarget(clones)))
+    const listings = listed && 'listings' in listed ? listed.listings : []
+    const right = listings.filter(({ target }) => written.includes(target))
+    const wrong = listings.filter(({ users }) => lacksUser(users, user))
+    if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
     return verifyStep(clones, user, 'To see whether the other HSMs accept this password too')
   }
 
-  const flags = [userFlag(user)]
+  const flags = [formatUserFlag(user)]
   if (left.length < clones.targets.length) flags.push(`--to ${left.map(({ id }) => id)}`)
   if (admin) flags.push(`--admin ${shellWord(admin.name)}`)
   const needsLogout = error?.code === 'USER_LOGGED_IN' || error?.code === 'LOGIN_REFUSED'

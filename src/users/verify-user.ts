@@ -15,6 +15,7 @@ import { formatTarget, type Target } from '../hsm/target.js'
 import { logIn, refusedError } from '../regions/logins/login.js'
 import { forEachTarget, listEachTarget, type OpenClones } from './clones.js'
 import { requireUser } from './find-targets.js'
+import { readPendingStep } from './managed-users.js'
 import { stepForUser, verifyStep } from './next-step.js'
 
 /**
@@ -53,7 +54,11 @@ export async function verifyUser(
 ): Promise<Verification> {
   // List first, so that a mistyped name is found before the prompt.
   const { listings, errors: unlisted } = await listEachTarget(clones)
-  const { type, name } = requireUser(listings, request.user)
+  // A name without a role means a crypto user, unless only an admin has it.
+  const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((wanted) =>
+    listings.flatMap(({ users }) => findUser(users, wanted) ?? []),
+  )
+  const { type, name } = row ?? requireUser(listings, request.user)
   const user = { type, name }
   requireNoMfa(listings, user)
   warnOfLock(clones, listings, user)
@@ -69,8 +74,7 @@ export async function verifyUser(
   const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
   const right = answers.filter(({ outcome }) => outcome === 'accepted')
   const wrong = answers.filter(isWrong)
-  const tried = { login, isProved: right.length > 0 }
-  let next = await stepForUser(clones, { user, tried, right, wrong })
+  let next = await stepForUser(clones, { user, tried: login, right, wrong })
   if (next.length === 0 && errors.length > 0)
     next = verifyStep(clones, user, 'Once that is fixed, verify the password again')
   return {
@@ -81,7 +85,7 @@ export async function verifyUser(
     })),
     refusals: answers.flatMap(({ refusal }) => refusal ?? []),
     errors,
-    next,
+    next: next.length > 0 ? next : await readPendingStep(clones),
   }
 }
 

@@ -1,4 +1,4 @@
-import { appendFile, readdir, writeFile } from 'node:fs/promises'
+import { appendFile, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, jest, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
@@ -99,13 +99,19 @@ describe('users list', () => {
     expect(await lockstep(`users list ${CLUSTERS}`)).toContain('createUser CU app')
   })
 
-  test('its command unlocks the alternating user that applications have switched away from', async () => {
+  test('a locked user comes before an admin who only has failed logins', async () => {
+    await start(CMU, { 0: [{ ...ADMIN, failures: 2 }], 1: [LOCKED] })
+    expect(onlyCommandOf(await lockstep(`users list ${CLUSTERS}`))).toContain('unlock --user app')
+  })
+
+  test('only a rotation unlocks the alternating user that applications have switched away from', async () => {
     await start(CLI, {})
     await lockstep(`init main --user app,batch ${CLUSTERS}`)
     await appendFile('lockstep.yaml', '    alternate: true\n')
     await lockstep('rotate start --current-password prompt')
     await fleet.fault('failures', '--user=CU:app', '--count=5', `--region=${EU}`)
-    await paste(await lockstep('users list'))
+    expect(await lockstep('users list')).toMatch(/only a rotation unlocks.*$/)
+    await lockstep('rotate start')
     const { hsms } = await fleet.state()
     expect(hsms.flatMap(({ users }) => users).filter(({ locked }) => locked)).toEqual([])
   })
@@ -151,6 +157,32 @@ describe('users verify', () => {
     await start(CMU, {})
     await fleet.fault('unreachable', `--hsm=${HSMS[1]}`)
     expect((await run(`users:verify --user app ${CLUSTERS}`)).exitCode).toBe(3)
+  })
+})
+
+describe('users set-password', () => {
+  test('its last step creates the user where it was missing', async () => {
+    await start(CMU, { 0: [CHANGED], 3: [MISSING] })
+    await paste(await lockstep(`users set-password --user app ${CLUSTERS}`))
+    expect(await wrongHsms()).toEqual([])
+  })
+
+  test("its step skips an HSM that doesn't answer", async () => {
+    await start(CMU, { 0: [CHANGED] })
+    await fleet.fault('unreachable', `--hsm=${HSMS[3]}`)
+    await lockstep(onlyCommandOf((await run(`users:unlock --user app ${CLUSTERS}`)).stderr))
+    expect(await wrongHsms()).not.toContain(HSMS[0])
+  })
+
+  test("for a family's admin, the plan names the source of admin-password", async () => {
+    await start(CMU, { 1: [OUTDATED_ADMIN] })
+    await lockstep(`init main --user app ${CLUSTERS}`)
+    const settings = await readFile('lockstep.yaml', 'utf8')
+    await writeFile('lockstep.yaml', settings.replace('password: prompt', 'password: env:ADMIN'))
+    const line = 'users:set-password --user CO:admin --admin'
+    expect((await run(`${line} oficer`)).stderr).toMatch(/Did you mean officer\?\n$/)
+    expect((await run(`${line} officer`)).stderr).toContain('admin-password (env:ADMIN) must have')
+    expect(await wrongHsms()).toEqual([])
   })
 })
 

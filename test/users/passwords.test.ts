@@ -68,6 +68,46 @@ describe('users verify', () => {
     expect(commandsIn(next)).toEqual([`lockstep ${step}`])
   })
 
+  test('a previous password that was put back by hand leads to check', async () => {
+    const world = newWorld()
+    await world.change('rotate')
+    world.hsms.setPassword(USER, FIRST_PASSWORD)
+    const { next } = await verify(world, FIRST_PASSWORD, OWN_USER)
+    expect([world.works(US), ...commandsIn(next)]).toEqual([false, 'lockstep check payments'])
+  })
+
+  test("without a step of its own, it ends with the family's, but not with a first rotation", async () => {
+    const world = newWorld()
+    expect((await verify(world, FIRST_PASSWORD)).next).toEqual([])
+    await world.change('rotate', { skip: skipping(EU) })
+    const { next } = await verify(world, FIRST_PASSWORD)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
+    expect(commandsIn(next).at(-1)).toBe('lockstep repair payments')
+  })
+
+  test("the idle user's password that was set by hand leads to no command", async () => {
+    const world = new World({ alternate: true })
+    await world.change('rotate')
+    world.hsms.setPassword(USER, OTHER)
+    const { next } = await verify(world, OTHER, OWN_USER)
+    expect([world.works(US), ...next]).toEqual([true, expect.stringContaining('only a rotation')])
+  })
+
+  test("a family's user who is locked everywhere leads to a repair", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    await world.change('repair')
+    world.hsms.lock(USER)
+    const { next } = await verify(world, FIRST_PASSWORD, OWN_USER)
+    expect(commandsIn(next).at(-1)).toBe('lockstep repair payments')
+    await world.change('repair')
+    expect(world.works(US)).toBe(true)
+  })
+
+  test("an admin's name needs no role", async () => {
+    const { user } = await verify(newWorld(), ADMIN_PASSWORD, { type: 'CU', name: ADMIN })
+    expect(user).toBe(`CO:${ADMIN}`)
+  })
+
   test("a failed login that doesn't mention the password is quoted, and leads to no write", async () => {
     const world = newWorld({ utility: 'cloudhsm-cli', switches: { errorTexts: 'nonsense' } })
     world.hsms.setPassword(BATCH.name, OTHER, EU)

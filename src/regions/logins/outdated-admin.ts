@@ -13,7 +13,7 @@ import type { OpenFamily } from '../../family/family.js'
 import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
 import { targetIdsOf } from '../../hsm/listed-users.js'
 import { formatTarget, type Target } from '../../hsm/target.js'
-import { type CommandScope, setPasswordStep, userFlag } from '../set-password-step.js'
+import { type CommandScope, formatUserFlag, setPasswordStep } from '../set-password-step.js'
 import { includesLogin } from '../slots.js'
 import type { FailedLogin } from './login.js'
 
@@ -98,7 +98,7 @@ export function requireOtherPassword(
     failure.withDetails("You typed the same password twice, so lockstep didn't try it again."),
     [
       "To see whether other HSMs accept it, at one failed login on each that doesn't:",
-      scope.commandLine('users verify', userFlag(login.user), ...scope.skip.flags),
+      scope.commandLine('users verify', formatUserFlag(login.user), ...scope.skip.flags),
     ],
   )
 }

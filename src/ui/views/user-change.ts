@@ -3,7 +3,7 @@
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { formatUser } from '../../common/hsm-user.js'
 import { counted } from '../../common/text.js'
-import { isCluster, type Target } from '../../hsm/target.js'
+import { hasSeveralHsms, isCluster, type Target } from '../../hsm/target.js'
 import { type UserPlan, type UserResult, writtenTargets } from '../../users/change-user.js'
 import type { SyncPlan } from '../../users/sync-user.js'
 import { type Line, marked } from '../lines.js'
@@ -13,6 +13,7 @@ import { describeUser, nameHsm } from './users.js'
 
 const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back."
 const NOT_KNOWN = paint('unknown', 'password not known')
+const MAY_DIFFER = paint('unknown', 'password not known, and its HSMs may now have different ones')
 const PASSED_OVER = paint('warning', 'left out, because the user is missing')
 
 /** Renders what a sync will do to each HSM. */
@@ -75,6 +76,7 @@ export function renderPasswordResult({ plan, sent, error }: UserResult): Line[] 
   }
   const rows = plan.to.map(({ target, action }) => {
     const result = sent[target.id]
+    if (result === 'unknown' && hasSeveralHsms(target)) return targetRow(plan, target, MAY_DIFFER)
     if (result) return targetRow(plan, target, texts[result])
     return targetRow(plan, target, action === 'keep' ? PASSED_OVER : 'not sent')
   })

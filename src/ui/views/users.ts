@@ -4,7 +4,7 @@ import { distinctHints, type LockstepError } from '../../common/errors.js'
 import { canonicalUser, findUser, formatUser, type HsmUser } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { counted, shortenList } from '../../common/text.js'
-import { rowsByUser } from '../../hsm/listed-users.js'
+import { hasManyFailures, rowsByUser } from '../../hsm/listed-users.js'
 import { hasSeveralHsms, isCluster } from '../../hsm/target.js'
 import type { UserReport } from '../../users/list-users.js'
 import { isWrong, type LoginOutcome, type Verification } from '../../users/verify-user.js'
@@ -148,7 +148,8 @@ export function describeUser(row: HsmUser | undefined): Text {
     ),
   )
   if (row.userId !== null) words.push(`ID ${row.userId}`)
-  if (row.loginFailureCount)
+  if (!row.locked && hasManyFailures(row)) words.push(paint('failed', 'probably locked'))
+  else if (row.loginFailureCount)
     words.push(paint('warning', counted(row.loginFailureCount, 'failed login')))
   if (row.locked && !row.inconsistent.includes('locked')) words.push(paint('failed', 'locked'))
   if (row.mfa) words.push('MFA')
