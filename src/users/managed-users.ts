@@ -134,12 +134,9 @@ export async function readPendingStep({ family, skip }: OpenClones): Promise<rea
   return allRegions instanceof LockstepError ? [] : pendingStep(family, allRegions, skip)
 }
 
-/** Returns a family's step, unless that is only its first rotation. */
+/** Returns a family's step, unless that is only a rotation. */
 function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): readonly Hint[] {
-  const { next } = statusOf(family, allRegions, skip)
-  const { decisions } = historyOf(readableRegions(allRegions))
-  const isRotation = String(next.at(-1)).startsWith('lockstep rotate start')
-  return isRotation && decisions.every(({ kind }) => kind === 'adopt') ? [] : next
+  return statusOf(family, allRegions, skip, { isAside: true }).next
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */

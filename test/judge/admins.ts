@@ -5,8 +5,8 @@ import { type Call, HSM_WRITES } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import { ADMIN, ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, SECOND_ADMIN } from '../world/layout.js'
 import type { World } from '../world/world.js'
+import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { Run } from './commands.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
 import type { Verdict } from './verdict.js'
 
 /** No HSM ever has this password. */

@@ -7,10 +7,9 @@ import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { projectPath } from '../helpers/project.js'
 import { HSM_WRITES } from '../world/calls.js'
 import { STATE } from '../world/layout.js'
-import { RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
+import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
 import type { Claims, CommandLine, Run } from './commands.js'
 import { attempt, currentLogins, isRefusalHidden } from './recovery.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
 import { MAX_LATENCY_MS, type Trial } from './trial.js'
 
 const MAX_STEPS = 5
@@ -131,7 +130,7 @@ function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
 /** Tells whether lockstep has a command and its flags. Commands of other programs pass. */
 function isValid(text: string): boolean {
   if (!text.startsWith('lockstep ')) return true
-  const id = /^lockstep (.*?) payments/.exec(text)?.[1]?.replace(' ', ':') ?? ''
+  const id = /^lockstep (.*?)( payments| --|$)/.exec(text)?.[1]?.replace(' ', ':') ?? ''
   const flags = text.match(/(?<= --)[\w-]+/g) ?? []
   return id in MANIFEST && flags.every((flag) => flag in (MANIFEST[id]?.flags ?? {}))
 }
@@ -172,7 +171,11 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
   const [current, next] = [typedFor('current-password'), typedFor('new-password')]
   if (!current.every((login) => login !== undefined) || !next.every((login) => login !== undefined))
     return null
-  return { ...line, ...(current.length > 0 && { current }), ...(next.length > 0 && { next }) }
+  return {
+    ...line,
+    ...(current.length > 0 && { current, isTyped: true }),
+    ...(next.length > 0 && { next }),
+  }
 }
 
 /** Runs a step, and compares what it has done with what it has said. */

@@ -4,6 +4,7 @@ import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
+import { PROMPT } from '../../src/family/password-source.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
@@ -28,6 +29,8 @@ export interface CommandLine
   readonly neighbor?: 'before' | 'after' | undefined
   /** The passwords of `--current-password`. */
   readonly current?: readonly Login[]
+  /** Whether a person types those at a prompt, and again if they're refused. */
+  readonly isTyped?: boolean
   /** The passwords of `--new-password`. */
   readonly next?: readonly Login[]
   readonly wrongAdmin?: boolean
@@ -76,6 +79,8 @@ export async function runCommand(
   const { world } = surroundings
   const { command, retry, adminLogin, current = [], answersAfterMs } = line
   const skip = skipping(...line.skip)
+  const typed = line.isTyped ? current.map(({ password }) => password) : []
+  world.typed.splice(0, Infinity, ...typed, ...typed)
   function flagOf({ user, password }: Login): UserPasswordFlag {
     return { user: user.name, source: world.sourceOf(password) }
   }
@@ -89,7 +94,10 @@ export async function runCommand(
       await family.clock.wait(answersAfterMs ?? 0)
       return world.confirm(plan)
     },
-    currentPasswords: current.map(flagOf),
+    currentPasswords: current.map((login) => ({
+      ...flagOf(login),
+      ...(line.isTyped && { source: PROMPT }),
+    })),
     newPasswords: line.next?.map(flagOf),
   }
   switch (command) {

@@ -3,8 +3,8 @@ import { includesLogin, includesLogins } from '../../src/regions/slots.js'
 import { type Call, HSM_WRITES } from '../world/calls.js'
 import { isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
+import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { Run } from './commands.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** A decision, as the judge saw it being made. */
 interface Choice {
@@ -77,7 +77,11 @@ export class Intentions {
     if (rotation === undefined) return 'was never rotated'
     if (served.some((login) => includesLogin(rotation.logins, login)))
       return 'keeps the new password'
-    return includesLogins(rotation.before, served)
+    // Exception "skipped-previous": a rotation can't see what the Regions that it skips have by then.
+    const earlier =
+      rotation.run.skip.length > 0 ? this.#choices.flatMap(({ logins }) => logins) : []
+    const isOverUnfinished = rotation.run.takeOver === true
+    return includesLogins([...rotation.before, ...(isOverUnfinished ? earlier : [])], served)
       ? null
       : 'lacks the password from before the rotation'
   }

@@ -8,7 +8,7 @@ import type { IdleResult } from '../../src/rotation/schedule.js'
 import { isHook } from '../world/calls.js'
 import { US } from '../world/layout.js'
 import type { Process } from '../world/process.js'
-import { World } from '../world/world.js'
+import { MAX_READ_LAG_MS, World } from '../world/world.js'
 import type { Random } from './random.js'
 
 /** What a command has around it in a story. */
@@ -75,6 +75,10 @@ function hasTrouble(world: World, pid: number, result: FamilyResult): boolean {
   const calls = world.calls.matching({ pid })
   const hasReadAll = calls.every((call) => isHook(call) || (call.isAnswered && !call.fault))
   const isAlone = world.processes.every((one) => one.pid === pid || one.state !== 'running')
+  // Exception "just-ended": for a few seconds after a run, a job may still read its lease.
+  const since = (calls[0]?.sentAt ?? 0) - MAX_READ_LAG_MS
+  const hasJustEnded = world.calls.all.some((call) => call.pid !== pid && call.sentAt >= since)
+  if (result.error?.code === 'IN_USE' && hasJustEnded) return false
   // A family that is in use doesn't count, and neither does a Region that the job skips.
   const leftStopped = stoppedRegions(world).filter(
     (region) => !world.state(region)?.lease && calls.some((call) => call.region === region),

@@ -1,11 +1,8 @@
 import type { ClusterId } from '../../src/common/ids.js'
 import type { Call } from '../world/calls.js'
 import { ADMIN_STATE, isAdmin, STATE } from '../world/layout.js'
-import type { World } from '../world/world.js'
+import { MAX_READ_LAG_MS, type World } from '../world/world.js'
 import type { Run } from './commands.js'
-
-/** The promises assume that no read lags by more. */
-export const MAX_READ_LAG_MS = 5_000
 
 interface Refusal {
   readonly call: Call
@@ -59,7 +56,9 @@ export class Refusals {
 
   #refused(call: Call, run: Run): void {
     this.#open.push({ call, knownAt: Infinity })
-    if (run.retry) return
+    const isTyped =
+      run.isTyped && run.current?.some(({ password }) => call.password?.equals(password))
+    if (run.retry || isTyped) return
     // Exception "simultaneous-logins": runs at the same moment each cost a refused login.
     const known = this.#open
       .filter((one) => isSameUser(one.call, call))

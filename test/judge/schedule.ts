@@ -1,7 +1,7 @@
 import type { Call } from '../world/calls.js'
 import type { World } from '../world/world.js'
+import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { Claims, Run } from './commands.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** The setting `every` in the stories that have jobs. */
 export const EVERY_MS = 86_400_000

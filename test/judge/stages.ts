@@ -5,8 +5,8 @@ import { renderPlan } from '../../src/ui/views/plan.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import { isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
+import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { Run } from './commands.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** What the rest of the judge knows of a Region. */
 interface Witness {

@@ -1,7 +1,7 @@
 import { type Call, HSM_WRITES } from '../world/calls.js'
 import { ADMIN_STATE, isAdmin, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
+import { MAX_READ_LAG_MS } from '../world/world.js'
 
 /** A run may trust what it has read of its leases for 5 s. */
 const MAX_UNAWARE_MS = 5_000 + MAX_READ_LAG_MS

@@ -5,14 +5,13 @@ import { firstLine } from '../../src/common/text.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
-import { World } from '../world/world.js'
+import { MAX_READ_LAG_MS, World } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import { type Claims, type CommandLine, formatCommand, type Run, runCommand } from './commands.js'
 import { Judge } from './judge.js'
 import { Log } from './log.js'
 import { Random } from './random.js'
 import { randomLayout } from './random-layout.js'
-import { MAX_READ_LAG_MS } from './refusals.js'
 
 /** No story makes this many calls, unless a command never ends. */
 const MAX_CALLS = 20_000

@@ -35,6 +35,9 @@ import { VirtualTime } from './virtual-time.js'
 /** No command takes effect later than this, unless the settings have another time. */
 export const RESPONSE_TIMEOUT_MS = 60_000
 
+/** The promises assume that no read lags by more. */
+export const MAX_READ_LAG_MS = 5_000
+
 /** What a run does with its family. */
 type Command<Result> = (family: OpenFamily) => Promise<Result>
 

@@ -67,8 +67,10 @@ function stepForLostRegion(inputs: StepInputs): Hint[] | null {
   // After a pause, a person must also learn how to go on if the Region was away only briefly.
   const other = change || silent.length === 0 ? needed : undefined
   const lost = [...skip.regions, ...silent]
-  if (lost.length === family.settings.regions.length)
-    return [CHECK_NETWORK, ...(other ? wordStep(inputs, { usual: other }) : [])]
+  if (lost.length === family.settings.regions.length) {
+    const look = ['Then look at the family again:', family.commandLine('status', ...skip.flags)]
+    return [CHECK_NETWORK, ...(other ? wordStep(inputs, { usual: other }) : look)]
+  }
   const command = family.commandLine('dr failover', ...lost.map((region) => `--lost ${region}`))
   const usual = failOver(inputs, `If you have lost ${formatList(lost)}, fail over.`, command)
   return wordStep(inputs, { usual, other })

@@ -38,6 +38,8 @@ export interface RunFacts {
   readonly rerun?: RerunCommand | null
   /** Set if a rotation is due, and a job may not begin it. */
   readonly isDue?: boolean
+  /** Set if the screen is about something else, so that a rotation isn't worth a step. */
+  readonly isAside?: boolean
   readonly failover?: EndedFailover
 }
 

@@ -104,7 +104,8 @@ export function plainRepair(inputs: StepInputs): SuggestedCommand | null {
 
 /** Rotates if that is overdue, or has never been done. */
 export function rotateIfNeeded(inputs: StepInputs): Suggestion | null {
-  const { status, history, isDue } = inputs
+  const { status, history, isDue, isAside } = inputs
+  if (isAside) return null
   if (history.decisions.every(({ kind }) => kind === 'adopt'))
     return {
       usual: newPassword(inputs, 'Rotate for the first time, which replaces the current password.'),

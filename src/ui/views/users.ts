@@ -11,6 +11,7 @@ import { isWrong, type LoginOutcome, type Verification } from '../../users/verif
 import { indented, type Line, marked } from '../lines.js'
 import { joinText, marks, paint, type Text, type Tone } from '../style.js'
 import { columns, type Row, renderTable } from '../table.js'
+import { renderStep } from './step.js'
 
 /** The most users for which a listing names the HSMs that disagree. */
 const MAX_DETAILS = 10
@@ -62,7 +63,7 @@ export function renderUsers({ listings, differing, errors, remarks, next }: User
     verdictOn(differing, errors.length === 0),
     ...columns(details),
     ...remarks,
-    ...next,
+    ...renderStep(next),
   ]
 }
 
@@ -82,7 +83,7 @@ export function renderVerification({ user, logins, refusals, errors, next }: Ver
     ...new Map(words.map((line) => [String(line), line])).values(),
     ...renderErrors(errors, 'Not verified'),
     ...(clusters.some(({ target }) => hasSeveralHsms(target)) ? [caveat] : []),
-    ...next,
+    ...renderStep(next),
   ]
 }
 
