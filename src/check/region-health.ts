@@ -7,7 +7,7 @@ import type { Member } from '../family/settings.js'
 import type { TokenKey, UserListing } from '../hsm/hsm-client.js'
 import { mayBeLocked } from '../hsm/listed-users.js'
 import type { RunFacts } from '../regions/next-step/inputs.js'
-import type { Region } from '../regions/region.js'
+import { type Region, refusedLogins } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
 /**
@@ -73,11 +73,18 @@ export function factsOf(checked: readonly RegionHealth[]): RunFacts {
   return {
     working: where(({ accepted }) => accepted),
     refusing: where(({ findings }) => findings.has('LOGIN_REFUSED')),
-    locked: where(({ family, listings }) =>
-      family.settings.users.some((user) => listings.some((one) => mayBeLocked(one, user))),
-    ),
+    locked: where(isLockedOut),
     silent: where(({ isSilent }) => isSilent),
   }
+}
+
+/** Tells whether each user whose password a Region refuses is locked on all its targets. */
+function isLockedOut({ family, region, listings }: RegionHealth): boolean {
+  const refused = region ? refusedLogins(family.settings, region) : []
+  return (
+    listings.length > 0 &&
+    refused.every(({ user }) => listings.every((listing) => mayBeLocked(listing, user)))
+  )
 }
 
 /** Returns the Regions whose clusters, state and secrets could be read. */

@@ -73,8 +73,13 @@ export function usageError(error: Error, command: Command.Class): LockstepError 
   ]
   const message = describeMistake(error, command)
   if (!(error instanceof LockstepError) && /^Missing|Missing required flag/.test(error.message))
-    help.unshift('For example:', new CommandLine(String(command.examples[0])))
+    help.unshift('For example:', new CommandLine(exampleOf(command)))
   return new LockstepError('USAGE', message, ownHints.length > 0 ? ownHints : help)
+}
+
+/** An example's Region may be one of the user's own, so it must not look like advice to paste. */
+function exampleOf({ examples }: Command.Class): string {
+  return String(examples[0]).replace(/(?<=--(lost|to) )[a-z]+-[a-z]+-\d/, 'REGION')
 }
 
 function describeMistake(error: Error, { flags = {}, args }: Command.Class): string | Message {

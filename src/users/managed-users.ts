@@ -1,7 +1,7 @@
 // A user is *managed* if a family's state or secret has its password. The `users` commands don't
 // change such a user, and take their next step from the family.
 import { type Hint, LockstepError, orError } from '../common/errors.js'
-import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { formatUser, type HsmUserRef, sameUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
@@ -134,9 +134,15 @@ export async function readPendingStep({ family, skip }: OpenClones): Promise<rea
   return allRegions instanceof LockstepError ? [] : pendingStep(family, allRegions, skip)
 }
 
-/** Returns a family's step, unless that is only a rotation. */
+/** Returns a family's step, unless that is only a rotation, or a Region couldn't be read. */
 function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): readonly Hint[] {
-  return statusOf(family, allRegions, skip, { isAside: true }).next
+  const { regions, next } = statusOf(family, allRegions, skip, { isAside: true })
+  if (next.length === 0 || regions.some(({ error }) => error)) return []
+  const users = summarizeUsers(family.settings.users.map(formatUser))
+  return [
+    `Apart from this, the family ${family.settings.name} (${users}) needs attention.`,
+    ...next,
+  ]
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */

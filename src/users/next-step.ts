@@ -52,6 +52,18 @@ export async function stepForUser(clones: OpenClones, difference: Difference): P
     return [...(await stepOfFamily(family, clones.skip, finding))]
   }
 
+  const step = fixStep(clones, difference)
+  const refusing = tried ? wrong.filter((listing) => canLogIn(listing, user)) : []
+  if (refusing.length <= right.length) return step
+  // The step would spread a password that most HSMs refuse. People paste the last command, so that is
+  // the one that replaces nothing.
+  const retry =
+    'Recommended: Try another password, since yours may be mistyped or outdated. About five failed logins lock a user'
+  return ['There are two ways to go on.', ...step, ...verifyStep(clones, user, retry)]
+}
+
+function fixStep(clones: OpenClones, difference: Difference): Hint[] {
+  const { user, wrong } = difference
   const [first, ...others] = wrong
   if (first === undefined) return []
   const sync = syncStep(clones, difference, wrong)
@@ -69,11 +81,7 @@ export async function stepForUser(clones: OpenClones, difference: Difference): P
     return setPasswordStep(clones, user, [first, ...others], purpose, 'users unlock')
   }
   const purpose = `If you gave the password that ${user.name} should have, set it on ${where}, which replaces the password there`
-  const set = setPasswordStep(clones, user, [first, ...others], purpose)
-  if (right.length > 0) return set
-  // People paste the last command, so that is the one that replaces nothing.
-  const retry = 'Recommended: try again in case of a typo, but about five failed logins lock a user'
-  return ['There are two ways to go on.', ...set, ...verifyStep(clones, user, retry)]
+  return setPasswordStep(clones, user, [first, ...others], purpose)
 }
 
 function regionsOf(listings: readonly UserListing[]): RegionName[] {

@@ -108,7 +108,7 @@ async function planWrites(
   }
   await admins.checkStates(writtenTargets({ to }))
   const notes = [
-    `Applications that use another password will lock ${user.name}.`,
+    `To change the password, first stop the applications of ${user.name}. They block the change, and would lock the user with another password.`,
     ...describeAdminSource(clones, user, writtenTargets({ to })),
     ...describeOmitted(clones, request),
     ...describeRequiredSigners(signers, 1),
@@ -203,31 +203,43 @@ async function setAndVerify(clones: OpenClones, write: Write, login: Login): Pro
 
 async function nextStep(
   clones: OpenClones,
-  { admin }: SetPasswordRequest,
+  { admin, to }: SetPasswordRequest,
   { plan, sent, error }: Omit<UserResult, 'next'>,
 ): Promise<readonly Hint[]> {
   const { user } = plan
   const written = writtenTargets(plan)
   const left = written.filter(({ id }) => sent[id] !== 'verified' && sent[id] !== 'accepted')
-  if (left.length === 0) {
-    if (written.length === clones.targets.length) return readPendingStep(clones)
-    const listed = written.length < plan.to.length && (await orError(listEachTarget(clones)))
-    const listings = listed && 'listings' in listed ? listed.listings : []
-    const right = listings.filter(({ target }) => written.includes(target))
-    const wrong = listings.filter(({ users }) => lacksUser(users, user))
-    if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
-    return verifyStep(clones, user, 'To see whether the other HSMs accept this password too')
+  const adminFlag = admin ? [`--admin ${shellWord(admin.name)}`] : []
+  const skipped = to === undefined ? clones.skip.names : []
+  if (left.length === 0 && skipped.length > 0) {
+    return [
+      `When you can use ${shortenList(skipped)} again, set the same password everywhere, which replaces the one there:`,
+      clones.commandLine('users set-password', formatUserFlag(user), ...adminFlag),
+    ]
   }
+  if (left.length === 0) return stepAfterAllWrites(clones, plan)
 
   const flags = [formatUserFlag(user)]
   if (left.length < clones.targets.length) flags.push(`--to ${left.map(({ id }) => id)}`)
-  if (admin) flags.push(`--admin ${shellWord(admin.name)}`)
   const needsLogout = error?.code === 'USER_LOGGED_IN' || error?.code === 'LOGIN_REFUSED'
   const start = needsLogout
     ? `Stop whatever logs in as ${user.name}, and then set`
     : 'To finish, set'
   return [
     `${start} the same password on the remaining HSMs, which replaces the one there:`,
-    clones.commandLine('users set-password', ...flags, ...clones.skip.flags),
+    clones.commandLine('users set-password', ...flags, ...adminFlag, ...clones.skip.flags),
   ]
+}
+
+/** Returns the step for the targets that were to get no write. */
+async function stepAfterAllWrites(clones: OpenClones, plan: UserPlan): Promise<readonly Hint[]> {
+  const { user } = plan
+  const written = writtenTargets(plan)
+  if (written.length === clones.targets.length) return readPendingStep(clones)
+  const listed = written.length < plan.to.length && (await orError(listEachTarget(clones)))
+  const listings = listed && 'listings' in listed ? listed.listings : []
+  const right = listings.filter(({ target }) => written.includes(target))
+  const wrong = listings.filter(({ users }) => lacksUser(users, user))
+  if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
+  return verifyStep(clones, user, 'To see whether the other HSMs accept this password too')
 }

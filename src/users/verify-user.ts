@@ -54,7 +54,7 @@ export async function verifyUser(
 ): Promise<Verification> {
   // List first, so that a mistyped name is found before the prompt.
   const { listings, errors: unlisted } = await listEachTarget(clones)
-  // A name without a role means a crypto user, unless only an admin has it.
+  // If no crypto user has this name, an admin may. The prompt then names that admin.
   const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((wanted) =>
     listings.flatMap(({ users }) => findUser(users, wanted) ?? []),
   )

@@ -46,8 +46,13 @@ interface Screen {
  * `check`, until the family is ready. No step may do harm that it hasn't named.
  */
 export async function followAdvice(trial: Trial): Promise<void> {
-  const { judge, random } = trial
-  let screen = random.chance(0.7) ? lastScreen(trial) : null
+  const { world, judge, random } = trial
+  // Exception "outdated-step": a write to a state that is still on its way would outdate any step.
+  const isLate = world.calls
+    .matching({ secret: STATE })
+    .some(({ fault }) => fault?.endsWith('late'))
+  if (isLate) await world.time.pass(RESPONSE_TIMEOUT_MS)
+  let screen = !isLate && random.chance(0.7) ? lastScreen(trial) : null
   for (let steps = 0; judge.verdict === null; steps++) {
     const step = (screen && chooseStep(trial, screen)) ?? (await stepOfCheck(trial))
     if (step === null) return

@@ -16,6 +16,7 @@ import { projectPath } from '../helpers/project.js'
 import { commandsIn, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { AP, EU, US, USER } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const BY_HAND = new Secret('changed-by-hand')
@@ -38,6 +39,37 @@ test.each([
   await world.change('repair', { currentPasswords })
   expect(world.hsms.accept(USER, BY_HAND)).toBe(true)
   expect(commandsIn(await screenOfCheck(world))).toEqual([])
+})
+
+test("a lock on some HSMs doesn't hide that the password was changed by hand", async () => {
+  const world = await rotated({ utility: 'cmu', clusters: SIX_HSMS })
+  world.hsms.setPassword(USER, BY_HAND)
+  for (const region of [US, EU, AP]) world.hsms.lock(USER, world.hsms.in(region)[0]?.hsmId)
+  expect(commandsIn(await screenOfCheck(world)).at(-1)).toBe(TYPE_IT)
+})
+
+test("no rotation is offered that would refuse the secret's other alternating user", async () => {
+  const world = await rotated({ alternate: true })
+  world.overwriteSecret(EU, BY_HAND)
+  expect(commandsIn(await screenOfCheck(world))).toEqual([
+    `${REPAIR} --current-password ${USER}=prompt`,
+  ])
+})
+
+test('a failover warns of scheduled jobs, also if it is not complete', async () => {
+  const world = await rotated({ settings: { everyMs: 86_400_000 } })
+  world.overwriteSecret(EU, BY_HAND)
+  const { outcome, next } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm }),
+  )
+  expect([outcome, next[0]]).toEqual(['partial', expect.stringContaining('If a job')])
+})
+
+test("a mistyped user gets no command that would empty the applications' secret", async () => {
+  const world = new World({ settings: { secret: `hsm/payments/${USER}` } })
+  world.settings = { ...world.settings, users: [{ type: 'CU', name: 'app_crytpo' }] }
+  const { message, hints } = await errorOf(world.change('rotate'))
+  expect([message, commandsIn(hints)]).toEqual([expect.stringContaining(`names ${USER}`), []])
 })
 
 test('for a secret that a tool has overwritten, one choice needs no password', async () => {

@@ -40,6 +40,13 @@ describe('users verify', () => {
     expect(world.calls.matching({ name: 'login' })).toHaveLength(3)
   })
 
+  test("for a password that most HSMs refuse, the last command doesn't spread it", async () => {
+    const world = newWorld()
+    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    const { next } = await verify(world, OTHER)
+    expect(commandsIn(next).at(-1)).toContain('users verify')
+  })
+
   test("a cluster on which one HSM has locked the user isn't called accepting", async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     world.hsms.lock(BATCH.name, 'hsm-aaaaaaaaaab')
@@ -146,7 +153,11 @@ describe('users set-password', () => {
   test('a skipped Region keeps its password', async () => {
     const world = newWorld({ utility: 'cloudhsm-cli' })
     world.setLost(EU)
-    expect((await set(world, {}, [EU])).outcome).toBe('partial')
+    const { outcome, next } = await set(world, {}, [EU])
+    expect([outcome, commandsIn(next)]).toEqual([
+      'partial',
+      ['lockstep users set-password payments --user app_batch'],
+    ])
     expect([accepts(world, OTHER, AP), accepts(world, FIRST_PASSWORD, EU)]).toEqual([true, true])
   })
 

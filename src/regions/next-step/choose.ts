@@ -24,7 +24,7 @@ const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS
 /** Returns the first step that applies, or none if nothing needs to be done. */
 export function nextStep(inputs: StepInputs): readonly Hint[] {
   if (inputs.family.settings.stateName === 'admin-state') return stepForAdmins(inputs)
-  if (inputs.failover) return stepAfterFailover(inputs, inputs.failover)
+  if (inputs.failover) return [...warnOfJobs(inputs), ...stepAfterFailover(inputs, inputs.failover)]
   return (
     stepForLostRegion(inputs) ??
     stepForOtherRun(inputs) ??
@@ -72,7 +72,11 @@ function stepForLostRegion(inputs: StepInputs): Hint[] | null {
     return [CHECK_NETWORK, ...(other ? wordStep(inputs, { usual: other }) : look)]
   }
   const command = family.commandLine('dr failover', ...lost.map((region) => `--lost ${region}`))
-  const usual = failOver(inputs, `If you have lost ${formatList(lost)}, fail over.`, command)
+  const usual = failOver(
+    inputs,
+    `If you have lost ${formatList(lost)}, fail over, unless you have done that already.`,
+    command,
+  )
   return wordStep(inputs, { usual, other })
 }
 
@@ -134,15 +138,15 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
 
 function failbackStep(inputs: StepInputs, { lost, failback }: EndedFailover): Hint[] {
   if (lost.length === 0) return []
-  const isScheduled = inputs.family.settings.everyMs !== undefined
   const advice = `When you have ${formatList(lost)} back, fail back before applications start there.`
   const sets = wantedGeneration(inputs.history) ?? 'any'
-  return [
-    ...(isScheduled
-      ? ['If a job rotates this family, turn it off until you have failed back.']
-      : []),
-    ...wordStep(inputs, { usual: { advice, command: failback, sets, only: lost } }),
-  ]
+  return wordStep(inputs, { usual: { advice, command: failback, sets, only: lost } })
+}
+
+/** Once the lost Region answers, a job that is due would stop the Regions that have the traffic. */
+function warnOfJobs({ family, failover }: StepInputs): string[] {
+  if (family.settings.everyMs === undefined || !failover?.lost.length) return []
+  return ['If a job rotates this family, turn it off until you have failed back.']
 }
 
 function stepForAdmins(inputs: StepInputs): Hint[] {

@@ -22,7 +22,7 @@ export interface RunFacts {
   readonly working?: readonly RegionName[]
   /** The Regions in which that password was refused, or its user is locked or missing. */
   readonly refusing?: readonly RegionName[]
-  /** The Regions that list the user as locked, so that no password can be tried there. */
+  /** The Regions in which the refused users are locked on every HSM, so that no password can be tried there. */
   readonly locked?: readonly RegionName[]
   /** The Regions that may be lost, since AWS or their HSMs didn't answer. */
   readonly silent?: readonly RegionName[]

@@ -25,17 +25,22 @@ export function keepPasswordSetByHand(inputs: StepInputs): Suggestion | null {
   if (user === undefined) return null
   if (region === undefined || !refusing.includes(region.name))
     return { usual: typedPassword(inputs, user, 'Keep the password that was set by hand.') }
-  // The HSMs don't have the secret's password, so perhaps no person knows it.
+  // The HSMs don't have the secret's password, so perhaps no person knows it. But with `alternate`, a
+  // rotation refuses Regions that have different users.
+  const served = regions.flatMap((one) => servedLogins(family.settings, one))
+  const canRotate = !family.settings.alternate || served.every((one) => sameUser(one.user, user))
   return {
     usual: typedPassword(
       inputs,
       user,
       'If you have changed the secret on purpose, keep its password.',
     ),
-    other: newPassword(
-      inputs,
-      'If a tool has overwritten the secret, replace the password with a new one.',
-    ),
+    other: canRotate
+      ? newPassword(
+          inputs,
+          'If a tool has overwritten the secret, replace the password with a new one.',
+        )
+      : undefined,
   }
 }
 
@@ -135,8 +140,9 @@ export function typedPassword(
     if (slot.some((one) => sameUser(one, user))) return user.name
     return loginFor(slot, byHand) || !loginFor(slot, known) ? slot[0].name : []
   })
+  const switches = settings.alternate ? ` Every Region's applications then use ${user.name}.` : ''
   return {
-    advice: `${lead} lockstep asks for it, and it replaces every other password of ${formatList(names)}.`,
+    advice: `${lead} lockstep asks for it, and it replaces every other password of ${formatList(names)}.${switches}`,
     command: 'repair',
     flags: names.map(
       (name) => `--current-password ${settings.users.length > 1 ? `${name}=` : ''}prompt`,

@@ -75,7 +75,7 @@ function describeStop(inputs: StepInputs, suggested: SuggestedCommand): string |
   const known = regionsToStop(inputs, suggested)
   const all = regionsToChange(inputs, suggested).filter((name) => {
     const region = findRegion(inputs, name)
-    if (!region) return members.some((member) => member.region === name && member.role !== 'cold')
+    if (!region) return members.some((member) => member.region === name)
     // If one HSM refuses the password, applications that are logged in may block its repair.
     return known.includes(name) || (isRunning(region) && inputs.refusing.includes(name))
   })

@@ -69,8 +69,9 @@ function hintsWithoutTarget(situation: Situation): Hint[] {
       served.user,
       'If a secret still has the previous password, return to it.',
     )
-  const [user] = situation.family.settings.users
-  return setAsNewHints(situation, user, 'If you know the previous password, return to it.')
+  const { alternate, users } = situation.family.settings
+  if (alternate) return []
+  return setAsNewHints(situation, users[0], 'If you know the previous password, return to it.')
 }
 
 function choose(situation: Situation): Choice {
