@@ -1,5 +1,6 @@
 import type { Cluster } from '../clusters/cluster.js'
 import type { CommandLine } from '../common/errors.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
@@ -73,18 +74,17 @@ export function factsOf(checked: readonly RegionHealth[]): RunFacts {
   return {
     working: where(({ accepted }) => accepted),
     refusing: where(({ findings }) => findings.has('LOGIN_REFUSED')),
-    locked: where(isLockedOut),
+    testable: checked.flatMap(testableUsers),
     silent: where(({ isSilent }) => isSilent),
   }
 }
 
-/** Tells whether each user whose password a Region refuses is locked on all its targets. */
-function isLockedOut({ family, region, listings }: RegionHealth): boolean {
+/** Returns the users whose password a Region refuses, except those that are locked on all its targets. */
+function testableUsers({ family, region, listings }: RegionHealth): HsmUserRef[] {
   const refused = region ? refusedLogins(family.settings, region) : []
-  return (
-    listings.length > 0 &&
-    refused.every(({ user }) => listings.every((listing) => mayBeLocked(listing, user)))
-  )
+  return refused
+    .map(({ user }) => user)
+    .filter((user) => listings.length === 0 || !listings.every((one) => mayBeLocked(one, user)))
 }
 
 /** Returns the Regions whose clusters, state and secrets could be read. */

@@ -7,6 +7,7 @@ import { rerunHints } from '../common/operator.js'
 import { nextStep } from '../regions/next-step/choose.js'
 import { type RunFacts, type StepInputs, stepInputs } from '../regions/next-step/inputs.js'
 import {
+  canRotate,
   keepPasswordSetByHand,
   newPassword,
   setAsNew,
@@ -68,6 +69,7 @@ export function typeItHints(situation: Situation, user: HsmUserRef, lead: string
  */
 export function setAsNewHints(situation: Situation, user: HsmUserRef, lead: string): Hint[] {
   const inputs = inputsOf(situation)
+  if (!canRotate(inputs)) return byHandHints(situation)
   const generated = newPassword(inputs, 'If no password works, replace it with a new one.')
   return wordStep(inputs, { usual: setAsNew(inputs, user, lead) ?? generated })
 }
@@ -77,7 +79,9 @@ export function unknownPasswordHints(situation: Situation, user: HsmUserRef): Hi
   const inputs = inputsOf(situation)
   return wordStep(inputs, {
     usual: typedPassword(inputs, user, 'If you know the password, keep it.'),
-    other: newPassword(inputs, "If you don't know the password, replace it with a new one."),
+    other: canRotate(inputs)
+      ? newPassword(inputs, "If you don't know the password, replace it with a new one.")
+      : undefined,
   })
 }
 

@@ -134,14 +134,18 @@ export async function readPendingStep({ family, skip }: OpenClones): Promise<rea
   return allRegions instanceof LockstepError ? [] : pendingStep(family, allRegions, skip)
 }
 
-/** Returns a family's step, unless that is only a rotation, or a Region couldn't be read. */
+/** Returns a family's step, unless that is only a rotation. */
 function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): readonly Hint[] {
   const { regions, next } = statusOf(family, allRegions, skip, { isAside: true })
-  if (next.length === 0 || regions.some(({ error }) => error)) return []
+  if (next.length === 0) return []
+  // An error's advice makes no sense without that error, which a check shows.
+  const step = regions.some(({ error }) => error)
+    ? ['To see why:', family.commandLine('check', ...skip.flags)]
+    : next
   const users = summarizeUsers(family.settings.users.map(formatUser))
   return [
     `Apart from this, the family ${family.settings.name} (${users}) needs attention.`,
-    ...next,
+    ...step,
   ]
 }
 

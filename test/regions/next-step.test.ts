@@ -68,8 +68,16 @@ test('a failover warns of scheduled jobs, also if it is not complete', async () 
 test("a mistyped user gets no command that would empty the applications' secret", async () => {
   const world = new World({ settings: { secret: `hsm/payments/${USER}` } })
   world.settings = { ...world.settings, users: [{ type: 'CU', name: 'app_crytpo' }] }
-  const { message, hints } = await errorOf(world.change('rotate'))
-  expect([message, commandsIn(hints)]).toEqual([expect.stringContaining(`names ${USER}`), []])
+  const { hints } = await errorOf(world.change('rotate'))
+  expect([hints[0], commandsIn(hints)]).toEqual([expect.stringContaining('typo'), []])
+})
+
+test('if one user is locked and another was changed by hand, the step asks for the second', async () => {
+  const world = await rotated({ users: [USER, 'app_second'] })
+  world.hsms.lock(USER)
+  world.hsms.setPassword('app_second', BY_HAND)
+  const [, last] = commandsIn(await screenOfCheck(world))
+  expect(last).toBe(`${REPAIR} --current-password app_second=prompt`)
 })
 
 test('for a secret that a tool has overwritten, one choice needs no password', async () => {

@@ -92,6 +92,14 @@ describe('users verify', () => {
     expect(commandsIn(next).at(-1)).toBe('lockstep repair payments')
   })
 
+  test("if the family has a Region that can't be read, the step is a check", async () => {
+    const world = newWorld()
+    world.cloud.write(EU, STATE, 'damaged')
+    expect(commandsIn((await verify(world, FIRST_PASSWORD)).next)).toEqual([
+      'lockstep check payments',
+    ])
+  })
+
   test("the idle user's password that was set by hand leads to no command", async () => {
     const world = new World({ alternate: true })
     await world.change('rotate')

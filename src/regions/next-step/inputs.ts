@@ -22,8 +22,8 @@ export interface RunFacts {
   readonly working?: readonly RegionName[]
   /** The Regions in which that password was refused, or its user is locked or missing. */
   readonly refusing?: readonly RegionName[]
-  /** The Regions in which the refused users are locked on every HSM, so that no password can be tried there. */
-  readonly locked?: readonly RegionName[]
+  /** The refused users for whom another password could be tried, since they aren't locked. By default all. */
+  readonly testable?: readonly HsmUserRef[]
   /** The Regions that may be lost, since AWS or their HSMs didn't answer. */
   readonly silent?: readonly RegionName[]
   /** A user with a password that works, and that no generation has. */

@@ -25,23 +25,20 @@ export function keepPasswordSetByHand(inputs: StepInputs): Suggestion | null {
   if (user === undefined) return null
   if (region === undefined || !refusing.includes(region.name))
     return { usual: typedPassword(inputs, user, 'Keep the password that was set by hand.') }
-  // The HSMs don't have the secret's password, so perhaps no person knows it. But with `alternate`, a
-  // rotation refuses Regions that have different users.
-  const served = regions.flatMap((one) => servedLogins(family.settings, one))
-  const canRotate = !family.settings.alternate || served.every((one) => sameUser(one.user, user))
-  return {
-    usual: typedPassword(
-      inputs,
-      user,
-      'If you have changed the secret on purpose, keep its password.',
-    ),
-    other: canRotate
-      ? newPassword(
-          inputs,
-          'If a tool has overwritten the secret, replace the password with a new one.',
-        )
-      : undefined,
+  // The HSMs don't have the secret's password, so perhaps no person knows it.
+  const keep = 'If you have changed the secret on purpose, keep its password.'
+  if (!canRotate(inputs)) {
+    const restore = 'If a tool has overwritten the secret, restore its previous version in AWS.'
+    return { usual: typedPassword(inputs, user, `${restore} ${keep}`) }
   }
+  const replace = 'If a tool has overwritten the secret, replace the password with a new one.'
+  return { usual: typedPassword(inputs, user, keep), other: newPassword(inputs, replace) }
+}
+
+/** With `alternate`, a rotation refuses Regions whose applications have different users. */
+export function canRotate({ family, regions }: StepInputs): boolean {
+  const served = regions.flatMap((region) => servedLogins(family.settings, region))
+  return !family.settings.alternate || new Set(served.map(({ user }) => user.name)).size <= 1
 }
 
 /** Some paused commands, such as a failback, are finished by running them again. */
@@ -70,7 +67,7 @@ export function finishChange({ regions, history }: StepInputs): Suggestion | nul
 
 /** Repairs the Regions that refuse their password, are behind, or have a new HSM. */
 export function repairRegions(inputs: StepInputs): Suggestion | null {
-  const { family, regions, status, refusing, locked = [] } = inputs
+  const { family, regions, status, refusing } = inputs
   const repair = plainRepair(inputs)
   if (repair === null || !status.regions.some((one) => needsRepairNow(inputs, one))) return null
   const [refused] = regions.flatMap((region) => refusedLogins(family.settings, region))
@@ -79,11 +76,12 @@ export function repairRegions(inputs: StepInputs): Suggestion | null {
   // A refused password may also mean that a person has changed it.
   const lead = 'If you have changed the password on purpose, keep it.'
   const isEverywhere = regions.filter(hasHsms).every(({ name }) => refusing.includes(name))
-  if (refusing.every((name) => locked.includes(name))) {
+  const [testable] = inputs.testable ?? [refused.user]
+  if (testable === undefined) {
     const other = isEverywhere ? setAsNew(inputs, refused.user, lead) : null
     return other ? { usual: recommended(repair), other } : { usual: repair }
   }
-  const typed = typedPassword(inputs, refused.user, lead)
+  const typed = typedPassword(inputs, testable, lead)
   if (!isEverywhere) return { usual: recommended(repair), other: typed }
   return {
     usual: typed,

@@ -2,16 +2,15 @@
 
 import { type JSONPath, visit } from 'jsonc-parser'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
-import { type HsmUserRef, isUserName, sameName } from '../../common/hsm-user.js'
+import { type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import { parseJson } from '../../common/json.js'
 import { groupBy } from '../../common/maps.js'
 import { isTypable, LOGIN_KEYS, type Login, withoutUserName } from '../../common/password.js'
 import { encodingsOf, inUri, rememberPassword } from '../../common/redactor.js'
 import { Secret } from '../../common/secret.js'
-import { nearest } from '../../common/text.js'
 
 /** A secret has a login, so it's probably in use, and no advice may lead to emptying it. */
-export class SecretOfOtherUser extends LockstepError {}
+export class SecretInUse extends LockstepError {}
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
 const USER_KEY = /(user|login|(^|[_.-])cu)[_.-]?(name|id)?$/i
@@ -98,22 +97,17 @@ export function parseSecretText(
     USER_KEY.test(value.key) ? value.text : findPins([value]).map(({ name }) => name),
   )
   if (user === undefined || found === undefined || !stated.every(userNamed))
-    throw noLoginError(
-      label,
-      users,
-      logins.map(({ name }) => name),
-    )
+    throw noLoginError(label, users[0]?.name, logins.length > 0)
   const password = new Secret(withoutUserName(found.password, user))
   // If the secret has two passwords for the user, one may be outdated or belong to another system.
   // Only a person can tell which is right.
   const isAmbiguous = pairs.some(
     (pair) => userNamed(pair.name) && !pair.password.endsWith(password.reveal()),
   )
-  if (isTypable(password) && !isAmbiguous) return { user, password }
-  const fault = isAmbiguous
-    ? 'two different passwords of the user'
-    : 'a password that no HSM could have'
-  throw new LockstepError('SECRET_UNUSABLE', `${label} has ${fault}`)
+  if (isAmbiguous)
+    throw new SecretInUse('SECRET_UNUSABLE', `${label} has two different passwords of the user`)
+  if (isTypable(password)) return { user, password }
+  throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
 }
 
 /**
@@ -303,24 +297,14 @@ function nameFor(written: string, { user }: Login): string {
   return sameName(written, user.name) ? written : user.name
 }
 
-/** @param names the users of the logins that the secret has */
-function noLoginError(
-  label: string,
-  users: readonly HsmUserRef[],
-  names: readonly string[],
-): LockstepError {
-  const name = users[0]?.name ?? ''
-  if (names.length === 0) {
+function noLoginError(label: string, name: string | undefined, hasLogin: boolean): LockstepError {
+  if (!hasLogin) {
     return new LockstepError('SECRET_UNUSABLE', `${label} has no username and password, or PIN`, [
       `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
     ])
   }
-  // Show the secret's user only if it's much like the family's, since it could be a misplaced password.
-  const others = names.filter(
-    (one) => isUserName(one) && !users.some((user) => sameName(user.name, one)),
-  )
-  const [other = 'another user'] = nearest(name, others)
-  return new SecretOfOtherUser('SECRET_UNUSABLE', `${label} names ${other}, and not ${name}`, [
-    'Applications may be using that secret, so check "users" and "secret" in lockstep.yaml.',
+  // The secret's own user isn't shown, since that could be a misplaced password.
+  return new SecretInUse('SECRET_UNUSABLE', `${label} names another user`, [
+    `If ${name} is a typo, correct "users" in lockstep.yaml.`,
   ])
 }

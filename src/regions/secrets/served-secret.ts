@@ -17,7 +17,7 @@ import type { OpenFamily } from '../../family/family.js'
 import { type FamilySettings, secretIn } from '../../family/settings.js'
 import { includesLogin, slotsOf, type UserSlot } from '../slots.js'
 import { adminSecretsOf } from './admin-secret.js'
-import { APPLICATION_FORMAT, type SecretFormat, SecretOfOtherUser } from './secret-text.js'
+import { APPLICATION_FORMAT, type SecretFormat, SecretInUse } from './secret-text.js'
 
 const OTHER_FORM_HINT =
   'To keep its form, remove "secret" from lockstep.yaml, and let after-change write it with "password get". The recipe is "A secret of another form" in docs/applications.md.'
@@ -108,7 +108,7 @@ export class ServedSecret {
       this.#version = version
     } catch (error) {
       if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
-      if (error instanceof SecretOfOtherUser) throw error
+      if (error instanceof SecretInUse) throw error.withHints(OTHER_FORM_HINT)
       throw (error as LockstepError).withHints(
         OTHER_FORM_HINT,
         "If it's only a placeholder that no application reads, empty it, and lockstep fills it:",
