@@ -26,8 +26,8 @@ export interface Operator {
   showHookOutput?(text: Uint8Array | string): void
   /**
    * Returns this run's command line with `flag` added, and without its own `--retry`.
-   * @returns null if the command doesn't accept the flag or has just had its `--retry`, or undefined if the command line must not
-   * be shown
+   * @returns null if the command doesn't accept the flag or has just had its `--retry`, or
+   *   undefined if the command line must not be shown
    */
   rerun?(flag?: string): CommandLine | null | undefined
 }

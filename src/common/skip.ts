@@ -43,4 +43,12 @@ export class Skip {
   withRegions(regions: readonly RegionName[]): Skip {
     return new Skip([...this.regions, ...regions], this.hsms)
   }
+
+  /** Returns a copy that no longer leaves these Regions alone. */
+  withoutRegions(regions: readonly RegionName[]): Skip {
+    return new Skip(
+      this.regions.filter((region) => !regions.includes(region)),
+      this.hsms,
+    )
+  }
 }

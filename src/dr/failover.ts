@@ -16,7 +16,7 @@ import {
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
-import { Skip } from '../common/skip.js'
+import type { Skip } from '../common/skip.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
@@ -229,10 +229,7 @@ function factsOfFailover(
   { outcome, error, lost, findings, change }: Omit<Failover, 'next'>,
 ): RunFacts {
   const { commandLine = family.commandLine.bind(family) } = request
-  const others = new Skip(
-    skip.regions.filter((region) => !lost.includes(region)),
-    skip.hsms,
-  )
+  const others = skip.withoutRegions(lost)
   const broken = checked.filter(needsRepair)
   const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
   const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]

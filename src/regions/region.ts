@@ -148,6 +148,11 @@ export function servedLogins(
   return loginsOf(settings, generationById(document, document.serving))
 }
 
+/** Returns the `servedLogins` of all these Regions, in the order of the Regions. */
+export function servedByAny(settings: FamilySettings, regions: readonly Region[]): Login[] {
+  return regions.flatMap((region) => servedLogins(settings, region))
+}
+
 /** Returns those of a Region's `servedLogins` that its state remembers as refused. */
 export function refusedLogins(settings: FamilySettings, region: Region): Login[] {
   return servedLogins(settings, region).filter((login) =>

@@ -171,7 +171,8 @@ export abstract class ChangeCommand extends BaseCommand {
   /**
    * Ends a failover or failback: shows the families' results, sends each one's notification, and
    * sets the exit code.
-   * @param render returns the final screen, without the next step. It's also called with one result, for its notification.
+   * @param render returns the final screen, without the next step. It's also called with one
+   *   result, for its notification.
    */
   protected async finishRecoveries<Result extends Recovery>(
     ends: readonly FamilyOutcome<Result>[],

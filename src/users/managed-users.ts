@@ -18,6 +18,7 @@ import {
   readableRegions,
   readRegions,
   readValidState,
+  servedByAny,
   servedLogins,
 } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/served-secret.js'
@@ -90,7 +91,7 @@ export async function stepOfFamily(
   const { login, acceptedIn = [], refusedIn = [] } = tried ?? {}
   const isUnknown = login && acceptedIn.length > 0 && isNewToFamily(family, regions, login)
   const isWrong = unusableIn.length + refusedIn.length > 0
-  const served = regions.flatMap((region) => servedLogins(family.settings, region))
+  const served = servedByAny(family.settings, regions)
   const isIdle = isStandby(family, regions, user)
   if (isIdle && !served.some((one) => sameUser(one.user, user))) {
     const remark = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
@@ -180,13 +181,13 @@ function isNewToFamily({ settings }: OpenFamily, regions: Region[], login: Login
   if (regions.length === 0 || settings.repairedBy !== 'repair') return false
   const history = historyOf(regions)
   if (hasUser(history, login.user)) return !isKnown(history, login)
-  return !regions.some((region) => includesLogin(servedLogins(settings, region), login))
+  return !includesLogin(servedByAny(settings, regions), login)
 }
 
 /** Tells whether this is the alternating user that applications aren't using. */
 function isStandby({ settings }: OpenFamily, regions: Region[], user: HsmUserRef): boolean {
   if (!settings.alternate) return false
   const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
-  const [active] = [...wanted, ...regions.flatMap((region) => servedLogins(settings, region))]
+  const [active] = [...wanted, ...servedByAny(settings, regions)]
   return active !== undefined && !sameUser(active.user, user)
 }

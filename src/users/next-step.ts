@@ -37,9 +37,9 @@ export function verifyStep(clones: OpenClones, user: HsmUserRef, purpose: string
 export async function stepForUser(clones: OpenClones, difference: Difference): Promise<Hint[]> {
   const { user, tried, right, wrong } = difference
   const targets = (wrong.length > 0 ? wrong : right).map(({ target }) => target)
+  const refusing = wrong.filter((listing) => canLogIn(listing, user))
   const family = await findManager(clones, user, targets)
   if (family) {
-    const refusing = wrong.filter((listing) => canLogIn(listing, user))
     const finding = {
       user,
       unusableIn: regionsOf(wrong.filter((listing) => !refusing.includes(listing))),
@@ -53,8 +53,7 @@ export async function stepForUser(clones: OpenClones, difference: Difference): P
   }
 
   const step = fixStep(clones, difference)
-  const refusing = tried ? wrong.filter((listing) => canLogIn(listing, user)) : []
-  if (refusing.length <= right.length) return step
+  if (!tried || refusing.length <= right.length) return step
   // The step would spread a password that most HSMs refuse. People paste the last command, so that is
   // the one that replaces nothing.
   const retry =

@@ -9,7 +9,7 @@ import {
   rollbackToSuggest,
   wantedGeneration,
 } from '../../state/history.js'
-import { loginsSetByHand, refusedLogins, servedLogins } from '../region.js'
+import { loginsSetByHand, refusedLogins, servedByAny } from '../region.js'
 import { loginFor, loginsOf, oneForEachSlot, slotsOf } from '../slots.js'
 import type { RegionStatus } from '../status.js'
 import type { StepInputs, SuggestedCommand, Suggestion } from './inputs.js'
@@ -37,7 +37,7 @@ export function keepPasswordSetByHand(inputs: StepInputs): Suggestion | null {
 
 /** With `alternate`, a rotation refuses Regions whose applications have different users. */
 export function canRotate({ family, regions }: StepInputs): boolean {
-  const served = regions.flatMap((region) => servedLogins(family.settings, region))
+  const served = servedByAny(family.settings, regions)
   return !family.settings.alternate || new Set(served.map(({ user }) => user.name)).size <= 1
 }
 
@@ -92,7 +92,7 @@ export function repairRegions(inputs: StepInputs): Suggestion | null {
 /** Returns a repair, unless lockstep has no password that it could set. */
 export function plainRepair(inputs: StepInputs): SuggestedCommand | null {
   const { family, status, history, regions, refusing } = inputs
-  const served = regions.flatMap((region) => servedLogins(family.settings, region))
+  const served = servedByAny(family.settings, regions)
   if (history.decisions.length === 0 && served.length === 0) return null
   // The first repair takes the password from a secret.
   const sets =
@@ -132,7 +132,7 @@ export function typedPassword(
   const byHand = regions.flatMap((region) => loginsSetByHand(settings, region, history))
   const known = [
     ...loginsOf(settings, wantedGeneration(history)),
-    ...regions.flatMap((region) => servedLogins(settings, region)),
+    ...servedByAny(settings, regions),
   ]
   const names = slotsOf(settings).flatMap((slot) => {
     if (slot.some((one) => sameUser(one, user))) return user.name
@@ -142,9 +142,7 @@ export function typedPassword(
   return {
     advice: `${lead} lockstep asks for it, and it replaces every other password of ${formatList(names)}.${switches}`,
     command: 'repair',
-    flags: names.map(
-      (name) => `--current-password ${settings.users.length > 1 ? `${name}=` : ''}prompt`,
-    ),
+    flags: names.map((name) => `--current-password ${promptFor(inputs, name)}`),
     sets: 'typed',
   }
 }
@@ -180,11 +178,12 @@ export function setAsNew(
   if (alternate) return null
   const others = users.length > 1 ? ' The other users get generated passwords.' : ''
   const advice = `${lead} Type it as the new one, and it replaces the password on every HSM.${others}`
-  return newPassword(
-    inputs,
-    advice,
-    `--new-password ${users.length > 1 ? `${user.name}=` : ''}prompt`,
-  )
+  return newPassword(inputs, advice, `--new-password ${promptFor(inputs, user.name)}`)
+}
+
+/** Returns the value of a password flag that asks for it. With several users, it must name one. */
+function promptFor({ family }: StepInputs, name: string): string {
+  return family.settings.users.length > 1 ? `${name}=prompt` : 'prompt'
 }
 
 function needsRepairNow(

@@ -2,7 +2,6 @@
 
 import { CommandLine, type Hint } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import { countsAsStopped } from '../../state/document.js'
 import { isKnown } from '../../state/history.js'
@@ -62,11 +61,7 @@ function commandLineOf(inputs: StepInputs, suggested: SuggestedCommand): Command
   const { family, skip } = inputs
   const { command, flags = [] } = suggested
   if (command instanceof CommandLine) return command
-  const awaited = awaitedRegions(inputs, suggested)
-  const skipped = new Skip(
-    skip.regions.filter((name) => !awaited.includes(name)),
-    skip.hsms,
-  )
+  const skipped = skip.withoutRegions(awaitedRegions(inputs, suggested))
   return family.commandLine(command, ...flags, ...skipped.flags)
 }
 
