@@ -23,7 +23,8 @@ export interface AwsScope extends Identity {
  * in, so it works while other Regions are down.
  */
 export interface Aws {
-  cloudHsm(scope: AwsScope): Promise<CloudHSMV2Client>
+  /** @param retries false for a call that must not be repeated, whatever the profile says */
+  cloudHsm(scope: AwsScope, options?: { retries: boolean }): Promise<CloudHSMV2Client>
   secretsManager(scope: AwsScope): Promise<SecretsManagerClient>
   sns(scope: AwsScope): Promise<SNSClient>
   /**

@@ -39,9 +39,12 @@ class SdkAws implements Aws {
     return this.operator.shield.during(work)
   }
 
-  async cloudHsm(scope: AwsScope) {
+  async cloudHsm(scope: AwsScope, { retries } = { retries: true }) {
     const { CloudHSMV2Client } = await import('@aws-sdk/client-cloudhsm-v2')
-    const client = new CloudHSMV2Client(await this.#signedOptions('cloudhsm_v2', scope))
+    const client = new CloudHSMV2Client({
+      ...(await this.#signedOptions('cloudhsm_v2', scope)),
+      ...(!retries && { maxAttempts: 1 }),
+    })
     client.middlewareStack.use((await this.#load()).connections.silenceWatcher(scope))
     return client
   }

@@ -6,7 +6,9 @@ import { discoverClusters, formatFailures } from '../clusters/discover.js'
 import {
   type Hint,
   hasCode,
+  Listing,
   LockstepError,
+  Message,
   orError,
   throwIfInterrupted,
   waitForAll,
@@ -15,11 +17,12 @@ import {
 import { formatUser, sameUser } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
-import { formatDay, formatList, shortenList } from '../common/text.js'
+import { formatDay, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
+import { keysByCluster } from '../regions/keys.js'
 import { followedBy } from '../regions/next-step/choose.js'
 import { statusOf } from '../regions/read-status.js'
 import { describeFamily, type Status } from '../regions/status.js'
@@ -80,7 +83,7 @@ export interface RegionCheck {
   readonly clusters: readonly ClusterId[]
   /** How many HSMs AWS lists. A cold Region has 0. */
   readonly hsms: number | null
-  /** How many keys the users see, summed over users and clusters. Null if keys weren't listed. */
+  /** How many keys the users have, summed over clusters. A pair is two. Null if none were listed. */
   readonly keys: number | null
   /**
    * When the newest backup of the Region's first cluster was made. In a Region without a cluster,
@@ -141,7 +144,6 @@ export async function checkFamily(
 
   const regions = regionsOf(checked)
   const status = describeFamily(family, regions)
-  const keys = checked.flatMap((health) => health.keys)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
   const [restorePoints, simulated] = await Promise.all([
     waitForAll(checked.map(checkBackups)),
@@ -150,13 +152,13 @@ export async function checkFamily(
     shared.tryOrAdd(() => searchClones(family, answering, shared)),
   ])
   throwIfInterrupted(operator.signal)
-  for (const health of checked) checkKeys(health, keys)
+  const keySources = checkKeys(family, checked)
   checkState(family, status, shared)
   compareOtherUsers(family, checked, shared)
   checkCoverage(family, checked, skip, shared)
 
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
-  const next = stepAfterCheck(family, checked, findings, skip)
+  const next = stepAfterCheck(family, checked, findings, skip, keySources)
   return {
     family: settings.name,
     state: readinessOf(findings),
@@ -172,7 +174,7 @@ export async function checkFamily(
         : { createdAt: status.passwordSince, dueAt: status.dueAt },
     notChecked: [
       ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
-      ...(keys.length > 0 ? [] : ['keys (add --keys)']),
+      ...(checked.some(({ keys }) => keys.length > 0) ? [] : ['keys (add --keys)']),
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],
     simulated: simulated === true,
@@ -184,6 +186,7 @@ function stepAfterCheck(
   checked: readonly RegionHealth[],
   findings: readonly Finding[],
   skip: Skip,
+  keySources: readonly RegionName[],
 ): readonly Hint[] {
   const { obstacle, first } = findUncured(findings)
   const again = [
@@ -192,6 +195,7 @@ function stepAfterCheck(
   ]
   return statusOf(family, regionsOf(checked), skip, {
     ...factsOf(checked),
+    keySources,
     obstacleAdvice: obstacle && followedBy(obstacle.next, again),
     notReadyAdvice: first && followedBy(first.next, again),
   }).next
@@ -288,7 +292,10 @@ function compareOtherUsers(
   findings.add(
     'note',
     'USERS_DIFFER',
-    `other users are missing or locked on some HSMs: ${shortenList(differing.map(formatUser))}`,
+    new Message(
+      'other users are missing or locked on some HSMs',
+      new Listing('They are', differing.map(formatUser)),
+    ),
     [family.commandLine(hasSecondAdmin ? 'rotate admin' : 'users list')],
   )
 }
@@ -327,9 +334,13 @@ function summarizeRegion(
     accepted: health?.accepted ?? null,
     clusters: health?.clusters?.map(({ clusterId }) => clusterId) ?? [],
     hsms: health?.hsmCount ?? null,
-    keys: health?.keys.length ? health.keys.flatMap(({ keys }) => keys).length : null,
+    keys: health?.keys.length ? countKeys(health) : null,
     backupAt: restorePoints.find(({ scope }) => scope.region === region)?.backup.createdAt ?? null,
   }
+}
+
+function countKeys({ family, keys }: RegionHealth): number {
+  return keysByCluster(family.settings, keys).flatMap(({ own }) => own).length
 }
 
 function uncheckedFamily(family: string, { code, text, hints }: LockstepError): FamilyCheck {

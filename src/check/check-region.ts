@@ -7,10 +7,11 @@ import type { Login } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import { isPublic } from '../regions/keys.js'
 import { noKeysError } from '../regions/logins/login.js'
 import { readValidState, servedLogins } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/served-secret.js'
-import { emptySlots } from '../regions/slots.js'
+import { emptySlots, loginFor } from '../regions/slots.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { Findings } from './findings.js'
@@ -120,12 +121,14 @@ async function tryPasswords(
 }
 
 /**
- * Adds an error for each user who sees no key on a cluster. An alternating user only gets keys that
+ * Adds an error for each cluster on which the applications' user sees no key. An alternating user only gets keys that
  * are shared with it, so it may be able to log in and still have no key to use.
  */
 function reportKeyless(health: RegionHealth): void {
-  for (const { user, cluster } of health.keys.filter(({ keys }) => keys.length === 0)) {
-    health.findings.addError(noKeysError(user, cluster), 'error')
+  const served = health.region ? servedLogins(health.family.settings, health.region) : []
+  for (const { user, cluster, keys } of health.keys) {
+    if (!keys.every(isPublic) || !loginFor([user], served)) continue
+    health.findings.addError(noKeysError(formatUser(user), cluster), 'error')
     health.works &&= false
   }
 }

@@ -63,7 +63,7 @@ const NOT_READY_CODES: readonly ErrorCode[] = [
   'STATE_UNUSABLE',
 ]
 
-/** The codes of what a change of the family cures, unless the finding has advice of its own. */
+/** The codes of what the family's next steps cure, unless the finding has advice of its own. */
 const CURABLE: readonly Finding['code'][] = [
   'LOGIN_REFUSED',
   'UNFINISHED_CHANGE',
@@ -72,6 +72,7 @@ const CURABLE: readonly Finding['code'][] = [
   'PASSWORD_UNKNOWN',
   'OVERDUE',
   'IN_USE',
+  'KEYS_MISSING',
 ]
 
 /** Collects the findings of one Region, or those of the whole family. */

@@ -1,115 +1,110 @@
-import { formatCluster } from '../clusters/cluster.js'
-import { CommandLine, type Hint, Message } from '../common/errors.js'
-import { userName } from '../common/hsm-user.js'
-import { groupBy } from '../common/maps.js'
-import { foreignText } from '../common/printable.js'
-import { counted, shellWord, shortenList } from '../common/text.js'
-import type { TokenKey } from '../hsm/hsm-client.js'
-import type { KeyListing, RegionHealth } from './region-health.js'
+// The findings of `check --keys`.
 
-const SHOWN_COMMANDS = 10
+import { formatCluster } from '../clusters/cluster.js'
+import { Listing, Message } from '../common/errors.js'
+import { formatUser, sameUser } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
+import { groupBy } from '../common/maps.js'
+import { counted } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
+import {
+  type ClusterKeys,
+  findMissingKeys,
+  formatKey,
+  isPublic,
+  type KeyListing,
+  keysByCluster,
+  type MissingKey,
+  subtract,
+} from '../regions/keys.js'
+import { servedLogins } from '../regions/region.js'
+import type { RegionHealth } from './region-health.js'
 
 /**
- * Adds findings for keys that a user sees on another cluster but not on this Region's, and for keys
- * that only some HSMs of a cluster have.
- * @param all the key listings of all Regions
+ * Adds findings for keys that a cluster lacks, that only some of its HSMs have, or that aren't shared
+ * with a user who needs them.
+ * @returns the Regions from which `keys sync` could copy a missing key
  */
-export function checkKeys(health: RegionHealth, all: readonly KeyListing[]): void {
-  const { findings } = health
-  for (const here of health.keys) {
-    const { user, cluster, keys } = here
-    // Missing keys are added to `known`, so that a key on several other clusters is reported once.
-    const known = [...keys]
-    for (const there of all.filter((other) => other.user === user)) {
-      const missing = subtract(there.keys, known)
-      if (missing.length === 0) continue
-      known.push(...missing)
-      findings.add(
-        'error',
-        'KEYS_MISSING',
-        new Message(
-          `${user} lacks ${counted(missing.length, 'key')} on ${formatCluster(cluster)}`,
-          `On ${formatCluster(there.cluster)}, it sees ${formatKeys(missing)}.`,
-        ),
-        replicationHints(health, missing, there, here),
-      )
+export function checkKeys(family: OpenFamily, checked: readonly RegionHealth[]): RegionName[] {
+  const listings = checked.flatMap((health) => health.keys)
+  const clusters = keysByCluster(family.settings, listings)
+  const sources = new Set<RegionName>()
+  for (const health of checked) {
+    for (const here of clusters.filter(({ cluster }) => cluster.region === health.name)) {
+      const missing = findMissingKeys(clusters, here).filter(({ isCertain }) => isCertain)
+      reportMissing(health, missing)
+      for (const { from, obstacle } of missing) if (obstacle === null) sources.add(from.region)
+      reportUnproved(health, here, missing)
+      for (const listing of health.keys.filter(({ cluster }) => cluster === here.cluster))
+        reportUnshared(health, listing, here, listings)
     }
-    const partial = keys.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
-    if (partial.length > 0) {
-      findings.add(
-        'error',
-        'KEYS_MISSING',
-        `only some HSMs of ${formatCluster(cluster)} have ${formatKeys(partial)}`,
-        ['AWS synchronizes the keys of a cluster, so check again later.'],
-      )
-    }
-    const unproved = keys.filter(({ hasCheckValue }) => !hasCheckValue)
-    if (unproved.length > 0)
-      findings.add(
-        'note',
-        'NOT_CHECKED',
-        `keys without a check value were compared only by name: ${formatKeys(unproved)}`,
-      )
+  }
+  return [...sources]
+}
+
+/** A key that can be copied gets no advice of its own, since `keys sync` is a next step. */
+function reportMissing({ findings }: RegionHealth, missing: readonly MissingKey[]): void {
+  const groups = groupBy(missing, ({ from, obstacle }) => `${from.clusterId} ${obstacle}`)
+  for (const alike of groups.values()) {
+    const [{ from, to, obstacle }] = alike
+    const message = new Message(
+      `${formatCluster(to)} lacks ${counted(alike.length, 'key')} of ${formatCluster(from)}`,
+      listed(alike.map(({ key }) => key)),
+      obstacle !== null && `lockstep won't copy them: ${obstacle}.`,
+    )
+    const advice = 'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
+    findings.add('error', 'KEYS_MISSING', message, obstacle === null ? [] : [advice])
+  }
+}
+
+function reportUnproved(
+  { findings }: RegionHealth,
+  { cluster, own }: ClusterKeys,
+  missing: readonly MissingKey[],
+): void {
+  const reported = new Set(missing.map(({ key }) => key.identity))
+  const partial = own.filter((key) => !key.isOnEveryHsm && !reported.has(key.identity))
+  if (partial.length > 0) {
+    const headline = `only some HSMs of ${formatCluster(cluster)} have ${counted(partial.length, 'key')}`
+    findings.add('error', 'KEYS_MISSING', new Message(headline, listed(partial)), [
+      'AWS synchronizes the keys of a cluster, so check again later.',
+    ])
+  }
+  const unproved = own.filter(({ hasCheckValue }) => !hasCheckValue)
+  if (unproved.length > 0) {
+    const headline = 'keys without a check value were compared only by name'
+    findings.add('note', 'NOT_CHECKED', new Message(headline, listed(unproved)))
   }
 }
 
 /**
- * Returns the keys that have no match in `others`. Keys are matched by `identity`, because a key's
- * reference means nothing in another cluster. Several keys can share an identity, so each key in
- * `others` matches only one key.
+ * Reports the keys of a cluster that one user doesn't see. An alternating user needs all of them, and
+ * any other user needs those that it sees on another cluster.
  */
-function subtract(keys: readonly TokenKey[], others: readonly TokenKey[]): TokenKey[] {
-  const matches = groupBy(others, ({ identity }) => identity)
-  return [...groupBy(keys, ({ identity }) => identity)].flatMap(([identity, alike]) =>
-    alike.slice(matches.get(identity)?.length ?? 0),
+function reportUnshared(
+  { family: { settings }, region, findings }: RegionHealth,
+  { user, cluster, keys }: KeyListing,
+  here: ClusterKeys,
+  all: readonly KeyListing[],
+): void {
+  const elsewhere = all.filter((other) => sameUser(other.user, user)).flatMap((other) => other.keys)
+  const needed = new Set(elsewhere.map(({ identity }) => identity))
+  const unshared = subtract(here.own, keys).filter(
+    (key) => !isPublic(key) && (settings.alternate || needed.has(key.identity)),
   )
+  if (unshared.length === 0) return
+  const headline = `${counted(unshared.length, 'key')} on ${formatCluster(cluster)} must still be shared with ${formatUser(user)}`
+  const message = new Message(headline, listed(unshared))
+  if (region && servedLogins(settings, region).some((login) => sameUser(login.user, user))) {
+    const advice = "Applications can't use them. Share them in CloudHSM CLI, as their owner."
+    findings.add('error', 'KEYS_MISSING', message, [advice])
+  } else {
+    const detail = "The next rotation shares them, but a rollback doesn't."
+    findings.add('note', 'KEYS_MISSING', message.withDetails(detail))
+  }
 }
 
-/**
- * Returns the commands that copy the missing keys, or only a warning if the destination has a key
- * with the same reference or label. `key replicate` refuses a reference that is taken, and a
- * duplicate label would make applications find two keys.
- */
-function replicationHints(
-  health: RegionHealth,
-  missing: readonly TokenKey[],
-  from: KeyListing,
-  to: KeyListing,
-): Hint[] {
-  const taken = new Set(to.keys.flatMap(({ reference, label }) => [reference, label || reference]))
-  if (missing.some(({ reference, label }) => taken.has(reference) || taken.has(label)))
-    return [
-      'Another key there has the same label or reference. Compare them with key list --verbose before you copy any.',
-    ]
-  const name = userName(from.user)
-  const commands = missing.map(
-    ({ reference }) =>
-      new CommandLine(
-        `cloudhsm-cli key replicate --filter key-reference=${shellWord(reference)} --source-cluster-id ${from.cluster.clusterId} --destination-cluster-id ${to.cluster.clusterId} --config clones.cfg`,
-      ),
-  )
-  return [
-    'Unless a key was deleted on purpose, copy it. Finish any password change first. If this user owns the key, run:',
-    health.family.commandLine(
-      'password get',
-      '--user',
-      name,
-      '--region',
-      to.cluster.region,
-      '--to',
-      'file:key-owner-password',
-    ),
-    new CommandLine(
-      `export {,DESTINATION_}CLOUDHSM_ROLE=crypto-user {,DESTINATION_}CLOUDHSM_PIN="${name}:$(cat key-owner-password)"`,
-    ),
-    health.commandLine('config generate', '--out', 'clones.cfg'),
-    ...commands.slice(0, SHOWN_COMMANDS),
-    new CommandLine('unset {,DESTINATION_}CLOUDHSM_PIN; rm key-owner-password'),
-  ]
-}
-
-function formatKeys(keys: readonly TokenKey[]): string {
-  return shortenList(
-    keys.map(({ label, reference }) => (label ? `"${foreignText(label)}"` : reference)),
-  )
+function listed(keys: readonly TokenKey[]): Listing {
+  return new Listing('Keys', keys.map(formatKey))
 }

@@ -2,19 +2,20 @@
 
 import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
 import { hasCode, LockstepError, Message, orError } from '../common/errors.js'
-import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { findUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { shortenList } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
+import { verifiedLogins } from '../regions/keys.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
 import { describeFailedLogins, quoteFailures } from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { readValidState } from '../regions/region.js'
-import { emptySlots, oneForEachSlot } from '../regions/slots.js'
+import { emptySlots, loginFor, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { hasLogin, wantedGeneration } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -161,9 +162,24 @@ async function listKeys(
   cluster: GuardedCluster,
 ): Promise<void> {
   if (options.keys === 'if-possible' && !capabilitiesOf(sessions.client.utility).listsKeys) return
-  for (const login of logins) {
-    const keys = await new LoginGuard(health.family, sessions, false).listKeys(cluster, login)
-    health.keys.push({ user: formatUser(login.user), cluster, keys })
+  const { family, findings } = health
+  const guard = new LoginGuard(family, sessions, false)
+  for (const login of logins)
+    health.keys.push({ user: login.user, cluster, keys: await guard.listKeys(cluster, login) })
+  if (!family.settings.alternate || !cluster.state || options.keys === 'of-applications') return
+
+  // Only the idle user sees the keys that it owns and hasn't shared.
+  const verified = verifiedLogins(family.settings, cluster.state.document, cluster.clusterId)
+  for (const login of verified.filter(({ user }) => !loginFor([user], logins))) {
+    const keys = await orError(guard.listKeys(cluster, login))
+    if (!(keys instanceof LockstepError)) health.keys.push({ user: login.user, cluster, keys })
+    else if (keys.code !== 'LOGIN_REFUSED') throw keys
+    else
+      findings.add(
+        'note',
+        'NOT_CHECKED',
+        keys.text.withPrefix("the idle user's keys weren't listed: "),
+      )
   }
 }
 
@@ -226,7 +242,7 @@ function describeRefusal(
 ): Message | null {
   if (works) return null
   const ids = failures.length > 0 ? failures.map(({ target }) => target.id) : [cluster.clusterId]
-  const message = describeFailedLogins(`${shortenList(ids)} (${cluster.region})`, user, failures)
+  const message = describeFailedLogins(`${formatList(ids)} (${cluster.region})`, user, failures)
   if (failures.length > 0) return message
   return message.withDetails(
     'Failed logins lock a user, so lockstep tries again only if you add --retry.',

@@ -4,9 +4,9 @@ import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
-import type { Member } from '../family/settings.js'
-import type { TokenKey, UserListing } from '../hsm/hsm-client.js'
+import type { UserListing } from '../hsm/hsm-client.js'
 import { mayBeLocked } from '../hsm/listed-users.js'
+import type { KeyListing } from '../regions/keys.js'
 import type { RunFacts } from '../regions/next-step/inputs.js'
 import { type Region, refusedLogins } from '../regions/region.js'
 import type { Findings } from './findings.js'
@@ -53,17 +53,11 @@ export interface RegionCheckOptions {
   readonly retry?: boolean | undefined
   /**
    * Whether to list the users' keys. Only CloudHSM CLI can do that. With CMU, `true` causes a
-   * finding, while `if-possible` leaves the keys out without one.
+   * finding, while `if-possible` leaves the keys out without one. `of-applications` leaves out the
+   * idle one of two alternating users.
    */
-  readonly keys?: boolean | 'if-possible' | undefined
+  readonly keys?: boolean | 'if-possible' | 'of-applications' | undefined
   readonly adminLogin?: boolean | undefined
-}
-
-/** The keys that a user, such as `CU:app_crypto`, sees on one cluster. */
-export interface KeyListing {
-  readonly user: string
-  readonly cluster: Member
-  readonly keys: readonly TokenKey[]
 }
 
 /** Returns what the logins in these Regions have shown, for choosing the next step. */

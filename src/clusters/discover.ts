@@ -4,7 +4,7 @@ import { CLOUDHSM_REGIONS, defaultScope, regionsInPartition } from '../aws/regio
 import { CommandLine, hasCode, LockstepError, type Message, orError } from '../common/errors.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
-import { nearest, shortenList } from '../common/text.js'
+import { formatList, nearest } from '../common/text.js'
 import { type Cluster, type ClusterRef, formatCluster, formatClusterRef } from './cluster.js'
 import { type Backup, describeBackups, describeClusters } from './describe.js'
 import { type CloneGroup, findSourceBackup, groupClones } from './lineage.js'
@@ -178,7 +178,7 @@ export function formatFailures(failures: readonly RegionFailure[]): Message[] {
   return [...causes.values()].map(([{ error }, ...others]) => {
     if (others.length === 0) return error.text
     return error.text.withDetails(
-      `The same happened in ${shortenList(others.map(({ region }) => region))}.`,
+      `The same happened in ${formatList(others.map(({ region }) => region))}.`,
     )
   })
 }

@@ -1,5 +1,6 @@
 import { printable } from './printable.js'
 import { maskAndCut } from './redactor.js'
+import { shortenList } from './text.js'
 
 /** The program's exit codes. */
 export const EXIT = {
@@ -38,7 +39,7 @@ export const ERROR_CODES = {
   ADMIN_REFUSED: "The admin's login failed, usually because of its password.",
   LOGIN_REFUSED: "A user's login failed, usually because of its password.",
   WRITE_FAILED: "An HSM didn't confirm a change, so its password isn't known.",
-  KEYS_MISSING: "A user doesn't see keys that the served user, or another HSM, has.",
+  KEYS_MISSING: "A cluster or a user lacks a key, or a key couldn't be copied or shared.",
   SECRET_UNUSABLE: "A secret is missing, or can't be parsed or published to.",
   STATE_UNUSABLE: "A Region's state is missing, damaged or can't be opened.",
   PASSWORD_UNKNOWN: "The state doesn't have the password that the command needs.",
@@ -103,12 +104,36 @@ export class Quotation {
   }
 }
 
+/** A list that may have thousands of items. A screen shows the first few, and JSON has them all. */
+export class Listing {
+  readonly items: readonly string[]
+
+  /** @param lead the words before the colon */
+  constructor(
+    readonly lead: string,
+    items: readonly string[],
+  ) {
+    this.items = items.map(safeLine)
+  }
+
+  /** The line for a screen, which says how many items it leaves out. */
+  get shortened(): string {
+    const line = `${this.lead}: ${shortenList(this.items)}`
+    return line === String(this) ? line : `${line}, which --json lists`
+  }
+
+  toString(): string {
+    return `${this.lead}: ${this.items.join(', ')}`
+  }
+}
+
 /** A line below the headline of a `Message`. */
-export type Detail = Hint | Quotation
+export type Detail = Hint | Quotation | Listing
 
 /** Returns a detail as one line of plain text, in which a command is indented. */
 export function formatDetail(line: Detail): string {
-  return line instanceof CommandLine ? `  ${line}` : printable(String(line))
+  if (line instanceof CommandLine) return `  ${line}`
+  return printable(line instanceof Listing ? line.shortened : String(line))
 }
 
 /**
@@ -152,7 +177,9 @@ export class Message {
   }
 
   toString(): string {
-    return this.lines.map(formatDetail).join('\n')
+    return this.lines
+      .map((line) => (line instanceof Listing ? line : formatDetail(line)))
+      .join('\n')
   }
 
   toJSON(): string {

@@ -80,6 +80,21 @@ export interface UserOnHsms {
   readonly hsmIds: readonly HsmId[]
 }
 
+/** The utility has answered a command for one key, which is number `position` of `total`. */
+export interface KeyEvent {
+  readonly type: 'key'
+  readonly command: 'key replicate' | 'key share'
+  /** The cluster that gets the key, or on which it's shared. */
+  readonly region: RegionName
+  readonly clusterId: ClusterId
+  /** The key's label, class and reference. */
+  readonly key: string
+  readonly succeeded: boolean
+  /** Counted from 1. */
+  readonly position: number
+  readonly total: number
+}
+
 /**
  * An event that a run reports to its `Operator`. Events can be written as JSON, have no
  * passwords, and their times are ISO 8601 in UTC.
@@ -110,8 +125,25 @@ export type RunEvent =
   /** `words` is the utility's own message, which needn't be about the password. */
   | ({ readonly type: 'refused'; readonly words: string } & UserOnHsms)
   | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }
-  /** `what` completes "Waiting for …", and is the same in the matching `wait-ended`. */
-  | { readonly type: 'wait-started'; readonly what: string; readonly until: string }
+  | KeyEvent
+  /** AWS has begun to create an HSM in a cold cluster. */
+  | {
+      readonly type: 'hsm-created'
+      readonly region: RegionName
+      readonly clusterId: ClusterId
+      readonly hsmId: HsmId
+      readonly zone: string
+    }
+  /**
+   * `what` completes "Waiting for …", and is the same in the matching `wait-ended`. `usualMs` is set
+   * if the wait usually ends long before `until`.
+   */
+  | {
+      readonly type: 'wait-started'
+      readonly what: string
+      readonly until: string
+      readonly usualMs?: number
+    }
   | { readonly type: 'wait-ended'; readonly what: string }
   /** Signatures are needed. `message` says whose and for what, and `next` says what to do. */
   | {

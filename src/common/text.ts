@@ -9,7 +9,10 @@ export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 }
 
-/** Writes a long list as `a, b, c, d, e and 7 more`. */
+/**
+ * Writes a long list as `a, b, c, d, e and 7 more`. It's only for screens, since JSON is never
+ * shortened. A message puts a long list into a `Listing` instead.
+ */
 export function shortenList(items: readonly string[], between = ', ', shown = 5): string {
   return items.length <= shown + 1
     ? items.join(between)

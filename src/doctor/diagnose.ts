@@ -26,6 +26,7 @@ import type { Operator } from '../common/operator.js'
 import { Skip } from '../common/skip.js'
 import { counted } from '../common/text.js'
 import { UTILITIES, type UtilityName } from '../common/utility.js'
+import type { Families } from '../family/families.js'
 import { InitCommand, type OpenFamily } from '../family/family.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
@@ -45,8 +46,30 @@ export interface Diagnosis {
   readonly next: readonly Hint[]
 }
 
-/** Checks what this host needs for a family. It logs in to no HSM, and writes nothing. */
-export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
+/**
+ * Checks what this host needs for some families. It logs in to no HSM, and writes nothing. A mistake
+ * in one family's settings is a failed check, and doesn't hide the others.
+ */
+export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
+  const [family] = families.opened as [OpenFamily]
+  const ends = await families.readEach(diagnoseFamily)
+  throwIfInterrupted(family.operator.signal)
+  const all = ends.flatMap(({ result }) =>
+    result instanceof LockstepError ? failedCheck('config', null, result) : result,
+  )
+  // Remove duplicates. Families share this host, clusters share their certificate files and their
+  // admin's secret, and every session reports a faulty file again.
+  const alike = groupBy(all, ({ region, message }) => `${region} ${message.headline}`)
+  const checks = [...alike.values()].map(([first]) => first)
+  const others = families.names.filter((name) => name !== family.settings.name)
+  const next = [
+    'No login was tried. To try the password in each Region:',
+    family.commandLine('check', ...others),
+  ]
+  return { checks, next: stepForProblems(checks, family.commandLine('doctor', ...others)) ?? next }
+}
+
+async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
   const regions = await Promise.all(
     family.settings.regions.map((name) => diagnoseRegion(family, name)),
   )
@@ -57,17 +80,7 @@ export async function diagnoseFamily(family: OpenFamily): Promise<Diagnosis> {
     const work = readPublicKey(signer).then(() => `the public key of ${signer.name} can be read`)
     ofHost.push(await runCheck('admin', null, work))
   }
-  throwIfInterrupted(family.operator.signal)
-  // Remove duplicates. Clusters share their certificate files and their admin's secret, and every
-  // session reports a faulty file again.
-  const all = [...regions.flatMap(({ checks }) => checks), ...ofHost]
-  const alike = groupBy(all, ({ region, message }) => `${region} ${message.headline}`)
-  const checks = [...alike.values()].map(([first]) => first)
-  const next = [
-    'No login was tried. To try the password in each Region:',
-    family.commandLine('check'),
-  ]
-  return { checks, next: stepForProblems(checks, family.commandLine('doctor')) ?? next }
+  return [...regions.flatMap(({ checks }) => checks), ...ofHost]
 }
 
 /**

@@ -1,64 +1,138 @@
-import type { AwsScope } from '../aws/aws.js'
-import type { RestorePoint } from '../check/backups.js'
-import { CommandLine, type Hint } from '../common/errors.js'
-import { formatMinute, shellWord } from '../common/text.js'
+// `dr failover --start`: gives a cold cluster its HSMs.
 
-/**
- * Returns hints with the AWS CLI commands that start a cold Region (one without HSMs) from a
- * backup. The second HSM is created only once the first is active, as in AWS's own template. The
- * commands watch the HSMs' states, because a cluster is ACTIVE even without HSMs.
- */
-export function coldStartSteps({ scope, cluster, backup }: RestorePoint): Hint[] {
-  function aws(command: string, ...words: string[]): CommandLine {
-    return new CommandLine('aws cloudhsmv2', command, awsFlags(scope), ...words.map(shellWord))
-  }
+import { awsError } from '../aws/errors.js'
+import { type Cluster, formatCluster, type Hsm } from '../clusters/cluster.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../common/errors.js'
+import { type HsmId, isHsmId } from '../common/ids.js'
+import { formatDuration } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import type { Member } from '../family/settings.js'
+import { waitFor } from '../rotation/steps/waits.js'
 
-  const { backupId, createdAt, hsmType, mode } = backup
-  const clusterId = cluster?.clusterId ?? 'CLUSTER'
-  const [firstZone = 'ZONE', secondZone = firstZone] = cluster?.zones ?? []
-  const steps: Hint[] = [
-    `To start ${scope.region}, follow these steps, and keep its applications stopped. It gets the keys and passwords of its backup from ${createdAt ? formatMinute(createdAt) : backupId}.`,
-  ]
-  if (scope.roleArn) steps.push(`Use credentials for the account of ${scope.roleArn}.`)
-  if (cluster === undefined) {
-    const kind = ['--hsm-type', hsmType ?? 'TYPE', ...(mode ? ['--mode', mode] : [])]
-    steps.push(
-      'Create a cluster, with your subnets in two zones:',
-      aws(
-        'create-cluster',
-        '--source-backup-id',
-        backupId,
-        ...kind,
-        '--subnet-ids',
-        'SUBNET',
-        'SUBNET',
-      ),
-      `In lockstep.yaml, replace ${scope.region} under "cold" by ${scope.region}/CLUSTER, with its ID. In its security group, let this host and the applications in on TCP 2223-2225.`,
-    )
-  }
-  return [
-    ...steps,
-    'Create the first HSM. Each call adds one, so run it once:',
-    aws('create-hsm', '--cluster-id', clusterId, '--availability-zone', firstZone),
-    'Repeat this until it prints ACTIVE, which takes minutes:',
-    aws(
-      'describe-clusters',
-      '--filters',
-      `clusterIds=${clusterId}`,
-      '--query',
-      'Clusters[0].Hsms[].State',
-    ),
-    'Create a second HSM, and wait until both are ACTIVE:',
-    aws('create-hsm', '--cluster-id', clusterId, '--availability-zone', secondZone),
-  ]
+/** AWS's clients use no key on a cluster with fewer HSMs, unless they're told to. */
+export const WANTED_HSMS = 2
+
+const MINUTE_MS = 60_000
+/** In two public measurements, an HSM took 313 and 342 seconds. */
+const USUAL_MS = 6 * MINUTE_MS
+const LONGEST_MS = 30 * MINUTE_MS
+const POLL_MS = 2_000
+
+/** How long a killed run's `CreateHsm` may take to show: 10 s for a request, and 5 s for the list. */
+const LATE_REQUEST_MS = 15_000
+
+/** How the start of a cluster has ended. */
+export interface ClusterStart {
+  /** The cluster as AWS has last listed it, or null if it never did. */
+  cluster: Cluster | null
+  /** Whether a `CreateHsm` was sent. It may have taken effect even if it has failed. */
+  hasSent: boolean
+  /** Set if AWS has refused an HSM, if one wasn't ACTIVE in time, or after a signal. */
+  error: LockstepError | null
 }
 
 /**
- * Returns the AWS CLI's `--region` and `--profile` flags for a scope. If the scope has a role, the
- * profile is left out, because lockstep only uses that profile to assume the role.
+ * Creates HSMs in a cold cluster, one after the other, until it has two that are ACTIVE. It counts
+ * the HSMs that AWS lists, so a second run goes on where the first has stopped.
  */
-export function awsFlags({ region, profile, roleArn }: AwsScope): string {
-  return profile && !roleArn
-    ? `--region ${region} --profile ${shellWord(profile)}`
-    : `--region ${region}`
+export async function startCluster(family: OpenFamily, member: Member): Promise<ClusterStart> {
+  const start: ClusterStart = { cluster: null, hasSent: false, error: null }
+  start.error = (await orError(createHsms(family, member, start))) ?? null
+  return start
+}
+
+async function createHsms(family: OpenFamily, member: Member, start: ClusterStart): Promise<void> {
+  const { clock, operator } = family
+  const startedAt = clock.now()
+  let cluster = await awaitHsms(family, member, start)
+  // An earlier run has created the first HSM, and may have been killed as it asked for the second.
+  if (cluster.hsms.length === 1) {
+    const what = 'AWS to list any HSM that an earlier run has asked for'
+    await waitFor(family, { what, limitMs: startedAt + LATE_REQUEST_MS - clock.now() })
+    cluster = await awaitHsms(family, member, start)
+  }
+  // The count never goes down, so a list that lacks an HSM can't lead to a third.
+  let count = cluster.hsms.length
+  while (count < WANTED_HSMS) {
+    throwIfInterrupted(operator.signal)
+    const zone = freeZone(cluster)
+    start.hasSent = true
+    const hsmId = await family.uninterrupted(() => createHsm(family, member, zone))
+    cluster = await awaitHsms(family, member, start, hsmId)
+    count = Math.max(count + 1, cluster.hsms.length)
+  }
+}
+
+/** Returns a zone in which the cluster has no HSM yet, if it has such a zone. */
+function freeZone({ zones = [], hsms, ...cluster }: Cluster): string {
+  const free = zones.find((zone) => !hsms.some((hsm) => hsm.availabilityZone === zone)) ?? zones[0]
+  if (free !== undefined) return free
+  throw new LockstepError('CLUSTER_UNUSABLE', `AWS lists no subnet for ${formatCluster(cluster)}`)
+}
+
+/** `CreateHsm` has no idempotency token, so each repetition would make another HSM. */
+async function createHsm(family: OpenFamily, member: Member, zone: string): Promise<HsmId> {
+  const { region, clusterId } = member
+  const { CreateHsmCommand } = await import('@aws-sdk/client-cloudhsm-v2')
+  try {
+    const client = await family.aws.cloudHsm(member, { retries: false })
+    const command = new CreateHsmCommand({ ClusterId: clusterId, AvailabilityZone: zone })
+    const hsmId = (await client.send(command)).Hsm?.HsmId ?? ''
+    if (!isHsmId(hsmId)) throw new Error('The response has no valid HsmId.')
+    family.operator.report({ type: 'hsm-created', region, clusterId, hsmId, zone })
+    return hsmId
+  } catch (error) {
+    throw awsError(error, `CreateHsm for ${clusterId}`, member)
+  }
+}
+
+/**
+ * Waits until AWS is creating nothing in a cluster. A change of users would miss an HSM that is still
+ * joining, and AWS's own template creates only one HSM at a time.
+ * @param created an HSM that must be ACTIVE by then, although AWS may not list it at first
+ */
+async function awaitHsms(
+  family: OpenFamily,
+  member: Member,
+  start: ClusterStart,
+  created?: HsmId,
+): Promise<Cluster> {
+  async function look(): Promise<boolean> {
+    const clusters = await family.listClusters(member.region)
+    start.cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId) as Cluster
+    return isSettled(start.cluster, created)
+  }
+
+  const hasEnded =
+    (created === undefined && (await look())) ||
+    (await waitFor(family, {
+      what: `${created ?? 'AWS to finish its work'} in ${formatCluster(member)}`,
+      limitMs: LONGEST_MS,
+      usualMs: USUAL_MS,
+      pollMs: POLL_MS,
+      // An error doesn't end the wait, since the HSM starts whether or not this host can ask.
+      isOver: async () => (await orError(look())) === true,
+    }))
+  const cluster = start.cluster as Cluster
+  const failed = cluster.hsms.find(({ hsmId, state }) => hsmId === created && state !== 'ACTIVE')
+  if (hasEnded && failed === undefined) return cluster
+  throw notActiveError(cluster, failed)
+}
+
+function isSettled({ state, hsms }: Cluster, created: HsmId | undefined): boolean {
+  const isListed = created === undefined || hsms.some(({ hsmId }) => hsmId === created)
+  const states = [state, ...hsms.map((hsm) => hsm.state)]
+  return isListed && !states.some((one) => one.endsWith('_IN_PROGRESS'))
+}
+
+function notActiveError(cluster: Cluster, hsm: Hsm | undefined): LockstepError {
+  const where = formatCluster(cluster)
+  if (hsm && hsm.state !== 'CREATE_IN_PROGRESS')
+    return new LockstepError(
+      'CLUSTER_UNUSABLE',
+      `the new HSM ${hsm.hsmId} in ${where} is ${hsm.state}`,
+      ['Delete that HSM, so that lockstep can create another.'],
+    )
+  const headline = `the new HSM in ${where} isn't ACTIVE after ${formatDuration(LONGEST_MS)}`
+  return new LockstepError('CLUSTER_UNUSABLE', new Message(headline, 'AWS may still finish it.'))
 }

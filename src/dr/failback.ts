@@ -1,17 +1,20 @@
 import { checkFamily, type FamilyCheck } from '../check/check-family.js'
+import { type Finding, Findings } from '../check/findings.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError, orError } from '../common/errors.js'
+import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { type ChangeRequest, hasEnded } from '../rotation/change.js'
+import { KeySyncCommand } from '../regions/next-step/choose.js'
+import { type ChangeResult, hasEnded, hasRun } from '../rotation/change.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
-import { runChange } from '../rotation/run-change.js'
-import type { Recovery } from './recovery.js'
+import { type FamilyChange, JointChange, type JointRequest } from '../rotation/together.js'
+import { noteUnseenCopy, type Recovery } from './recovery.js'
 
 /** What `dr failback` was asked to do. */
-export interface FailbackRequest extends Omit<ChangeRequest, 'skip'> {
+export interface FailbackRequest extends JointRequest {
   /** The Regions that have returned. */
   readonly to: readonly RegionName[]
 }
@@ -35,25 +38,34 @@ export async function failBack(
   request: FailbackRequest,
 ): Promise<FamilyOutcome<Failback>[]> {
   families.requireIncluded(request.to)
-  return families.changeEach((family, skip) => failBackFamily(family, skip, request))
+  function changeOf({ settings }: OpenFamily, skip: Skip): FamilyChange | null {
+    // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
+    const returning = request.to.filter((region) => settings.regions.includes(region))
+    return returning.length > 0 ? { kind: failbackKind(returning), skip } : null
+  }
+
+  const joint = new JointChange(families, request)
+  if (families.names.length > 1) await joint.preview(changeOf)
+  await joint.confirm()
+  const ends = await families.changeEach(async (family, skip) => {
+    const change = changeOf(family, skip)
+    return checkAfter(family, skip, change && (await joint.run(family, change)))
+  })
+  return withJointKeySync(ends)
 }
 
-async function failBackFamily(
+async function checkAfter(
   family: OpenFamily,
   skip: Skip,
-  { to, ...request }: FailbackRequest,
+  change: ChangeResult | null,
 ): Promise<Failback> {
-  // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
-  const returning = to.filter((region) => family.settings.regions.includes(region))
-  const change =
-    returning.length > 0
-      ? await runChange(family, failbackKind(returning), { ...request, skip })
-      : null
   const unchecked = {
     family: family.settings.name,
     error: change?.error ?? null,
+    changed: change !== null && hasRun(change),
     regions: [],
     findings: [],
+    caveats: [],
     change,
     next: change?.status.next ?? [],
     check: null,
@@ -69,8 +81,42 @@ async function failBackFamily(
     outcome: check.state === 'ready' && change?.outcome !== 'partial' ? 'done' : 'partial',
     regions: check.regions.map((one) => ({ ...one, workedAt: one.works ? checkedAt : null })),
     findings: check.findings,
+    caveats: caveatsOf(family, check),
     // A check says nothing about what was skipped.
     next: check.state === 'ready' ? unchecked.next : check.next,
     check,
   }
+}
+
+function caveatsOf({ settings }: OpenFamily, { regions, findings }: FamilyCheck): Finding[] {
+  const caveats = new Findings(null)
+  const lacking = findings.flatMap(({ code, severity, region }) =>
+    code === 'KEYS_MISSING' && severity === 'error' && region ? region : [],
+  )
+  if (lacking.length > 0) {
+    const message = `don't move traffic to ${formatList([...new Set(lacking)], 'or')} before the keys are there`
+    caveats.add('note', 'KEYS_MISSING', message)
+  }
+  const unlisted = regions.filter(({ works, keys }) => works && keys === null)
+  if (unlisted.length > 0) {
+    const where = formatList(unlisted.map(({ region }) => region))
+    const message = `keys weren't compared in ${where}, so those that were made during the outage may be missing`
+    caveats.add('note', 'NOT_CHECKED', message)
+  }
+  if (regions.some(({ works }) => works)) noteUnseenCopy(settings, caveats)
+  return caveats.all
+}
+
+/** Families may have their keys in different Regions. This lets one `keys sync --all` copy them all. */
+function withJointKeySync(ends: FamilyOutcome<Failback>[]): FamilyOutcome<Failback>[] {
+  const commands = withoutErrors(ends.map(({ result }) => result))
+    .flatMap(({ next }) => next)
+    .filter((hint) => hint instanceof KeySyncCommand)
+  return ends.map(({ family, result }) => {
+    if (result instanceof LockstepError) return { family, result }
+    const next = result.next.map((hint) =>
+      hint instanceof KeySyncCommand ? hint.joinedWith(commands) : hint,
+    )
+    return { family, result: { ...result, next } }
+  })
 }

@@ -33,6 +33,8 @@ const regionSchema = z.strictObject({
   region: z.string(),
   works: z.boolean().nullable(),
   hsms: z.number().nullable(),
+  /** Whether the Region was cold when the command began. */
+  wasCold: z.boolean(),
   keys: z.number().nullable(),
   workedAt: time.nullable(),
   /** From the start of the command until `workedAt`: the HSMs' part of the recovery time (RTO). */
@@ -48,6 +50,7 @@ const familySchema = z.strictObject({
   error: errorSchema.nullable(),
   /** Empty if the command ended before it knew anything about the Regions. */
   regions: z.array(regionSchema),
+  /** The notes with the code `NOT_CHECKED` say what the outcome doesn't rest on. */
   findings: z.array(findingSchema),
 })
 
@@ -61,14 +64,17 @@ const stepSchema = z.strictObject({
 })
 
 const runSchema = z.strictObject({
-  /** `outcome` and `error` are those of the family that fared worst. */
+  /**
+   * `outcome` and `error` are those of the family that fared worst. But if one family has changed,
+   * another's `failed` or `declined` makes the run `partial`.
+   */
   outcome,
   error: errorSchema.nullable(),
   /** The ARNs with which the command signed in, and their accounts. Empty if STS didn't answer. */
   by: z.array(z.string()),
   accounts: z.array(z.string()),
   simulated: z.boolean(),
-  /** Such as `failover` or `failback`. */
+  /** Such as `failover`, `failback`, `keys sync` or `resume`. */
   command: z.string(),
   reason: z.string().nullable(),
   lost: z.array(z.string()),
@@ -78,6 +84,8 @@ const runSchema = z.strictObject({
   startedAt: time,
   endedAt: time,
   steps: z.array(stepSchema),
+  /** The clusters of its families that aren't skipped or lost. */
+  clusters: z.array(z.strictObject({ region: z.string(), clusterId: z.string() })),
   families: z.array(familySchema).min(1),
 })
 
@@ -90,7 +98,7 @@ const summarySchema = z.strictObject({
    * The Regions of the drill's failovers or, if there were none, of its failbacks. Durations are
    * measured from the start of the first of those runs.
    */
-  regions: z.array(regionSchema.extend({ wasCold: z.boolean() })),
+  regions: z.array(regionSchema),
 })
 
 /** The record as it's stored. docs/formats/ has the same as a JSON schema. */
@@ -99,13 +107,15 @@ export const recordSchema = z.strictObject({
   ...runSchema.shape,
   /** A summary for each family, over the runs that `runsOfDrill` selects. */
   summary: z.array(summarySchema),
+  /** For each cluster, AWS's command that shows its HSMs' own audit log for the time of the drill. */
+  auditLog: z.array(z.string()),
   /** The runs that were already in the file, oldest first. */
   earlier: z.array(runSchema),
 })
 
 /**
- * The latest run, and the runs that were already in the file. A drill can take several runs, since a
- * cold Region needs a second failover once it has started.
+ * The latest run, and the runs that were already in the file. A drill takes several runs, from the
+ * failover to the last failback.
  */
 export type DrillRecord = z.output<typeof recordSchema>
 

@@ -3,6 +3,7 @@
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
 import { LockstepError, withoutErrors } from '../common/errors.js'
+import { isClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import type { Skip } from '../common/skip.js'
 import type { FamilyOutcome } from '../family/families.js'
@@ -21,16 +22,24 @@ import type { RecoveredRegion, Recovery } from './recovery.js'
 
 /** What a record needs of a family's result. */
 export type RecordedResult = Pick<Recovery, 'outcome' | 'error'> &
-  Partial<Pick<Recovery, 'change' | 'regions' | 'findings'>>
+  Partial<Pick<Recovery, 'changed' | 'change' | 'regions' | 'findings' | 'caveats'>>
 
 /** What a command knows about its own run. */
-type RunFacts = Omit<RunRecord, 'outcome' | 'error' | 'by' | 'accounts' | 'simulated' | 'families'>
+type RunFacts = Omit<
+  RunRecord,
+  'outcome' | 'error' | 'by' | 'accounts' | 'simulated' | 'clusters' | 'families'
+>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
 export interface Caller {
   readonly arns: readonly string[]
   readonly simulated: boolean
+  /** The clusters that it may work on with these identities. */
+  readonly clusters: RunRecord['clusters']
 }
+
+/** The audit log's time window is this much wider than the drill, since clocks differ. */
+const MARGIN_MS = 60_000
 
 const BADNESS: Record<RunRecord['outcome'], number> = {
   done: 0,
@@ -45,7 +54,10 @@ const BADNESS: Record<RunRecord['outcome'], number> = {
 export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Caller> {
   const scopes = includedRegions(family.settings, skip).map((region) => family.scopeOf(region))
   const arns = await Promise.all(scopes.map((scope) => findCaller(family.aws, scope)))
-  return { arns, simulated: await family.aws.isSimulated(family.settings.members[0]) }
+  const clusters = family.settings.members
+    .filter(({ region }) => !skip.regions.includes(region))
+    .map(({ region, clusterId }) => ({ region, clusterId }))
+  return { arns, clusters, simulated: await family.aws.isSimulated(family.settings.members[0]) }
 }
 
 /** Builds the record of one run. */
@@ -58,13 +70,16 @@ export function recordRun(
   const by = [...new Set(known.flatMap(({ arns }) => arns))].filter(accountOf)
   const families = ends.map((end) => recordFamily(end, facts.startedAt))
   const [worst] = families.toSorted((a, b) => BADNESS[b.outcome] - BADNESS[a.outcome])
+  const outcome = worst?.outcome ?? 'failed'
+  const hasChanged = withoutErrors(ends.map(({ result }) => result)).some(({ changed }) => changed)
   return {
-    outcome: worst?.outcome ?? 'failed',
+    outcome: hasChanged && (outcome === 'failed' || outcome === 'declined') ? 'partial' : outcome,
     error: worst?.error ?? null,
     by,
     accounts: [...new Set(by.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
     ...facts,
+    clusters: known.flatMap(({ clusters }) => clusters),
     families,
   }
 }
@@ -75,14 +90,23 @@ function recordFamily(
 ): FamilyRecord {
   const ending: RecordedResult =
     result instanceof LockstepError ? { outcome: 'failed', error: result } : result
-  const { outcome, error, change = null, regions: checked = [], findings = [] } = ending
+  const {
+    outcome,
+    error,
+    change = null,
+    regions: checked = [],
+    findings = [],
+    caveats = [],
+  } = ending
   const regions = checked.length === 0 && change !== null ? regionsAfter(change) : checked
   return {
     family,
     outcome,
     error: error && { code: error.code, message: error.message, hints: error.hints.map(String) },
-    regions: regions.map((region) => measure(region, startedAt)),
-    findings: findings.map(({ code, severity, region, message, next }) => ({
+    regions: regions.map((region) =>
+      measure({ ...region, wasCold: region.hsms === 0 || region.started === true }, startedAt),
+    ),
+    findings: [...findings, ...caveats].map(({ code, severity, region, message, next }) => ({
       code,
       severity,
       region,
@@ -110,26 +134,71 @@ function regionsAfter({ outcome, status, working, stopped }: ChangeResult): Reco
 /** Adds a run to a drill's record, or starts a new record if `record` is null. */
 export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
   const earlier = record === null ? [] : [...record.earlier, lastRunOf(record)]
-  const results = resultsOf(runsOfDrill({ ...run, earlier }))
-  const summary = [...groupBy(results, ({ family }) => family)].map(([family, its]) =>
+  const runs = runsOfDrill({ ...run, earlier })
+  const summary = [...groupBy(resultsOf(runs), ({ family }) => family)].map(([family, its]) =>
     summarize(family, its),
   )
-  return { format: RECORD_FORMAT, ...run, summary, earlier }
+  return { format: RECORD_FORMAT, ...run, summary, auditLog: auditLogCommands(runs), earlier }
 }
 
 /**
  * Returns the runs that belong to the same drill as the last run: those with the same `reason` and
- * the same value of `simulated`. Dry runs never count.
+ * the same value of `simulated`. Dry runs never count. A failover of a family that has completed its
+ * failback begins a new drill, so that a file which is used again doesn't mix two outages.
  */
 export function runsOfDrill(last: RunRecord & Pick<DrillRecord, 'earlier'>): RunRecord[] {
-  return [...last.earlier, last].filter(
-    ({ reason, simulated, dryRun }) =>
-      reason === last.reason && simulated === last.simulated && !dryRun,
+  let runs: RunRecord[] = []
+  for (const run of [...last.earlier, last]) {
+    if (run.reason !== last.reason || run.simulated !== last.simulated || run.dryRun) continue
+    const isAfterFailback = resultsOf(runs).some(
+      ({ command, outcome, family }) =>
+        command === 'failback' &&
+        outcome === 'done' &&
+        run.families.some((one) => one.family === family),
+    )
+    runs = run.command === 'failover' && isAfterFailback ? [run] : [...runs, run]
+  }
+  return runs
+}
+
+/** Returns the Regions that a drill has declared lost, unless each family's last failback is complete. */
+export function regionsToFailBack(runs: readonly RunRecord[]): RegionName[] {
+  const results = resultsOf(runs).filter(
+    ({ command }) => command === 'failover' || command === 'failback',
   )
+  const last = new Map(results.map((result) => [result.family, result]))
+  const isOver = [...last.values()].every(
+    ({ command, outcome }) => command === 'failback' && outcome === 'done',
+  )
+  // Others may have written the file, and these names go into a command.
+  return isOver ? [] : [...new Set(runs.flatMap(({ lost }) => lost))].filter(isRegionName)
+}
+
+/**
+ * Each HSM sends its logins and changes to CloudWatch Logs, where lockstep can't edit them.
+ * Source: AWS CloudHSM User Guide, `understand-audit-logs`.
+ */
+function auditLogCommands(runs: readonly RunRecord[]): string[] {
+  const start = Date.parse(runs[0]?.startedAt ?? '') - MARGIN_MS
+  const end = Date.parse(runs.at(-1)?.endedAt ?? '') + MARGIN_MS
+  const commands = runs
+    .flatMap(({ clusters }) => clusters)
+    .filter(({ region, clusterId }) => isRegionName(region) && isClusterId(clusterId))
+    .map(
+      ({ region, clusterId }) =>
+        `aws logs filter-log-events --region ${region} --log-group-name /aws/cloudhsm/${clusterId} --start-time ${start} --end-time ${end}`,
+    )
+  return [...new Set(commands)]
 }
 
 function lastRunOf(record: DrillRecord): RunRecord {
-  const { format: _format, summary: _summary, earlier: _earlier, ...run } = record
+  const {
+    format: _format,
+    summary: _summary,
+    auditLog: _auditLog,
+    earlier: _earlier,
+    ...run
+  } = record
   return run
 }
 
@@ -170,8 +239,9 @@ function summarize(family: string, results: readonly FamilyResult[]): FamilySumm
       ...(seen.at(-1) ?? first),
       workedAt: recovered?.workedAt ?? null,
       backupAt: first.backupAt,
+      wasCold: first.wasCold,
     }
-    return { ...measure(region, startedAt), wasCold: first.hsms === 0 }
+    return measure(region, startedAt)
   })
   const failback = failbacks.at(-1)?.outcome ?? null
   return { family, failover: failovers.at(-1)?.outcome ?? null, failback, regions }
@@ -181,11 +251,12 @@ function measure(
   recovered: Omit<MeasuredRegion, 'secondsUntilWorking' | 'backupAgeSeconds'>,
   startedAt: string,
 ): MeasuredRegion {
-  const { region, works, hsms, keys, workedAt, backupAt } = recovered
+  const { region, works, hsms, wasCold, keys, workedAt, backupAt } = recovered
   return {
     region,
     works,
     hsms,
+    wasCold,
     keys,
     workedAt,
     secondsUntilWorking: workedAt === null ? null : secondsBetween(startedAt, workedAt),

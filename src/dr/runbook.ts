@@ -3,7 +3,14 @@ import Mustache from 'mustache'
 import { chooseUtility } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
+import {
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  waitForAll,
+  withoutErrors,
+} from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { packagePath } from '../common/package-path.js'
 import { printable } from '../common/printable.js'
@@ -12,51 +19,145 @@ import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { secretsOf } from '../regions/secrets/served-secret.js'
-import { awsFlags } from './cold-start.js'
+import { awsFlags } from './start-plan.js'
 
 const TEMPLATE = packagePath('templates/runbook.md')
+
+/** Which families a runbook is for. */
+export interface RunbookOptions {
+  /** Whether they are all those of the file, so that its commands can use `--all`. */
+  readonly isAll: boolean
+  /** The value of `--file`, which its commands repeat. */
+  readonly file?: string | undefined
+}
+
+/** What the runbook knows about one family. */
+type FamilyFacts = Awaited<ReturnType<typeof describeFamily>>
 
 /**
  * Builds the disaster recovery runbook as Markdown, for an operator who has nothing but this page.
  * It contains no password. The facts come from lockstep.yaml. The clusters are only listed to find
- * out which utility fits, so one Region's answer is enough.
- * @throws {LockstepError} the error of the source's Region, if no Region lists its clusters
+ * out which utility fits, so one Region's answer is enough for each family.
+ * @throws {LockstepError} the error of a source's Region, if no Region lists that family's clusters
  */
-export async function buildRunbook(family: OpenFamily): Promise<string> {
+export async function buildRunbook(
+  opened: readonly OpenFamily[],
+  options: RunbookOptions,
+): Promise<string> {
+  const families = await waitForAll(opened.map(describeFamily))
+  const [first] = opened as [OpenFamily]
+  const names = families.map(({ family }) => family)
+  const file = options.file === undefined ? '' : ` --file ${shellWord(options.file)}`
+  const [loss, ...otherLosses] = regionsByImportance(opened).map((region) =>
+    describeLoss(region, families, options.isAll),
+  )
+  const withCmu = families.filter(({ listsKeys }) => !listsKeys).map(({ family }) => family)
+  const facts = {
+    title: formatList(names),
+    names: options.isAll ? '' : ` ${names.join(' ')}`,
+    file,
+    record: `--reason outage --out outage.html${file}`,
+    day: formatDay(isoTime(first.clock.now())),
+    simulated: families.some(({ simulated }) => simulated),
+    families,
+    loss,
+    otherLosses,
+    alone: formatList(
+      families.filter(({ regions }) => regions.length === 1).map(({ family }) => family),
+    ),
+    withCmu: formatList(withCmu),
+    comparesKeys: withCmu.length === 0,
+    // The template has a section for each utility, under its name.
+    utilities: distinct(families.map(({ utility }) => ({ [utility]: true, utility }))),
+    hasCold: families.some(({ hasCold }) => hasCold),
+    clusterRows: distinct(families.flatMap(({ rows }) => rows.map(({ admin: _, ...row }) => row))),
+    roles: distinct(
+      opened.flatMap(({ settings }) => settings.members.flatMap(({ roleArn }) => roleArn ?? [])),
+    ),
+    adminSecrets: distinct(opened.flatMap(describeAdminSecrets)),
+    secrets: distinct(families.flatMap(({ ownSecrets }) => ownSecrets)),
+  }
+  return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
+}
+
+async function describeFamily(family: OpenFamily) {
   const { settings } = family
   const { members, regions, users, state } = settings
   const clusters = await listReachableClusters(family)
   const utility = chooseUtility(settings, clusters)
-  const clusterRows = describeClusterRows(family)
+  const rows = describeClusterRows(family)
   const secrets = regions.flatMap((region) => secretsOf(family, region))
-  const facts = {
+  return {
     family: settings.name,
-    day: formatDay(isoTime(family.clock.now())),
     simulated: await family.aws.isSimulated(family.scopeOf(clusters[0].region)),
+    utility,
     // The template has a section for each utility, under its name.
     [utility]: true,
     listsKeys: capabilitiesOf(utility).listsKeys,
     regions,
-    clusterRows,
-    hasOneRegion: regions.length === 1,
-    hasCold: clusterRows.length > members.length || members.some(({ role }) => role === 'cold'),
+    members,
+    rows,
+    hasCold: rows.length > members.length || members.some(({ role }) => role === 'cold'),
     hasHooks: settings.hooks['before-change'] !== undefined,
     alternate: settings.alternate,
-    roles: [...new Set(members.flatMap(({ roleArn }) => roleArn ?? []))],
     users: users.map((user) => ({ ...user, role: user.type === 'CU' ? 'crypto-user' : 'admin' })),
     admin: members[0].admin.name,
     hasAdminState: settings.adminState !== undefined,
-    adminSecrets: describeAdminSecrets(family),
+    hasAdminSecret: members.every(({ adminPassword }) => adminPassword.kind === 'secretsmanager'),
     signers: Object.values(settings.signers)
       .flat()
       .map(({ name }) => name)
       .join(', '),
-    secrets: [...new Set(secrets.map(({ secret }) => shellWord(secret.name)))],
+    ownSecrets: secrets.map(({ secret }) => shellWord(secret.name)),
     stateFolder: state.kind === 'file' && state.value,
-    // Mustache calls the returned function with the text between `{{#run}}` and `{{/run}}`.
-    run: () => (command: string) => escapeFact(family.commandLine(command)),
   }
-  return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
+}
+
+/** Returns the Regions that a family could fail over from. The first has the most sources. */
+function regionsByImportance(families: readonly OpenFamily[]): RegionName[] {
+  const all = families.map(({ settings }) => settings).filter(({ regions }) => regions.length > 1)
+  function sourcesIn(region: RegionName): number {
+    return all.filter(({ members }) => members[0].region === region).length
+  }
+  return distinct(all.flatMap(({ regions }) => regions)).sort((a, b) => sourcesIn(b) - sourcesIn(a))
+}
+
+/** Returns the commands for the loss of one Region: one of each for all families, or for each family. */
+function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll: boolean) {
+  const affected = families.filter(({ regions }) => regions.includes(lost) && regions.length > 1)
+  const groups = isAll ? [affected] : affected.map((one) => [one])
+  const targets = groups.map((group) => ({
+    target: isAll ? '--all' : group[0]?.family,
+    start: distinct(group.flatMap((one) => findLastResort(one, lost) ?? [])).join(','),
+    // Each Region may have keys that the others lack, above all one that has started from a backup.
+    from: distinct(
+      group
+        .filter(({ listsKeys }) => listsKeys)
+        .flatMap(({ members }) => members.map(({ region }) => region)),
+    ).join(','),
+  }))
+  const starting = affected.filter((one) => findLastResort(one, lost) !== undefined)
+  return {
+    lost,
+    targets,
+    starting: formatList(starting.map(({ family }) => family)),
+    copiesKeys: targets.some(({ from }) => from !== ''),
+  }
+}
+
+/** Returns the cold Region to start, if a family has no running cluster outside the lost Region. */
+function findLastResort(
+  { members, regions }: FamilyFacts,
+  lost: RegionName,
+): RegionName | undefined {
+  const remaining = members.filter(({ region }) => region !== lost)
+  if (remaining.some(({ role }) => role !== 'cold')) return undefined
+  return remaining[0]?.region ?? regions.find((region) => region !== lost)
+}
+
+/** Removes the values that are equal to an earlier one. */
+function distinct<T>(values: readonly T[]): T[] {
+  return [...groupBy(values, (value) => JSON.stringify(value)).values()].map(([first]) => first)
 }
 
 /**

@@ -60,10 +60,30 @@ interface Services {
   readonly runShell: typeof runShell
 }
 
+/** The flags with which the commands of an incident stay in one record. */
+interface RecordedFlags {
+  readonly reason?: string | undefined
+  readonly out?: string | undefined
+  readonly all?: boolean | undefined
+}
+
+/**
+ * The commands that can add to a record, and whether a hint repeats `--all` for them. It doesn't for
+ * a resume, whose step names only the applications of one family that it stops.
+ */
+const REPEATS_ALL = new Map([
+  ['dr failover', true],
+  ['dr failback', true],
+  ['keys sync', true],
+  ['rotate resume', false],
+])
+
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
 export interface OpenOptions {
   /** The value of `--file`, which is repeated in the commands that hints suggest. */
   readonly file?: string | undefined
+  /** What a command that keeps a record was given, and the next steps repeat. */
+  readonly recorded?: RecordedFlags | undefined
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
   /** The value of `--role-name`, which replaces the role's name in each `role-arn`. */
   readonly roleName?: string | undefined
@@ -302,12 +322,16 @@ export class OpenFamily {
 
   /**
    * Builds a command for this family, ready to paste, such as `lockstep repair payments --retry`.
-   * Adds `--file` if this run was given that flag.
+   * Adds `--file` if this run was given that flag, and this run's record if the command can keep it.
    */
   commandLine(command: string, ...flags: string[]): CommandLine {
-    const { file } = this.options
-    const fileFlag = file && `--file ${shellWord(file)}`
-    return new CommandLine('lockstep', command, this.settings.name, ...flags, fileFlag)
+    const { file, recorded } = this.options
+    const { reason, out, all } = (REPEATS_ALL.has(command) && recorded) || {}
+    const kept = Object.entries({ reason, out, file }).map(
+      ([name, value]) => value && `--${name} ${shellWord(value)}`,
+    )
+    const families = all && REPEATS_ALL.get(command) ? '--all' : this.settings.name
+    return new CommandLine('lockstep', command, families, ...flags, ...kept)
   }
 
   /** Builds the command that creates the family's missing secrets. */

@@ -2,7 +2,7 @@ import { type Cluster, formatCluster } from '../clusters/cluster.js'
 import { CommandLine, LockstepError } from '../common/errors.js'
 import type { HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
-import { formatList, shortenList } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import type { FamilySettings } from './settings.js'
 
 /**
@@ -29,11 +29,9 @@ export function requireKnownRegions(
   const unknown = named.find((region) => !known.has(region))
   if (unknown === undefined) return
   const names = families.map(({ name }) => name)
-  throw new LockstepError(
-    'USAGE',
-    `${unknown} isn't a Region of ${shortenList(names, ' or ', 2)}`,
-    [`The Regions are ${formatList([...known])}.`],
-  )
+  throw new LockstepError('USAGE', `${unknown} isn't a Region of ${formatList(names, 'or')}`, [
+    `The Regions are ${formatList([...known])}.`,
+  ])
 }
 
 /** @throws {LockstepError} `USAGE` if `--skip` names an HSM that isn't in `known` */

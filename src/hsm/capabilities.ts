@@ -15,7 +15,7 @@ interface Capabilities {
    * whole target accepts the password.
    */
   readonly target: 'HSM' | 'cluster'
-  /** Whether its sessions have `listKeys`. */
+  /** Whether its sessions have `keys`, to list, copy and share them. */
   readonly listsKeys: boolean
   /** Whether its client config can say which cluster an address belongs to. */
   readonly configHasClusterIds: boolean

@@ -74,11 +74,8 @@ export interface HsmSession {
    * Lists a target's users, without a login. CloudHSM CLI shows one merged list for each cluster.
    */
   listUsers(target: Target): Promise<readonly HsmUser[]>
-  /**
-   * Lists the keys of the crypto user that is logged in, except public keys and session keys.
-   * Undefined with CMU.
-   */
-  readonly listKeys?: ((target: Target) => Promise<readonly TokenKey[]>) | undefined
+  /** Undefined with CMU, which has no commands for keys. */
+  readonly keys?: KeyCommands | undefined
   /** Checks that every HSM of a target still answers, with one command and without a login. */
   ping(target: Target): Promise<void>
   /** Reads how many approvals a target needs, without a login. */
@@ -130,6 +127,24 @@ export interface HsmSession {
 }
 
 /**
+ * A session's commands for keys. They need the login of a crypto user, and throw as the session's
+ * other methods do. Only a listing proves what `replicate` or `share` has done.
+ */
+export interface KeyCommands {
+  /** Lists the keys that the user owns or shares, and all public keys, but no session keys. */
+  list(target: Target): Promise<readonly TokenKey[]>
+  /** Sends `key replicate`. The key's owner must be logged in on both clusters. */
+  replicate(from: Target, to: Target, key: TokenKey, options: SendOptions): Promise<CommandResult>
+  /** Sends `key share`. The key's owner must be logged in. */
+  share(
+    target: Target,
+    key: TokenKey,
+    user: HsmUserRef,
+    options: SendOptions,
+  ): Promise<CommandResult>
+}
+
+/**
  * A session as a driver implements it, with the commands for quorum tokens. `withApprovals` wraps
  * it and runs those commands, so other code only needs `HsmSession`.
  */
@@ -167,20 +182,24 @@ export async function readListings(
   return listings
 }
 
-/** Callbacks for one login. */
-export interface LoginOptions {
+/** The callback for one command that an HSM acts on. */
+export interface SendOptions {
   /**
    * The last chance to cancel. It's awaited just before the last input of each try, after any MFA
    * signature, when no HSM has received the command yet. If `beforeSend` or `signMfa` throws, the
    * session is closed and the error is rethrown.
    */
   readonly beforeSend: () => Promise<void>
+}
+
+/** Callbacks for one login. */
+export interface LoginOptions extends SendOptions {
   /** Signs an MFA token, with one signature for each digest. The utility waits meanwhile. */
   readonly signMfa?: (token: UnsignedToken) => Promise<readonly Uint8Array[]>
 }
 
 /**
- * Options for one write. `beforeSend` works as in `LoginOptions`, and also receives the utility's
+ * Options for one write. `beforeSend` works as in `SendOptions`, and also receives the utility's
  * command and the names of the admins who approved it.
  */
 export interface WriteOptions {
@@ -195,7 +214,7 @@ export interface UserListing {
 }
 
 /**
- * A private or secret key that is stored on the HSMs, as one crypto user sees it. "Token key" is
+ * A key that is stored on the HSMs, as one crypto user sees it. "Token key" is
  * AWS's term for a key that outlives its session, and has nothing to do with quorum tokens.
  */
 export interface TokenKey {
@@ -203,6 +222,10 @@ export interface TokenKey {
   readonly reference: string
   /** Safe to print: control characters and invisible characters are replaced by `?`. */
   readonly label: string
+  /** `secret-key`, `private-key` or `public-key`. Each half of a key pair is a key of its own. */
+  readonly keyClass: string
+  /** The owner's name, or null if the listing doesn't show it to this user. */
+  readonly owner: string | null
   /**
    * The key's class, type, check value, label and ID in one string. Unlike `reference`, it can be
    * compared between clones to see whether they have the same key.

@@ -168,3 +168,8 @@ export interface ChangeResult {
 export function hasEnded({ outcome }: Pick<ChangeResult, 'outcome'>): boolean {
   return outcome === 'done' || outcome === 'partial'
 }
+
+/** Tells whether a change has got past its plan, so that something may have changed. */
+export function hasRun({ outcome }: { readonly outcome: string }): boolean {
+  return outcome === 'done' || outcome === 'partial' || outcome === 'paused'
+}

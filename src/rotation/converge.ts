@@ -24,7 +24,7 @@ import {
   workingRegions,
 } from './steps/contact.js'
 import type { RegionGoal } from './steps/goal.js'
-import { requireSameKeys } from './steps/keys.js'
+import { shareKeys } from './steps/keys.js'
 import { Leases } from './steps/leases.js'
 import {
   beginStage,
@@ -201,7 +201,7 @@ async function stopAndSet(stage: StageRun): Promise<void> {
   await stopAndTestSessions(stage, stage.goals)
   const failure = await orError(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
-  await requireSameKeys(stage)
+  await shareKeys(stage)
 }
 
 /**

@@ -7,7 +7,7 @@ import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { MistypedPassword } from '../common/second-try.js'
-import { shortenList } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import {
   matchUsers,
   typedLogins,
@@ -136,7 +136,7 @@ export async function tryCurrentPassword(
     failures.push(...result.failures)
   }
   if (wasTyped(given, login)) for (const cluster of untried) await clearRefusal(cluster, login)
-  const where = shortenList(clusters.map(formatCluster))
+  const where = formatList(clusters.map(formatCluster))
   return describeFailedLogins(where, login.user, failures, 'the current password')
 }
 

@@ -6,11 +6,13 @@ import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { asksForPassphrase } from '../family/settings.js'
 import { readStatus } from '../regions/read-status.js'
-import type { Status } from '../regions/status.js'
+import type { RegionStatus, Status } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
+import { resumeKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import { type IdleResult, objectionOf, rotateIfDue, runUnlessBlocked } from './schedule.js'
+import { JointChange, type JointRequest } from './together.js'
 
 /** What `rotate start --all` was asked to do. */
 export interface AllRequest
@@ -22,15 +24,23 @@ export interface AllRequest
 }
 
 /**
- * How one family's rotation ended. It's `failed` if the run threw an error, and `unscheduled` if
- * `--due` was given and the family has no `every`.
+ * How one family's rotation ended. It's `failed` if the run threw an error, `unscheduled` if
+ * `--due` was given and the family has no `every`, and `up-to-date` if there was nothing to resume.
  */
 export type FamilyResult = { readonly family: string } & (
   | ChangeResult
   | IdleResult
   | { readonly outcome: 'failed'; readonly error: LockstepError; readonly status: null }
-  | { readonly outcome: 'unscheduled'; readonly error: null; readonly status: null }
+  | { readonly outcome: 'unscheduled' | 'up-to-date'; readonly error: null; readonly status: null }
 )
+
+/** The part of a request that differs between the families. */
+interface OwnRequest {
+  readonly skip: Skip
+  troubleElsewhere(): string | null
+}
+
+const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'skipped']
 
 /**
  * Rotates several families. An error in one family doesn't stop the others, unless its applications
@@ -38,9 +48,43 @@ export type FamilyResult = { readonly family: string } & (
  * and a takeover may be a failover. So no further rotation begins then, and those under way pause.
  * After a signal, no further family starts either.
  */
-export async function rotateAll(
+export function rotateAll(
   families: Families,
   { onEnd, ...request }: AllRequest,
+): Promise<FamilyResult[]> {
+  return changeAll(families, onEnd, (family, own) => rotateOne(family, { ...request, ...own }))
+}
+
+/**
+ * Resumes each family that has a Region that isn't up to date, after one question about all of them.
+ * A family in trouble holds back the others, as in `rotateAll`.
+ */
+export async function resumeAll(
+  families: Families,
+  { onEnd, ...request }: JointRequest & Pick<AllRequest, 'onEnd'>,
+): Promise<FamilyResult[]> {
+  const kind = resumeKind()
+  const joint = new JointChange(families, request)
+  const upToDate = new Set<OpenFamily>()
+  await joint.preview(async (family, skip) => {
+    const { regions } = await readStatus(family, skip)
+    if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) upToDate.add(family)
+    return upToDate.has(family) ? null : { kind, skip }
+  })
+  await joint.confirm()
+  return changeAll(families, onEnd, async (family, own) => {
+    const { name } = family.settings
+    if (upToDate.has(family))
+      return { family: name, outcome: 'up-to-date', error: null, status: null }
+    const end = await orError(joint.run(family, { kind, ...own }))
+    return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
+  })
+}
+
+async function changeAll(
+  families: Families,
+  onEnd: AllRequest['onEnd'],
+  changeOne: (family: OpenFamily, own: OwnRequest) => Promise<FamilyResult>,
 ): Promise<FamilyResult[]> {
   // A family that an earlier run has left stopped holds back those before it in the file too.
   const troubles = new Map<OpenFamily, string | null>()
@@ -50,7 +94,7 @@ export async function rotateAll(
   const ends = await families.changeEach(async (family, skip) => {
     const troubleElsewhere = () =>
       [...troubles].find(([other, trouble]) => other !== family && trouble)?.[1] ?? null
-    const result = await rotateOne(family, { ...request, skip, troubleElsewhere })
+    const result = await changeOne(family, { skip, troubleElsewhere })
     troubles.set(family, await findTrouble(family, skip, result))
     onEnd?.(result)
     return result
@@ -62,7 +106,7 @@ export async function rotateAll(
 
 async function rotateOne(
   family: OpenFamily,
-  { due, ...request }: AllRequest & { skip: Skip; troubleElsewhere(): string | null },
+  { due, ...request }: AllRequest & OwnRequest,
 ): Promise<FamilyResult> {
   const { name, everyMs } = family.settings
   if (due && !everyMs) return { family: name, outcome: 'unscheduled', error: null, status: null }

@@ -1,25 +1,51 @@
 import type { Interfaces } from '@oclif/core'
-import { EXIT, type Hint, hasCode, LockstepError, tryOrNull } from '../common/errors.js'
+import {
+  EXIT,
+  type Hint,
+  hasCode,
+  LockstepError,
+  tryOrNull,
+  withoutErrors,
+} from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
+import type { FailoverRequest } from '../dr/family-failover.js'
+import type { RecordedResult } from '../dr/record.js'
 import type { Recovery } from '../dr/recovery.js'
+import type { StartPlan } from '../dr/start-plan.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { AdminPasswordFlag } from '../family/password-source.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { SettingsFile } from '../family/yaml/settings-file.js'
-import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
+import { KeySyncCommand } from '../regions/next-step/choose.js'
+import {
+  type ChangeRequest,
+  type ChangeResult,
+  hasRun,
+  type PlanSummary,
+} from '../rotation/change.js'
 import type { ChangeKind } from '../rotation/change-kind.js'
+import type { FamilyResult } from '../rotation/rotate-all.js'
 import { runChange } from '../rotation/run-change.js'
+import type { JointRequest } from '../rotation/together.js'
 import { BaseCommand } from './base-command.js'
 import { exitCodeOf, renderProblem } from './errors.js'
 import type { changeFlags } from './flags.js'
-import { drawLines, type Line, paragraphs } from './lines.js'
+import { drawLines, paragraphs } from './lines.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedFlags, Recorder } from './recorder.js'
-import { renderPlan } from './views/plan.js'
-import { planQuestion } from './views/plan-wording.js'
-import { failureNotice, noticeOf, renderChange, renderPause } from './views/results.js'
+import { type RecoveryView, renderRecoveries } from './views/failover.js'
+import { renderPlan, renderStartPlan } from './views/plan.js'
+import { jointQuestion, planQuestion, startHeadline } from './views/plan-wording.js'
+import {
+  failureNotice,
+  familyStepOf,
+  noticeOf,
+  renderChange,
+  renderPause,
+  renderResults,
+} from './views/results.js'
 import { type FamilyStep, lastStep, renderStep } from './views/step.js'
 
 /** The shared flags of a change, and those that only some commands have. */
@@ -27,17 +53,24 @@ export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof change
   readonly all?: boolean
   readonly lost?: readonly RegionName[]
   readonly reason?: string | undefined
+  readonly out?: string | undefined
   readonly 'pause-before'?: RegionName | undefined
 }
 
 /** What `--json` prints after a change, or after `--dry-run`. */
 export type ChangeOutput = ChangeResult | Pick<ChangeResult, 'outcome' | 'plan'>
 
+/** What `--all --json` prints after a rotation or a resume. */
+export interface AllOutput {
+  readonly families: readonly FamilyResult[]
+}
+
 /** The exit code of each outcome except `failed`, whose exit code depends on the error. */
 const EXIT_CODES = {
   done: EXIT.done,
   'not-due': EXIT.done,
   unscheduled: EXIT.done,
+  'up-to-date': EXIT.done,
   planned: EXIT.done,
   declined: EXIT.nothingChanged,
   partial: EXIT.doneWithIssues,
@@ -58,6 +91,8 @@ const WORST_FIRST = [
 interface Ending {
   readonly outcome: keyof typeof EXIT_CODES | 'failed'
   readonly error: LockstepError | null
+  /** Whether the command may have changed the family. By default, its outcome says that. */
+  readonly changed?: boolean
 }
 
 /**
@@ -70,8 +105,8 @@ export abstract class ChangeCommand extends BaseCommand {
   #isDryRun = false
 
   /**
-   * Records this run for auditors, also if it fails. Call it first. `change` then writes the record
-   * to `--out`. A command with several families calls the recorder's `finish` itself.
+   * Records this run for auditors, also if it fails. Call it first. `change` and `finishAll` then write
+   * the record to `--out`. Any other command calls the recorder's `finish` itself.
    * @param name what the record calls the command
    */
   protected async startRecording(name: string, flags: RecordedFlags): Promise<Recorder> {
@@ -96,30 +131,36 @@ export abstract class ChangeCommand extends BaseCommand {
       runChange(family, kind, { ...request, skip, ...own }),
     )
     const output = await this.finishChange(result, families)
-    await this.#recorder?.finish([
-      { family: result.status.family, result: { ...result, change: result } },
-    ])
+    await this.#recorder?.finish([recordedResultOf({ family: result.status.family, ...result })])
     return output
   }
 
-  /**
-   * Opens the families to change, and turns the shared flags into a request. With `--all`, it opens
-   * every family. Otherwise it opens the named family, or the only one.
-   */
-  protected async prepareChange(
+  /** Opens every family with `--all`, and otherwise the named family, or the only one. */
+  protected async openChosen(
     name: string | undefined,
-    flags: ChangeFlags,
-  ): Promise<{ families: Families; request: Omit<ChangeRequest, 'skip'> }> {
-    if (flags.all && name)
-      throw new LockstepError('USAGE', "--all can't be used with a family's name")
+    flags: Pick<ChangeFlags, 'all' | 'lost' | 'reason' | 'out'> &
+      Partial<Pick<ChangeFlags, 'admin-password'>>,
+  ): Promise<Families> {
+    const { all, lost, reason, out, 'admin-password': given = [] } = flags
+    if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
-    const { lost, 'admin-password': given = [] } = flags
+    const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
-      flags.all ? file.names : [file.family(name).name],
-      (own) => ({ adminPasswords: flags.all ? ownAdminPasswords(file, own, given) : given }),
+      all ? file.names : [file.family(name).name],
+      (own) => ({ recorded, adminPasswords: all ? ownAdminPasswords(file, own, given) : given }),
       lost,
     )
     this.#recorder?.follow(families)
+    return families
+  }
+
+  /** Opens the families to change, and turns the shared flags into a request. */
+  protected async prepareChange(
+    name: string | undefined,
+    flags: ChangeFlags,
+  ): Promise<{ families: Families; request: Pick<FailoverRequest, keyof JointRequest> }> {
+    const families = await this.openChosen(name, flags)
+    const file = await this.readSettings()
     this.#isDryRun = flags['dry-run']
     if (!flags['dry-run'])
       await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
@@ -135,6 +176,8 @@ export abstract class ChangeCommand extends BaseCommand {
         this.operator.emit('plan', plan, isConfirmed)
         return isConfirmed
       },
+      confirmAll: (plans: readonly PlanSummary[], starts: readonly StartPlan[] = []) =>
+        this.#confirmAll(plans, starts, file, flags),
     }
     return { families, request }
   }
@@ -161,62 +204,90 @@ export abstract class ChangeCommand extends BaseCommand {
       )
     else {
       // Until applications have the password, nothing else matters.
-      const step = delivery.length > 0 ? delivery : status.next
-      this.print(...paragraphs([renderChange(result, this.operator.verbose), renderStep(step)]))
+      const step = [delivery, status.next, this.failbackStep(families)].find(
+        ({ length }) => length > 0,
+      )
+      this.print(
+        ...paragraphs([renderChange(result, this.operator.verbose), renderStep(step ?? [])]),
+      )
     }
     this.outbox.send(noticeOf(result))
     return result
   }
 
+  /** Shows the table with which `--all` ends a rotation or a resume, and sets the exit code. */
+  protected async finishAll(results: readonly FamilyResult[], families: Families): Promise<void> {
+    await this.operator.endProgress()
+    if (this.operator.progress.hasBegun) this.operator.note('')
+    const deliveries = results.map((one) =>
+      'working' in one ? this.deliveryStep(families, one) : [],
+    )
+    this.exitWithWorst(results)
+    const step = lastStep(byOutcome(results).map(familyStepOf))
+    const last = step.length > 0 || process.exitCode ? step : this.failbackStep(families)
+    this.print(...paragraphs([renderResults(results), ...deliveries, last]))
+    await this.#recorder?.finish(results.map(recordedResultOf))
+  }
+
   /**
    * Ends a failover or failback: shows the families' results, sends each one's notification, and
    * sets the exit code.
-   * @param render returns the final screen, without the next step. It's also called with one
-   *   result, for its notification.
+   * @param view renders the parts of the final screen, and of each family's notification
    */
   protected async finishRecoveries<Result extends Recovery>(
     ends: readonly FamilyOutcome<Result>[],
     families: Families,
-    render: (results: readonly Result[]) => Line[],
+    view: RecoveryView<Result>,
   ): Promise<void> {
     await this.operator.endProgress()
-    const shown: Result[] = []
-    const notes: Line[] = []
-    const steps: (FamilyStep & Ending)[] = []
-    const endings = ends.map(({ family, result }): Ending => {
+    const endings = ends.map(({ family, result }): FamilyStep & Ending => {
       if (result instanceof LockstepError) {
-        notes.push(...renderProblem(result, ends.length > 1 ? `${family}: ` : ''))
-        steps.push({ family, outcome: 'failed', error: result, next: result.hints })
+        this.operator.note(...renderProblem(result, ends.length > 1 ? `${family}: ` : ''))
         this.outbox.send(failureNotice(result), family)
-        return { outcome: 'failed', error: result }
+        return { family, outcome: 'failed', error: result, next: result.hints }
       }
-      const { outcome, error } = result
-      if (outcome === 'declined') notes.push(`Canceled. Nothing has changed for ${family}.`)
-      else if (outcome !== 'planned') {
-        shown.push(result)
-        steps.push(result)
-        const lines = drawLines([...render([result]), ...result.next])
-        this.outbox.send({ outcome, code: error?.code ?? null, lines }, family)
-      }
+      const { outcome, error, next } = result
+      if (outcome === 'declined' || outcome === 'planned') return { ...result, next: [] }
+      const lines = drawLines([...renderRecoveries([{ family, result }], view), ...next])
+      this.outbox.send({ outcome, code: error?.code ?? null, lines }, family)
       return result
     })
-    this.operator.note(...notes)
-    const step = lastStep(byOutcome(steps))
-    if (shown.length === 0) this.operator.note(...step)
-    else {
-      const deliveries = shown.map(({ change }) =>
-        change ? this.deliveryStep(families, change) : [],
-      )
-      this.operator.note('')
-      this.print(...paragraphs([render(shown), ...deliveries, step]))
-    }
     this.exitWithWorst(endings)
+    const results = withoutErrors(ends.map(({ result }) => result))
+    const isCanceled = endings.some(({ outcome }) => outcome === 'declined')
+    if (isCanceled && !results.some(({ changed }) => changed))
+      this.operator.note('Canceled. Nothing has changed.')
+
+    const screen = renderRecoveries(ends, view)
+    const step = lastStep(byOutcome(keysLast(endings)))
+    if (screen.length === 0) return this.operator.note(...step)
+    const deliveries = results.map(({ change }) =>
+      change ? this.deliveryStep(families, change) : [],
+    )
+    this.operator.note('')
+    this.print(...paragraphs([screen, ...deliveries, step]))
   }
 
-  /** Sets the exit code for the worst outcome among the families. */
+  /**
+   * Sets the exit code for the worst outcome among the families. It never says that nothing has
+   * changed if one of them has.
+   */
   protected exitWithWorst(endings: readonly Ending[]): void {
     const codes = endings.map(exitCodeFor)
-    process.exitCode = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.bug
+    const worst = WORST_FIRST.find((code) => codes.includes(code)) ?? EXIT.bug
+    const hasChanged = endings.some((ending) => ending.changed ?? hasRun(ending))
+    process.exitCode = worst === EXIT.nothingChanged && hasChanged ? EXIT.doneWithIssues : worst
+  }
+
+  /** Returns the step that completes the drill in `--out`, or none if that has no open failback. */
+  protected failbackStep(families: Families | undefined): Hint[] {
+    const [family] = families?.opened ?? []
+    const to = this.#recorder?.regionsToFailBack ?? []
+    if (family === undefined || to.length === 0) return []
+    return [
+      `If you have ${formatList(to)} back, complete the failback and its record. It checks every Region again:`,
+      family.commandLine('dr failback', `--to ${to}`),
+    ]
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -251,6 +322,30 @@ export abstract class ChangeCommand extends BaseCommand {
     if (plan.obstacle !== null) return false
     if (!flags.all) this.operator.progress.setPlan(plan)
     return flags.yes || this.operator.askYesNo(planQuestion(plan))
+  }
+
+  async #confirmAll(
+    plans: readonly PlanSummary[],
+    starts: readonly StartPlan[],
+    file: SettingsFile,
+    flags: ChangeFlags,
+  ): Promise<boolean> {
+    const screen = paragraphs([
+      ...plans.map((plan) => renderPlan(plan, file.family(plan.family), flags.verbose)),
+      ...starts.map((start) => renderStartPlan(start, file.family(start.family))),
+    ])
+    const possible = plans.filter(({ obstacle }) => obstacle === null)
+    if (flags['dry-run']) this.print(...screen)
+    else this.operator.note('', ...screen, '')
+    const isConfirmed =
+      !flags['dry-run'] &&
+      possible.length + starts.length > 0 &&
+      (flags.yes || (await this.operator.askYesNo(jointQuestion(possible, starts))))
+    for (const plan of plans)
+      this.operator.emit('plan', plan, isConfirmed && possible.includes(plan))
+    for (const start of starts)
+      this.#recorder?.addPlan(start.family, startHeadline(start), isConfirmed)
+    return isConfirmed
   }
 
   /**
@@ -293,6 +388,20 @@ export function byOutcome<End extends Ending>(endings: readonly End[]): End[] {
   return WORST_FIRST.toReversed().flatMap((code) =>
     endings.filter((end) => exitCodeFor(end) === code),
   )
+}
+
+/** Missing keys keep traffic from moving, so of two families that fared alike, their step is shown. */
+function keysLast<End extends FamilyStep>(endings: readonly End[]): End[] {
+  const withKeys = endings.filter(({ next }) => next.some((hint) => hint instanceof KeySyncCommand))
+  return [...endings.filter((ending) => !withKeys.includes(ending)), ...withKeys]
+}
+
+/** Returns what a record says about a change that isn't a failover or a failback. */
+function recordedResultOf(end: FamilyResult): FamilyOutcome<RecordedResult> {
+  const { family } = end
+  if (end.outcome === 'failed') return { family, result: end.error }
+  if (!('working' in end)) return { family, result: { outcome: 'done', error: null } }
+  return { family, result: { ...end, change: end, changed: hasRun(end) } }
 }
 
 function exitCodeFor({ outcome, error }: Ending): number {

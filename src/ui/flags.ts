@@ -162,8 +162,7 @@ export const recordFlags = {
   }),
 }
 
+export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
+
 /** The flags that `dr failover` and `dr failback` share. */
-export const drillFlags = {
-  ...changeFlags,
-  all: Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' }),
-}
+export const drillFlags = { ...changeFlags, all: allFlag }

@@ -74,6 +74,7 @@ h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
+.runbook hr { margin: 2.5rem 0 0; }
 .runbook ul { padding-left: 1.5rem; list-style: disc; }
 
 @media print {
@@ -87,5 +88,7 @@ h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
   header, h2, h3, thead, p:has(+ pre), .facts:has(+ h3) { break-after: avoid; }
   header, tr, li, pre, dl, .runbook table { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
+  .runbook hr { break-after: page; visibility: hidden; margin: 0; }
+  .runbook h2 { margin-top: 1.4rem; }
 }
 `

@@ -7,6 +7,7 @@ import {
   CommandLine,
   type Detail,
   formatDetail,
+  Listing,
   type Message,
   Quotation,
 } from '../common/errors.js'
@@ -89,6 +90,7 @@ export function columnsOf(text: Text): number {
 
 function drawLine(line: Line, width: number, inColor: boolean): string[] {
   if (line instanceof CommandLine) return [formatDetail(line)]
+  if (line instanceof Listing) return wrap(formatDetail(line), width)
   if (line instanceof Quotation)
     return wrap(line.text, width - Quotation.BAR.length).map((row) => Quotation.BAR + row)
   if (!(line instanceof Hanging)) return wrap(drawText(line, inColor), width)

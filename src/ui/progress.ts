@@ -1,6 +1,6 @@
 import { type Message, Quotation } from '../common/errors.js'
-import type { RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
-import { formatDuration, formatList } from '../common/text.js'
+import type { KeyEvent, RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
+import { counted, formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
 import { indented, type Line, marked } from './lines.js'
 import type { Tone } from './style.js'
@@ -33,8 +33,10 @@ const TONES: Record<keyof typeof RESULTS, Tone> = {
 
 /** The most detail lines that the running task shows, so that the list fits on a screen. */
 const LIVE_LINES = 10
+const BAR_WIDTH = 20
 
 type HsmEvent = Extract<RunEvent, UserOnHsms>
+type WaitEvent = Extract<RunEvent, { type: 'wait-started' }>
 type StageEvent = Extract<RunEvent, { type: 'stage-started' }>
 
 /**
@@ -58,8 +60,10 @@ export class Progress {
   /** The utility's last command in the current step, such as `syncUser 6 1`, by the same keys. */
   readonly #commands = new Map<string, string>()
   #published: string[] = []
-  /** When each running wait ends, in milliseconds since 1970, keyed by what is waited for. */
-  readonly #waits = new Map<string, number>()
+  /** Each running wait with its start, in milliseconds since 1970, keyed by what is waited for. */
+  readonly #waits = new Map<string, WaitEvent & { since: number }>()
+  /** The last event of each cluster whose keys are being copied or shared. */
+  readonly #keys = new Map<string, KeyEvent>()
 
   /**
    * Whether there is something to animate. False while a hook runs, because the hook prints its own
@@ -67,7 +71,7 @@ export class Progress {
    */
   get isBusy(): boolean {
     if (this.#step !== null) return !isHook(this.#step)
-    return this.#stage !== null || this.#waits.size > 0
+    return this.#stage !== null || this.#waits.size > 0 || this.#keys.size > 0
   }
 
   /** Learns from the plan which stages are coming, and whether lines must name the user. */
@@ -105,8 +109,13 @@ export class Progress {
         this.#published.push(`${event.region} ${event.secret}: secret updated`)
         break
       case 'wait-started':
-        this.#waits.set(event.what, Date.parse(event.until))
+        this.#waits.set(event.what, { ...event, since: Date.now() })
         break
+      case 'key':
+        return this.#countKey(event)
+      case 'hsm-created':
+        this.hasBegun = true
+        return [marked('ok', describeCreation(event))]
       case 'wait-ended':
         this.#waits.delete(event.what)
     }
@@ -133,7 +142,11 @@ export class Progress {
       case 'step-ended':
         return verbose && event.step !== 'publish' ? `${this.#title}: done` : null
       case 'wait-started':
-        return describeWait(event.what, Date.parse(event.until))
+        return describeWait(event)
+      case 'key':
+        return describeKey(event, verbose)
+      case 'hsm-created':
+        return describeCreation(event)
       case 'published':
         return this.#published.at(-1) ?? null
     }
@@ -146,11 +159,12 @@ export class Progress {
 
   /** Returns the title of what is running, and then its latest details. */
   runningLines(): Line[] {
-    const waits = [...this.#waits].map(([what, until]) => describeWait(what, until))
+    const waits = [...this.#waits.values()].map((wait) => describeWait(wait, wait.since))
+    const bars = [...this.#keys.values()].map(drawBar)
     // The title of `publish` is left out, because not every family has a secret.
     const step = this.#step === null || this.#step === 'publish' ? [] : [this.#title]
     const targets = [...this.#latest.values()].map((event) => this.#describe(event))
-    const lines = [...(this.#stage?.lines ?? []), ...step, ...targets, ...waits]
+    const lines = [...(this.#stage?.lines ?? []), ...step, ...targets, ...bars, ...waits]
     const [title, ...details] = this.#stage ? [this.#stage.title, ...lines] : lines
     return title === undefined ? [] : [title, ...details.slice(-LIVE_LINES)]
   }
@@ -165,7 +179,21 @@ export class Progress {
   stop(): Line[] {
     this.#upcoming = []
     this.#waits.clear()
+    this.#keys.clear()
     return [...this.#endStep('failed'), ...this.#endStage('failed')]
+  }
+
+  /** A rotation keeps a line about the keys that it has shared. A sync has a result of its own. */
+  #countKey(event: KeyEvent): Line[] {
+    this.hasBegun = true
+    this.#keys.set(event.clusterId, event)
+    if (event.position < event.total) return []
+    this.#keys.delete(event.clusterId)
+    const { region, clusterId, command, total } = event
+    this.#stage?.lines.push(
+      marked('ok', `${region} ${clusterId}: ${command}, for ${counted(total, 'key')}`),
+    )
+    return []
   }
 
   #startStage({ stage, regions, later }: StageEvent): void {
@@ -255,8 +283,29 @@ function describeUndo(reason: Message): string {
   return `Undoing this stage: ${reason.headline}`
 }
 
-function describeWait(what: string, until: number): string {
-  return `Waiting for ${what} (${formatDuration(until - Date.now())} left)`
+/** @param since when the wait began, for a line that is redrawn */
+function describeWait({ what, until, usualMs }: WaitEvent, since?: number): string {
+  if (usualMs === undefined)
+    return `Waiting for ${what} (${formatDuration(Date.parse(until) - Date.now())} left)`
+  const spent = since === undefined ? '' : `${formatDuration(Date.now() - since)} so far, `
+  return `Waiting for ${what} (${spent}usually about ${formatDuration(usualMs)})`
+}
+
+function describeCreation(event: Extract<RunEvent, { type: 'hsm-created' }>): string {
+  return `${event.region} ${event.clusterId}: CreateHsm, AWS is creating ${event.hsmId} in ${event.zone}`
+}
+
+/** Without `verbose`, a log has a line for each failure, and for each tenth of the keys. */
+function describeKey(event: KeyEvent, verbose: boolean): string | null {
+  const { region, clusterId, command, key, succeeded, position, total } = event
+  const count = `${region} ${clusterId}: ${command}, ${position} of ${total}`
+  if (verbose || !succeeded) return `${count}: ${key}${succeeded ? '' : ' failed'}`
+  return position === total || position % Math.max(10, Math.ceil(total / 10)) === 0 ? count : null
+}
+
+function drawBar({ region, clusterId, command, position, total }: KeyEvent): string {
+  const bar = '█'.repeat(Math.floor((BAR_WIDTH * position) / total)).padEnd(BAR_WIDTH, '░')
+  return `${region} ${clusterId}: ${command} ${bar} ${position}/${total}`
 }
 
 function isHook(step: Step): boolean {

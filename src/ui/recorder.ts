@@ -13,6 +13,8 @@ import {
   identifyCaller,
   type RecordedResult,
   recordRun,
+  regionsToFailBack,
+  runsOfDrill,
 } from '../dr/record.js'
 import { type DrillRecord, parseRecord, type RecordedStep } from '../dr/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
@@ -80,9 +82,21 @@ export class Recorder {
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
   }
 
+  /** The Regions that the drill in `--out` has lost, unless its failback is complete. */
+  get regionsToFailBack(): RegionName[] {
+    const isSameDrill = this.earlier?.reason === (this.command.flags.reason ?? null)
+    return this.earlier && isSameDrill ? regionsToFailBack(runsOfDrill(this.earlier)) : []
+  }
+
   /** Adds a line to the record's timeline. */
   addStep(step: Omit<RecordedStep, 'at'>): void {
     this.#steps.push({ at: isoTime(Date.now()), ...step })
+  }
+
+  /** Adds a plan and its answer to the timeline. The recorder hears of a change's plan by itself. */
+  addPlan(family: string, headline: string, isConfirmed: boolean): void {
+    const answer = isConfirmed ? 'confirmed' : 'shown'
+    this.addStep({ family, type: `plan-${answer}`, text: `Plan ${answer}: ${headline}` })
   }
 
   /**
@@ -119,12 +133,8 @@ export class Recorder {
   #followPlans(): void {
     this.operator.on('plan', (plan, isConfirmed) => {
       const { family } = plan
-      const headline = planHeadline(plan)
-      if (!isConfirmed) {
-        this.addStep({ family, type: 'plan-shown', text: `Plan shown: ${headline}` })
-        return
-      }
-      this.addStep({ family, type: 'plan-confirmed', text: `Plan confirmed: ${headline}` })
+      this.addPlan(family, planHeadline(plan), isConfirmed)
+      if (!isConfirmed) return
       for (const holder of plan.takesOver)
         this.addStep({
           family,

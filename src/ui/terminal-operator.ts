@@ -75,7 +75,8 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
 
   /**
    * Returns an operator for one of several families that run at the same time. It prints log lines
-   * with the family's name instead of a task list, and adds that name to its events.
+   * with the family's name instead of a task list, and adds that name to its events. Only the long
+   * waits and the bars for keys are animated.
    */
   forFamily(family: string): Operator {
     const progress = new Progress()
@@ -89,6 +90,11 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
         this.emit('event', { family, ...event })
         progress.apply(event)
         this.progress.hasBegun ||= progress.hasBegun
+        if (this.#isLive && isAnimated(event)) {
+          this.progress.apply(event)
+          this.note()
+          return
+        }
         const text = announcementOf(event) ?? progress.logLine(event, this.verbose)
         if (text !== null)
           this.note(...labeled(`${timestamp()} ${family}:`, Message.from(text)), ...quotedIn(event))
@@ -151,6 +157,11 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     this.#queue = turn
     return result
   }
+}
+
+function isAnimated(event: RunEvent): boolean {
+  if (event.type === 'wait-started') return event.usualMs !== undefined
+  return event.type === 'wait-ended' || (event.type === 'key' && event.command === 'key replicate')
 }
 
 /** Makes a warning's string a `Message`, so that no listener gets a password or a line break. */

@@ -2,10 +2,10 @@
 
 import { LOCATIONS } from '../client-config/installation.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.js'
-import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
+import { CommandLine, type Hint, Listing, LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { looksLikeLocation } from '../common/ids.js'
-import { nearest, shortenList } from '../common/text.js'
+import { formatList, nearest } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { similarUsers, targetIdsOf } from '../hsm/listed-users.js'
@@ -36,7 +36,7 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
     targets.map(({ region }) => region),
   )
   if (similar) throw new LockstepError('USAGE', `can't find ${shown}`, [`Did you mean ${similar}?`])
-  const hints: Hint[] = [`Name one of these: ${shortenList(targets.map(({ id }) => id))}`]
+  const hints: Hint[] = [`Name one of these: ${formatList(targets.map(({ id }) => id))}`]
   if (target === 'HSM')
     hints.push(
       "To see each HSM's ID and address:",
@@ -102,14 +102,17 @@ export function findOrigin(
     )
   }
   if (typeof user === 'number') {
-    const searched = shortenList(targetIdsOf(listings))
+    const searched = formatList(targetIdsOf(listings))
     const hasIds = listings[0]?.users.some(({ userId }) => userId !== null)
     const names = listings[0]?.users.map(({ name, userId }) =>
       userId === null ? name : `${name} (ID ${userId})`,
     )
-    throw new LockstepError('USER_NOT_FOUND', `found no user with the ID ${user} on ${searched}`, [
+    const message = new Message(
+      `found no user with the ID ${user} on ${searched}`,
+      new Listing('The users there are', names ?? []),
+    )
+    throw new LockstepError('USER_NOT_FOUND', message, [
       hasIds ? FROM_HINT : 'CloudHSM CLI has no user IDs, so give the name.',
-      `The users there are ${shortenList(names ?? [], ', ', 20)}.`,
     ])
   }
   throw notFound(listings, user).withHints(FROM_HINT)
@@ -118,7 +121,7 @@ export function findOrigin(
 function notFound(listings: readonly UserListing[], user: HsmUserRef): LockstepError {
   return new LockstepError(
     'USER_NOT_FOUND',
-    `found no user ${formatUser(user)} on ${shortenList(targetIdsOf(listings))}`,
+    `found no user ${formatUser(user)} on ${formatList(targetIdsOf(listings))}`,
     similarUsers(user, listings[0]?.users ?? []),
   )
 }

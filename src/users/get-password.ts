@@ -9,7 +9,7 @@ import { plainText } from '../common/printable.js'
 import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 import { runShell } from '../common/shell.js'
-import { formatList, linesOf, shortenList } from '../common/text.js'
+import { formatList, linesOf } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { requireAdmins } from '../regions/logins/admin-state.js'
@@ -204,7 +204,7 @@ function chooseUsers(settings: FamilySettings, typed: string | undefined): reado
   const user = users.find((candidate) => sameName(candidate.name, userName(typed ?? '')))
   if (user !== undefined) return [user]
   throw new LockstepError('USAGE', `--user must name one of the users of ${name}`, [
-    `They are ${shortenList(users.map(formatUser))}.`,
+    `They are ${formatList(users.map(formatUser))}.`,
   ])
 }
 

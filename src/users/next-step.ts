@@ -3,7 +3,7 @@ import type { Hint } from '../common/errors.js'
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
-import { shortenList } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { wouldCopyFix } from '../hsm/copy-rules.js'
 import type { UserListing } from '../hsm/hsm-client.js'
@@ -74,7 +74,7 @@ function fixStep(clones: OpenClones, difference: Difference): Hint[] {
 
   const leftOut = clones.skip.names.length + clones.inactive.length
   const reachesAll = wrong.length === clones.targets.length && leftOut === 0
-  const where = reachesAll ? 'every HSM' : shortenList(targetIdsOf(wrong))
+  const where = reachesAll ? 'every HSM' : formatList(targetIdsOf(wrong))
   if (wrong.every((listing) => mayBeLocked(listing, user))) {
     const purpose = `To unlock ${user.name} on ${where}, replace its password there with the one that it should have`
     return setPasswordStep(clones, user, [first, ...others], purpose, 'users unlock')
@@ -107,8 +107,8 @@ function syncStep(
 
   const ids = targetIdsOf(to)
   const sentence = onlyCreates
-    ? `Unless ${user.name} is missing on purpose, copy it to ${shortenList(ids)}:`
-    : `If you gave the password that ${user.name} should have, copy the user to ${shortenList(ids)}, which replaces the password there:`
+    ? `Unless ${user.name} is missing on purpose, copy it to ${formatList(ids)}:`
+    : `If you gave the password that ${user.name} should have, copy the user to ${formatList(ids)}, which replaces the password there:`
   const places = `--from ${from.target.id} --to ${ids}`
   return [sentence, commandLine('users sync', formatUserFlag(user), places, ...admin)]
 }

@@ -6,7 +6,7 @@ import { type Hint, LockstepError, Message, orError, Quotation } from '../common
 import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunHints } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { formatList, shellWord, shortenList } from '../common/text.js'
+import { formatList, shellWord } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
@@ -162,7 +162,7 @@ function skipStep(
 function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordRequest): string[] {
   const names = [...omitted, ...skip.hsms]
   if (to !== undefined || names.length === 0) return []
-  return [`These are skipped or have no HSMs, and won't get the password: ${shortenList(names)}.`]
+  return [`These are skipped or have no HSMs, and won't get the password: ${formatList(names)}.`]
 }
 
 /**
@@ -213,7 +213,7 @@ async function nextStep(
   const skipped = to === undefined ? clones.skip.names : []
   if (left.length === 0 && skipped.length > 0) {
     return [
-      `When you can use ${shortenList(skipped)} again, set the same password everywhere, which replaces the one there:`,
+      `When you can use ${formatList(skipped)} again, set the same password everywhere, which replaces the one there:`,
       clones.commandLine('users set-password', formatUserFlag(user), ...adminFlag),
     ]
   }

@@ -4,7 +4,7 @@ import { requireActive } from '../clusters/active.js'
 import { LockstepError, Message, Quotation } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { Skip } from '../common/skip.js'
-import { shortenList } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { planDestination, type SyncDestination } from '../hsm/copy-rules.js'
@@ -116,7 +116,7 @@ async function planSync(
 function describeLock(user: HsmUserRef, listings: readonly UserListing[]): string[] {
   const locked = listings.filter((listing) => mayBeLocked(listing, user))
   if (locked.length === 0) return []
-  const where = shortenList(targetIdsOf(locked))
+  const where = formatList(targetIdsOf(locked))
   return [
     `Failed logins have probably locked ${user.name} on ${where}, and a sync doesn't unlock a user.`,
   ]

@@ -2,7 +2,7 @@
 import { type Hint, LockstepError, orError, withoutErrors } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
-import { shortenList } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { speaksOfPassword, type UserListing } from '../hsm/hsm-client.js'
 import {
@@ -140,6 +140,6 @@ function warnOfLock({ operator }: OpenClones, listings: UserListing[], user: Hsm
     (listing) => mayBeLocked(listing, user) && !describeMissingOrLocked([listing], user),
   )
   if (atRisk.length === 0) return
-  const message = `${user.name} is locked on ${shortenList(targetIdsOf(atRisk))}, or one more failed login may lock it there.`
+  const message = `${user.name} is locked on ${formatList(targetIdsOf(atRisk))}, or one more failed login may lock it there.`
   operator.report({ type: 'warning', message })
 }

@@ -5,14 +5,16 @@ import { isoTime } from '../../src/common/clock.js'
 import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import type { Failback } from '../../src/dr/failback.js'
-import type { Failover } from '../../src/dr/failover.js'
+import type { Failover } from '../../src/dr/failover-result.js'
 import { addRun, identifyCaller, recordRun } from '../../src/dr/record.js'
 import { type DrillRecord, parseRecord } from '../../src/dr/record-schema.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
+import type { OpenFamily } from '../../src/family/family.js'
+import type { Line } from '../../src/ui/lines.js'
 import { recordIn } from '../../src/ui/output-files.js'
 import { renderDrillPage } from '../../src/ui/views/drill-page.js'
-import { renderFailbacks, renderFailovers } from '../../src/ui/views/failover.js'
+import { failbackView, failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
 import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { testWith } from '../helpers/installed.js'
@@ -73,6 +75,18 @@ async function killInStage(world: World, region: string): Promise<void> {
   for (const name of HSM_WRITES) world.calls.at({ name, region, pid: rotation.pid }, 'kill-late')
   await rotation.stopped()
   world.hooks.length = 0
+}
+
+function screenOfFailover(result: Failover, verbose = false): Line[] {
+  return renderRecoveries([{ family: result.family, result }], failoverView(verbose))
+}
+
+function screenOfFailback(result: Failback): Line[] {
+  return renderRecoveries([{ family: result.family, result }], failbackView())
+}
+
+function runbookOf(family: OpenFamily): Promise<string> {
+  return buildRunbook([family], { isAll: false })
 }
 
 function works({ regions }: Failover): (boolean | null)[] {
@@ -329,7 +343,7 @@ describe('dr failover', () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)
     expect(failover.outcome).not.toBe('done')
-    expectScreen('failover-cold.txt', [...renderFailovers([failover]), '', ...failover.next])
+    expectScreen('failover-cold.txt', [...screenOfFailover(failover), '', ...failover.next])
     world.hsms.add(B)
     expect((await loseSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
@@ -338,13 +352,13 @@ describe('dr failover', () => {
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
   const failover = await loseSource(await rotated({ secrets: 'none' }))
-  expectScreen('failover-notes.txt', [...renderFailovers([failover]), '', ...failover.next])
+  expectScreen('failover-notes.txt', [...screenOfFailover(failover), '', ...failover.next])
 })
 
 test('without a secret, a failover says which Region still has the previous password', async () => {
   const world = await rotated({ secrets: 'none', settings: { stages: [[US]] } })
   await world.change('rotate', { pauseBefore: EU })
-  expect(textOf(renderFailovers([await loseSource(world)], true))).toContain(
+  expect(textOf(screenOfFailover(await loseSource(world), true))).toContain(
     `get payments --region ${EU}`,
   )
 })
@@ -371,12 +385,12 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   }
 
   const first = await record('failover', () => loseSource(world))
-  expectScreen('failover.txt', renderFailovers([first.result]))
+  expectScreen('failover.txt', screenOfFailover(first.result))
   await world.time.pass(10 * MINUTE)
   world.hsms.add(C)
   const second = await record('failover', () => loseSource(world))
   const back = await record('failback', () => returnSource(world))
-  expectScreen('failback.txt', renderFailbacks([back.result]))
+  expectScreen('failback.txt', screenOfFailback(back.result))
 
   const rehearsal = { ...first.run, dryRun: true, startedAt: isoTime(0) }
   const runs = [rehearsal, first.run, second.run]
@@ -520,7 +534,7 @@ describe('dr failback', () => {
     for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
     const failback = await returnSource(world)
     const { check } = failback
-    expect(textOf(renderFailbacks([failback])).includes(`Don't move traffic to ${US}`)).toBe(
+    expect(textOf(screenOfFailback(failback)).includes(`Don't move traffic to ${US}`)).toBe(
       codes.length > 0,
     )
     expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
@@ -534,13 +548,11 @@ describe('dr runbook', () => {
   test('the runbook restores in a Region that has only backups, and can be written in an outage', async () => {
     const world = new World(COLD)
     world.setLost(US)
-    const markdown = await world.run(buildRunbook)
+    const markdown = await world.run(runbookOf)
     expectScreen('runbook.md', markdown)
     expectScreen(
       'runbook.html',
-      /<main>.*?Start a cluster from a backup<\/h2>/s.exec(
-        renderRunbookPage('payments', markdown),
-      )?.[0] ?? '',
+      /<main>.*?<hr>/s.exec(renderRunbookPage(['payments'], markdown))?.[0] ?? '',
     )
   })
 
@@ -548,8 +560,7 @@ describe('dr runbook', () => {
     'jq',
     "the runbook's edit of a secret changes only the HSM's password and PIN",
     async () => {
-      const [, filter = ''] =
-        /PASSWORD jq -c '(.*?)'/s.exec(await new World().run(buildRunbook)) ?? []
+      const [, filter = ''] = /PASSWORD jq -c '(.*?)'/s.exec(await new World().run(runbookOf)) ?? []
       function secretWith(password: string): string {
         const others = { username: 'postgres', password: 'other', path: '/etc/TEST-old' }
         return JSON.stringify({
@@ -565,7 +576,7 @@ describe('dr runbook', () => {
   )
 
   test("the runbook of a family with CMU has that utility's commands", async () => {
-    const runbook = await new World({ utility: 'cmu' }).run(buildRunbook)
+    const runbook = await new World({ utility: 'cmu' }).run(runbookOf)
     expect(runbook).toContain(`changePswd CU ${USER} -hpswd`)
     expect(runbook).not.toMatch(/cloudhsm-cli|--keys/)
   })

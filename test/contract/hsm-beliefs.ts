@@ -146,14 +146,14 @@ const OF_CLOUDHSM_CLI: readonly Belief<HsmLab>[] = [
         `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
       )
       try {
-        assert.deepEqual(await ofOther.listKeys?.(target), [])
+        assert.deepEqual(await ofOther.keys?.list(target), [])
         await runCli(
           ofOwner,
           target,
           `key share --filter attr.label=${label} --username ${other.user.name} --role crypto-user`,
         )
-        const [owned] = (await ofOwner.listKeys?.(target)) ?? []
-        const shared = (await ofOther.listKeys?.(target))?.map(({ reference }) => reference)
+        const [owned] = (await ofOwner.keys?.list(target)) ?? []
+        const shared = (await ofOther.keys?.list(target))?.map(({ reference }) => reference)
         assert.deepEqual(shared, [owned?.reference])
       } finally {
         await runCli(ofOwner, target, `key delete --filter attr.label=${label}`)

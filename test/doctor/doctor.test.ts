@@ -5,7 +5,8 @@ import { generate } from 'selfsigned'
 import { openAws } from '../../src/aws/open-aws.js'
 import { DEFAULT_CA_FILE, findCertificateFault } from '../../src/client-config/certificates.js'
 import { systemClock } from '../../src/common/clock.js'
-import { type Diagnosis, diagnoseFamily, diagnoseHost } from '../../src/doctor/diagnose.js'
+import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../../src/doctor/diagnose.js'
+import { Families } from '../../src/family/families.js'
 import { openFamily } from '../../src/family/family.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
@@ -145,10 +146,11 @@ async function useCaFile(text: string): Promise<void> {
   process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] = config
 }
 
-function diagnose(keys: object = {}, clock = systemClock): Promise<Diagnosis> {
+async function diagnose(keys: object = {}, clock = systemClock): Promise<Diagnosis> {
   const text = JSON.stringify({ version: 2, families: { payments: { ...PAYMENTS, ...keys } } })
   const settings = parseSettings(text, join(fleet.dir, 'lockstep.yaml')).family()
-  return diagnoseFamily(openFamily(settings, new RecordingOperator(), { services: { clock } }))
+  const family = openFamily(settings, new RecordingOperator(), { services: { clock } })
+  return diagnoseFamilies(await Families.open([settings.name], async () => family))
 }
 
 function problemsOf({ checks }: Diagnosis): string[] {

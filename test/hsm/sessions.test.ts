@@ -494,7 +494,7 @@ test('hsm-info and list-quorum-values come without a login, --cluster-id ends ea
   const session = await open([a])
   await session.quorum(a)
   await session.login(a, APP, OLD, { ...SEND, signMfa: sign })
-  await session.listKeys?.(a)
+  await session.keys?.list(a)
   const commands = send.mock.calls.map(([{ line }]) => line).filter((line) => line.includes(' '))
   expect(commands).toEqual(
     [
@@ -547,10 +547,10 @@ describe('keys', () => {
     })
     const session = await open([b])
     await session.login(b, APP, OLD, SEND)
-    return { sim, b, list: async () => (await session.listKeys?.(b)) ?? [] }
+    return { sim, b, list: async () => (await session.keys?.list(b)) ?? [] }
   }
 
-  test('listKeys has owned and shared keys but no public ones, despite log lines and odd labels', async () => {
+  test('a list has owned, shared and all public keys, despite log lines and odd labels', async () => {
     const keys = [
       { label: 'a "b" \\ {\n}\u001b[2J\u009b\u007f\u202e é', owner: 'app' },
       { label: 'shared', type: 'aes', owner: 'other', sharedWith: ['app'] },
@@ -560,20 +560,22 @@ describe('keys', () => {
     const [app, other] = ['app', 'other'].map((name) => ({ name, isEverywhere: true }))
     const reference = expect.stringMatching(/^0x[\da-f]{16}$/)
     expect(await list()).toMatchObject([
-      { reference, label: 'a "b" \\ {?}?[2J??? é', users: [app] },
-      { reference, label: 'shared', users: [other, app] },
+      { keyClass: 'public-key', owner: 'app' },
+      { reference, label: 'a "b" \\ {?}?[2J??? é', keyClass: 'private-key', users: [app] },
+      { reference, label: 'shared', owner: 'other', users: [other, app] },
+      { label: 'foreign-public', owner: 'other' },
     ])
   })
 
-  test('listKeys reads all pages', async () => {
+  test('a list of keys reads all pages', async () => {
     const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app', count: 401 }])
     expect((await list()).map(({ label }) => label)).toEqual(
       Array.from({ length: 401 }, (_, at) => `key-${at + 1}`),
     )
   })
 
-  test('listKeys works in a cluster with one HSM', async () => {
-    const { list } = await loggedIn([{ label: 'key', owner: 'app' }], {}, 1)
+  test('a list of keys works in a cluster with one HSM', async () => {
+    const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app' }], {}, 1)
     expect(await list()).toMatchObject([{ hasCheckValue: true, isOnEveryHsm: true }])
   })
 

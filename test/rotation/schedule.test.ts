@@ -25,7 +25,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { failOverOne } from '../world/recovery.js'
+import { failOverOne, withConfirmAll } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
@@ -301,7 +301,7 @@ describe('--all', () => {
     await first.stopped()
     expect(outcomesOf(await run())).toEqual(['failed', 'done'])
 
-    const request = { lost: [US], confirm: world.confirm }
+    const request = withConfirmAll({ lost: [US], confirm: world.confirm })
     await world.run(async (whole) => failOver(await open(whole, ['a'], skipping(US)), request))
     await world.time.pass(MINUTE)
     expect(outcomesOf(await first.resume().result())[1]).toBe('blocked')
@@ -311,7 +311,7 @@ describe('--all', () => {
     const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
     await run()
     world.calls.all.length = 0
-    const request = { to: [EU], confirm: world.confirm }
+    const request = withConfirmAll({ to: [EU], confirm: world.confirm })
     const ends = await world.run(async (whole) => failBack(await open(whole, ['a', 'b']), request))
     expect(ends).toMatchObject([
       { result: { change: { outcome: 'done' } } },
@@ -336,7 +336,7 @@ describe('--all', () => {
       rotateAll(await open(whole, ['b']), { confirm: world.confirm }),
     )
     await rotation.stopped()
-    const request = { lost: [EU], confirm: world.confirm }
+    const request = withConfirmAll({ lost: [EU], confirm: world.confirm })
     await world.run(async (whole) => failOver(await open(whole, ['a', 'b'], skipping(EU)), request))
     expect(await rotation.resume().result()).toMatchObject([{ outcome: 'done' }])
   })

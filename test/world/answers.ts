@@ -51,16 +51,21 @@ export function mergeUsers(lists: readonly (readonly ListedUser[])[], isCmu: boo
   })
 }
 
-/** Returns one entry for each private or secret key that any of the HSMs lists. */
+/** Returns one entry for each key that any of the HSMs lists. */
 export function mergeKeys(lists: readonly (readonly ListedKey[])[]): TokenKey[] {
-  const keys = lists.flat().filter(({ attributes }) => attributes['class'] !== 'public-key')
-  return [...groupBy(keys, ({ reference }) => reference).values()].map((copies) => {
-    const [{ reference, attributes }] = copies
+  return [...groupBy(lists.flat(), ({ reference }) => reference).values()].map((copies) => {
+    const [{ reference, owner, attributes }] = copies
     const names = copies.flatMap((key) => (key.owner ? [key.owner, ...key.sharedWith] : []))
     return {
       reference,
       label: String(attributes['label']),
-      identity: JSON.stringify([attributes['label'], attributes['check-value']]),
+      keyClass: String(attributes['class']),
+      owner,
+      identity: JSON.stringify([
+        attributes['class'],
+        attributes['label'],
+        attributes['check-value'],
+      ]),
       hasCheckValue: true,
       isOnEveryHsm: copies.length === lists.length,
       users: [...groupBy(names, String)].map(([name, { length }]) => {

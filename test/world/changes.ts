@@ -20,7 +20,7 @@ const KINDS = {
     options.restart ? rehearsalKind(options) : repairKind(options),
   resume: resumeKind,
   rollback: rollbackKind,
-  failover: failoverKind,
+  failover: () => failoverKind(),
   failback: ({ to = [] }: ChangeOptions) => failbackKind(to),
 }
 

@@ -9,7 +9,7 @@ import { CURRENT } from '../../src/simulator/aws/secret-versions.js'
 import { Secrets } from '../../src/simulator/aws/secrets.js'
 import { SECRETS_MANAGER } from '../../src/simulator/aws/secrets-manager.js'
 import type { Call } from './calls.js'
-import type { Hsms } from './hsms.js'
+import type { Hsms, PlacedHsm } from './hsms.js'
 import type { Process } from './process.js'
 import type { VirtualTime } from './virtual-time.js'
 
@@ -24,9 +24,13 @@ export class Cloud {
   readonly awsFaults = new AwsFaults()
   /** Calls to these Regions get no answer. */
   readonly unreachable = new Set<string>()
+  /** How long an HSM of `CreateHsm` takes to become ACTIVE. */
+  provisionMs = 6 * 60_000
+  /** Gets each HSM that `CreateHsm` has made, then and once it's ACTIVE. */
+  onHsmChanged = (_hsm: PlacedHsm): void => undefined
 
   constructor(
-    time: VirtualTime,
+    private readonly time: VirtualTime,
     private readonly hsms: Hsms,
     private readonly regions: readonly RegionName[],
   ) {
@@ -59,6 +63,7 @@ export class Cloud {
    */
   send(region: string, action: string, input: Fields): object {
     const call = { account: ACCOUNT, region, accessKeyId: '', input }
+    if (action === 'CreateHsm') return this.#createHsm(input)
     const output = SECRETS_MANAGER[action]?.(this, call) ?? CLOUDHSM[action]?.(this.hsms, call)
     if (output === undefined) throw new Error(`the simulator has no ${action}`)
     return output
@@ -76,6 +81,19 @@ export class Cloud {
       isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,
       uninterrupted: (work) => work(),
     }
+  }
+
+  /** Unlike the simulator, this accepts a second HSM while one is being created, which is the worse case. */
+  #createHsm({ ClusterId, AvailabilityZone }: Fields): object {
+    const added = this.hsms.add(String(ClusterId), 'CREATE_IN_PROGRESS')
+    added.zone = String(AvailabilityZone)
+    this.onHsmChanged(added)
+    this.time.after(this.provisionMs, () => {
+      if (added.state !== 'CREATE_IN_PROGRESS') return
+      added.state = 'ACTIVE'
+      this.onHsmChanged(added)
+    })
+    return { Hsm: { HsmId: added.hsmId } }
   }
 
   /** The SDK's paginators accept only a client with its prototype. */

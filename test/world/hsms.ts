@@ -3,8 +3,10 @@ import type { Secret } from '../../src/common/secret.js'
 import type { CloudHsmState, ReportedBackup } from '../../src/simulator/aws/cloudhsm.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../../src/simulator/fleet/fleet.js'
 import type { Hsm } from '../../src/simulator/hsm/hsm.js'
+import { createKey } from '../../src/simulator/hsm/token-key.js'
 import { hashPassword, hasPassword } from '../../src/simulator/hsm/user.js'
 import { HsmFactory } from '../../src/simulator/server/hsm-factory.js'
+import { USER } from './layout.js'
 import { BEGINNING } from './virtual-time.js'
 
 /** One of the simulator's HSMs, with its place. */
@@ -14,6 +16,7 @@ export interface PlacedHsm {
   readonly region: RegionName
   readonly address: string
   readonly hsm: Hsm
+  zone: string
   /** What AWS lists. Only an ACTIVE one accepts connections. */
   state: string
   isReachable: boolean
@@ -90,10 +93,30 @@ export class Hsms implements CloudHsmState {
     }
   }
 
-  /** Tells whether a user owns or shares a key on any HSM of a place. */
+  /** Makes an AES key, or both halves of a pair, on every HSM of a place, as an application does. */
+  makeKey(place: string, label: string, { owner = USER, isPair = false, seed = label } = {}): void {
+    const classes = isPair ? (['private-key', 'public-key'] as const) : (['secret-key'] as const)
+    const keys = classes.map((keyClass) =>
+      createKey(keyClass, { label, seed, owner, sharedWith: [] }),
+    )
+    for (const { hsm } of this.in(place)) for (const key of keys) hsm.keys.set(key.reference, key)
+  }
+
+  /** Returns the labels of the keys that every HSM of a place has, sorted. A pair has two. */
+  labelsIn(place: string): string[] {
+    const hsms = this.in(place).map(({ hsm }) => hsm)
+    return [...(hsms[0]?.keys.values() ?? [])]
+      .filter(({ reference }) => hsms.every(({ keys }) => keys.has(reference)))
+      .map(({ attributes }) => String(attributes['label']))
+      .sort()
+  }
+
+  /** Tells whether a user owns or shares a private or secret key on any HSM of a place. */
   hasKey(name: string, place: string): boolean {
     const keys = this.in(place).flatMap(({ hsm }) => [...hsm.keys.values()])
-    return keys.some(({ owner, sharedWith }) => owner === name || sharedWith.includes(name))
+    return keys
+      .filter(({ attributes }) => attributes['class'] !== 'public-key')
+      .some(({ owner, sharedWith }) => owner === name || sharedWith.includes(name))
   }
 
   /** Cuts the route to a place's HSMs, or restores it. */
@@ -126,8 +149,8 @@ export class Hsms implements CloudHsmState {
       ...cluster,
       state: this.clusterStates.get(cluster.clusterId) ?? cluster.state,
       hsmTypeRollbackExpiration: null,
-      hsms: this.in(cluster.clusterId).map(({ hsmId, region, address, hsm, state }) => {
-        return { hsmId, state, zone: `${region}a`, ipv4: address, ipv6: null, hsmType: hsm.hsmType }
+      hsms: this.in(cluster.clusterId).map(({ hsmId, zone, address, hsm, state }) => {
+        return { hsmId, state, zone, ipv4: address, ipv6: null, hsmType: hsm.hsmType }
       }),
     }))
   }
@@ -146,6 +169,7 @@ export class Hsms implements CloudHsmState {
       region: cluster.region as RegionName,
       address: described.eniIp ?? `10.0.0.${this.#created}`,
       hsm: this.#factory.create(cluster, described),
+      zone: `${cluster.region}a`,
       state: described.state,
       isReachable: true,
     }

@@ -8,8 +8,10 @@ import {
   type CommandResult,
   HsmFailure,
   type HsmFailureKind,
+  type KeyCommands,
   type LoginOptions,
   type Quorum,
+  type SendOptions,
   type TokenKey,
   type UtilitySession,
   type WriteOptions,
@@ -36,7 +38,7 @@ interface Connection {
 
 /** A running utility and its driver in one, which sends requests straight to the simulator's HSMs. */
 export class MemorySession implements UtilitySession {
-  readonly listKeys?: (target: Target) => Promise<readonly TokenKey[]>
+  readonly keys?: KeyCommands
   readonly #connections = new Map<string, readonly Connection[]>()
   /** The simulator's tokens expire in real time, so this has their ends in the run's time. */
   readonly #tokenEnds = new Map<Connection, number>()
@@ -55,7 +57,17 @@ export class MemorySession implements UtilitySession {
     private readonly signal: AbortSignal,
   ) {
     this.#isCmu = utility === 'cmu'
-    if (!this.#isCmu) this.listKeys = (target) => this.#listKeys(target)
+    if (!this.#isCmu)
+      this.keys = {
+        list: (target) => this.#listKeys(target),
+        replicate: (from, to, key, options) => this.#replicateKey(from, to, key, options),
+        share: (target, { reference }, { name }, options) =>
+          this.#write(
+            target,
+            { op: 'share', reference, name },
+            { name: 'shareKey', user: name, ...options },
+          ),
+      }
     process.sessions.add(this)
   }
 
@@ -236,6 +248,23 @@ export class MemorySession implements UtilitySession {
       })
       const lists = replies.flatMap((reply) => (reply.ok ? [reply.keys] : []))
       return lists.length > 0 ? mergeKeys(lists) : null
+    })
+  }
+
+  #replicateKey(from: Target, to: Target, key: TokenKey, options: SendOptions) {
+    const [source] = this.#connectionsOf(from) as [Connection]
+    let extracted: HsmReply<{ keys: ListedKey[] }> | null = null
+    async function beforeSend(): Promise<void> {
+      await options.beforeSend()
+      const filter = [`key-reference=${key.reference}`]
+      if (source.to.isReachable) extracted = send(source, { op: 'extract-keys', filter })
+    }
+    return this.#run(to, { name: 'replicateKey', beforeSend }, (connections, call) => {
+      if (extracted === null) return null
+      const [found] = extracted.ok ? extracted.keys : []
+      if (found) return this.#deliver(connections, { op: 'insert-key', key: found }, call)
+      const refusal = extracted.ok ? refused(STATUS.noSuchKey) : extracted
+      return noted(call, writeAnswer([refusal], this.hsms.fleet.switches))
     })
   }
 

@@ -2,12 +2,12 @@ import { failBack } from '../../dr/failback.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { drillFlags, familyArg, recordFlags, regionFlag } from '../../ui/flags.js'
-import { renderFailbacks } from '../../ui/views/failover.js'
+import { failbackView } from '../../ui/views/failover.js'
 
 export default class FailBack extends ChangeCommand {
   static override summary = 'Bring a Region back after an outage: repair it, and check the family.'
   static override description =
-    "Run it before applications start in the returning Region. It also repairs Regions that are cold or don't work, and leaves all others alone. With CloudHSM CLI, the check names the keys that the returning Region lacks."
+    'Run it before applications start in the returning Region. It also repairs Regions that are cold or don\'t work, and leaves all others alone. With CloudHSM CLI, the check names the keys that the returning Region lacks, and "keys sync" copies them.'
   static override examples = [
     'lockstep dr failback payments --to us-east-1',
     'lockstep dr failback --all --to us-east-1 --reason DR-2027-Q1 --out drill.html',
@@ -29,7 +29,7 @@ export default class FailBack extends ChangeCommand {
     const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const ends = await failBack(families, { ...request, to: flags.to })
-    await this.finishRecoveries(ends, families, (all) => renderFailbacks(all, flags.verbose))
+    await this.finishRecoveries(ends, families, failbackView(flags.verbose))
     return recorder.finish(ends)
   }
 }

@@ -1,18 +1,18 @@
-import { CommandLine } from '../../common/errors.js'
-import { shellWord } from '../../common/text.js'
-import { failOver, type RemainingRegion } from '../../dr/failover.js'
+import { failOver } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
+import type { RemainingRegion } from '../../dr/remaining-region.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { drillFlags, familyArg, recordFlags, regionFlag } from '../../ui/flags.js'
 import { marked } from '../../ui/lines.js'
-import { renderFailovers, verdictOnRemaining } from '../../ui/views/failover.js'
+import { failoverView, verdictOnRemaining } from '../../ui/views/failover.js'
 
 export default class FailOver extends ChangeCommand {
   static override summary = 'Find out which Regions work without a lost one, and repair the others.'
   static override description =
-    "It never calls the lost Region, and usually changes nothing. If you need a Region without HSMs, it prints AWS's commands that start it. It doesn't move your traffic."
+    'It never calls the lost Region, and usually changes nothing. "Works" means that a login succeeded: it can\'t compare keys with a lost Region. It doesn\'t move your traffic.'
   static override examples = [
     'lockstep dr failover payments --lost us-east-1',
+    'lockstep dr failover payments --lost us-east-1 --start ap-southeast-2',
     'lockstep dr failover --all --lost us-east-1 --reason DR-2027-Q1 --out drill.html',
   ]
   static override args = { family: familyArg }
@@ -23,20 +23,19 @@ export default class FailOver extends ChangeCommand {
       delimiter: ',',
       required: true,
     }),
+    start: regionFlag({
+      summary:
+        "Create two HSMs in this Region's cold cluster; with --all, only for families with no other Region left",
+      multiple: true,
+      delimiter: ',',
+    }),
     ...drillFlags,
     ...recordFlags,
   }
 
   async run(): Promise<DrillRecord> {
     const { args, flags } = await this.parse(FailOver)
-    const { lost, all, reason, out, file, verbose } = flags
-    const kept = Object.entries({ reason, out, file }).map(
-      ([name, value]) => value && `--${name} ${shellWord(value)}`,
-    )
-    function commandLine(command: string, ...own: string[]): CommandLine {
-      return new CommandLine('lockstep', command, all ? '--all' : args.family, ...own, ...kept)
-    }
-
+    const { lost, start = [], all, verbose } = flags
     const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const onRegion = (region: RemainingRegion, family: string) => {
@@ -44,8 +43,8 @@ export default class FailOver extends ChangeCommand {
       this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
       recorder.addStep({ family, type: 'region-checked', text })
     }
-    const ends = await failOver(families, { ...request, lost, onRegion, commandLine })
-    await this.finishRecoveries(ends, families, (all) => renderFailovers(all, verbose))
+    const ends = await failOver(families, { ...request, lost, start, all, onRegion })
+    await this.finishRecoveries(ends, families, failoverView(verbose))
     return recorder.finish(ends)
   }
 }

@@ -1,29 +1,29 @@
 import { buildRunbook } from '../../dr/runbook.js'
 import { BaseCommand } from '../../ui/base-command.js'
-import { familyArg, fileFlag, outFlag } from '../../ui/flags.js'
+import { familiesArg, fileFlag, outFlag } from '../../ui/flags.js'
 import { renderRunbookPage } from '../../ui/views/runbook-page.js'
 
 export default class Runbook extends BaseCommand {
-  static override summary =
-    "Write a family's runbook for an outage, as Markdown or as a page to print."
+  static override summary = 'Write the runbook for an outage, as Markdown or as a page to print.'
   static override description =
-    "It has your Regions, clusters and commands, and no password. Print it, or keep it where an outage can't reach it."
+    "Its first page has every command of an outage, for all families at once. It has no password. Print it, or keep it where an outage can't reach it."
   static override examples = [
-    'lockstep dr runbook payments --out runbook.html',
+    'lockstep dr runbook --out runbook.html',
     'lockstep dr runbook payments --out runbook.md',
   ]
-  static override args = { family: familyArg }
+  static override args = { family: familiesArg }
   static override flags = { out: outFlag, file: fileFlag }
 
   protected override readonly formats = ['html', 'markdown'] as const
 
   async run(): Promise<{ markdown: string }> {
-    const { args } = await this.parse(Runbook)
-    const family = await this.openFamily(args.family)
-    const markdown = await buildRunbook(family)
-    await this.writeDocument(
-      this.format === 'html' ? renderRunbookPage(family.settings.name, markdown) : markdown,
-    )
+    const { args, flags } = await this.parse(Runbook)
+    const isAll = !args.family?.length
+    const names = isAll ? (await this.readSettings()).names : [...new Set(args.family)]
+    // A mistake in one family is an error here, since a runbook without it would look complete.
+    const families = await Promise.all(names.map((name) => this.openFamily(name)))
+    const markdown = await buildRunbook(families, { isAll, file: flags.file })
+    await this.writeDocument(this.format === 'html' ? renderRunbookPage(names, markdown) : markdown)
     return { markdown }
   }
 }

@@ -1,6 +1,9 @@
+import { Flags } from '@oclif/core'
 import { resumeKind } from '../../rotation/kinds/repair.js'
-import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
-import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
+import { resumeAll } from '../../rotation/rotate-all.js'
+import { type AllOutput, ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { changeFlags, familyArg, pauseBeforeFlag, recordFlags } from '../../ui/flags.js'
+import { noticeOf } from '../../ui/views/results.js'
 
 export default class Resume extends ChangeCommand {
   static override summary = 'Finish a change that has paused or was killed.'
@@ -9,12 +12,30 @@ export default class Resume extends ChangeCommand {
   static override examples = [
     'lockstep rotate resume payments',
     'lockstep rotate resume payments --pause-before ap-southeast-2',
+    'lockstep rotate resume --all --reason DR-2027-Q1 --out drill.html',
   ]
   static override args = { family: familyArg }
-  static override flags = { ...changeFlags, 'pause-before': pauseBeforeFlag }
+  static override flags = {
+    ...changeFlags,
+    ...recordFlags,
+    all: Flags.boolean({
+      summary: "Resume every family that has a Region that isn't up to date",
+      exclusive: ['pause-before'],
+    }),
+    'pause-before': pauseBeforeFlag,
+  }
 
-  async run(): Promise<ChangeOutput> {
+  async run(): Promise<ChangeOutput | AllOutput> {
     const { args, flags } = await this.parse(Resume)
-    return this.change(args.family, flags, resumeKind())
+    if (flags.out !== undefined) await this.startRecording('resume', flags)
+    if (!flags.all) return this.change(args.family, flags, resumeKind())
+
+    const { families: chosen, request } = await this.prepareChange(args.family, flags)
+    const families = await resumeAll(chosen, {
+      ...request,
+      onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
+    })
+    await this.finishAll(families, chosen)
+    return { families }
   }
 }

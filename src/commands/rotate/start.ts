@@ -1,9 +1,9 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import { type CommandLine, LockstepError } from '../../common/errors.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
-import { type FamilyResult, rotateAll } from '../../rotation/rotate-all.js'
+import { rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
-import { byOutcome, ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { type AllOutput, ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
 import {
   changeFlags,
   currentPasswordFlag,
@@ -12,17 +12,10 @@ import {
   reasonFlag,
   userPasswordFlag,
 } from '../../ui/flags.js'
-import { paragraphs } from '../../ui/lines.js'
 import { hasTerminal } from '../../ui/prompts.js'
-import { familyStepOf, noticeOf, renderIdle, renderResults } from '../../ui/views/results.js'
-import { lastStep } from '../../ui/views/step.js'
+import { noticeOf, renderIdle } from '../../ui/views/results.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
-
-/** What `--all --json` prints. */
-interface AllOutput {
-  readonly families: readonly FamilyResult[]
-}
 
 /**
  * The flags that express a person's decision about one rotation. They can't be combined with
@@ -108,14 +101,7 @@ export default class Start extends ChangeCommand {
       confirm: request.confirm,
       onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
     })
-    await this.operator.endProgress()
-    if (this.operator.progress.hasBegun) this.operator.note('')
-    const deliveries = families.map((one) =>
-      'working' in one ? this.deliveryStep(chosen, one) : [],
-    )
-    const step = lastStep(byOutcome(families).map(familyStepOf))
-    this.print(...paragraphs([renderResults(families), ...deliveries, step]))
-    this.exitWithWorst(families)
+    await this.finishAll(families, chosen)
     return { families }
   }
 }

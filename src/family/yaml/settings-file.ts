@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { CommandLine, LockstepError, Message, tryOrNull } from '../../common/errors.js'
 import { othersMay, readText } from '../../common/files.js'
 import { packagePath } from '../../common/package-path.js'
-import { nearest, shortenList } from '../../common/text.js'
+import { nearest } from '../../common/text.js'
 import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from '../password-source.js'
 import { type FamilySettings, shareCluster } from '../settings.js'
 import { findConflict } from './conflicts.js'
@@ -105,7 +105,7 @@ export function parseSettings(text: string, path: string): SettingsFile {
       if (family === undefined) {
         const fault = name === undefined ? 'has several families' : 'has no family of that name'
         throw new LockstepError('USAGE', `${path} ${fault}`, [
-          `Name one of these: ${shortenList(names, ', ', 20)}`,
+          `Name one of these: ${names.join(', ')}`,
         ])
       }
       if (family instanceof LockstepError) throw family

@@ -65,7 +65,7 @@ interface Approval {
  * `APPROVAL_NEEDED`.
  */
 class ApprovingSession implements HsmSession {
-  readonly listKeys: HsmSession['listKeys']
+  readonly keys: HsmSession['keys']
   readonly #admins = new Map<TargetId, HsmUserRef>()
   readonly #quorums = new Map<TargetId, Promise<Quorum>>()
   /**
@@ -79,7 +79,7 @@ class ApprovingSession implements HsmSession {
     private readonly session: UtilitySession,
     private readonly collector: SignatureCollector,
   ) {
-    this.listKeys = session.listKeys?.bind(session)
+    this.keys = session.keys
   }
 
   listUsers(target: Target) {

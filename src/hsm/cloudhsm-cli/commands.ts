@@ -3,6 +3,7 @@
 import { plainText } from '../../common/printable.js'
 import { isBusy } from '../busy.js'
 import type { Dialog } from '../dialog.js'
+import type { Reply } from '../process/output.js'
 import type { Target } from '../target.js'
 import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
 
@@ -48,9 +49,12 @@ export async function runOn(
   { clusterId }: Target,
   command: string,
 ): Promise<CliAnswer> {
-  const { text, verbatim } = await dialog.enter({ line: `${command} --cluster-id ${clusterId}` }, [
-    'command',
-  ])
+  const line = `${command} --cluster-id ${clusterId}`
+  return answerIn(await dialog.enter({ line }, ['command']))
+}
+
+/** Parses an answer that may show a key. */
+export function answerIn({ text, verbatim }: Reply<CliPrompt>): CliAnswer {
   // JSON allows these control characters in a string, and a key's label can contain them. Escape
   // them, because `parseAnswer` rejects raw control characters.
   const escaped = verbatim.replace(

@@ -14,8 +14,7 @@ const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
 const coverage = anyText.transform((text) => text || 'full')
 
 /**
- * A key's owners or shared users. Names are restricted to safe characters, like key references
- * below, because both end up in commands that people paste.
+ * A key's owners or shared users. Names are restricted to safe characters, since screens show them.
  */
 const keyUsers = entriesLike(
   z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': coverage }),
@@ -33,6 +32,7 @@ const bytes = anyText.transform((text) => text.toLowerCase().replace(/^0x/, ''))
  * looks like to a user that the key is shared with.
  */
 const KEY = z.object({
+  // It's typed into commands.
   'key-reference': z.string().regex(/^0x[\da-f]+$/i),
   'key-info': z
     .object({
@@ -43,7 +43,7 @@ const KEY = z.object({
     .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
   attributes: z.object({
     label: anyText,
-    class: z.string(),
+    class: z.string().regex(/^[\w-]+$/),
     token: anyText,
     'key-type': anyText,
     'check-value': bytes,
@@ -96,9 +96,7 @@ export async function listKeys(dialog: CliDialog, target: Target): Promise<reado
       )
     }
   }
-  return keys
-    .filter(({ attributes }) => attributes.token !== 'false' && attributes.class !== 'public-key')
-    .map(tokenKey)
+  return keys.filter(({ attributes }) => attributes.token !== 'false').map(tokenKey)
 }
 
 const IDENTITY = ['class', 'key-type', 'check-value', 'label', 'id'] as const
@@ -111,6 +109,8 @@ function tokenKey({
   return {
     reference,
     label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
+    keyClass: attributes.class,
+    owner: info['key-owners'][0]?.username ?? null,
     identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
     hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
     isOnEveryHsm: info['cluster-coverage'] === 'full',

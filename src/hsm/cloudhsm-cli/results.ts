@@ -83,6 +83,11 @@ export function replicateResult(answer: CliAnswer, user: TypedUser): CommandResu
   }
 }
 
+/** Returns the result of `key replicate` or `key share`. */
+export function keyResult(answer: CliAnswer): CommandResult {
+  return isSuccess(answer) ? { kind: 'done' } : writeFailure(answer)
+}
+
 function writeFailure(answer: CliAnswer): CommandResult {
   const text = failureText(answer)
   if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }

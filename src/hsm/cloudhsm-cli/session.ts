@@ -7,8 +7,10 @@ import {
   type ApproverSignature,
   type CommandResult,
   HsmFailure,
+  type KeyCommands,
   type LoginOptions,
   type Quorum,
+  type SendOptions,
   TOKEN_SECONDS,
   type TokenKey,
   UnexpectedOutput,
@@ -17,13 +19,19 @@ import {
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
-import { type CliDialog, type CliPrompt, queryData, requireEveryHsmAnswers } from './commands.js'
+import {
+  answerIn,
+  type CliDialog,
+  type CliPrompt,
+  queryData,
+  requireEveryHsmAnswers,
+} from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { listKeys } from './list-keys.js'
 import { parseUserList, typedUser } from './list-users.js'
 import { type CliProgram, tooOldFor } from './program.js'
-import { changeResult, loginResult, replicateResult } from './results.js'
+import { changeResult, keyResult, loginResult, replicateResult } from './results.js'
 import {
   type ListedToken,
   parseQuorumValues,
@@ -39,6 +47,15 @@ import {
  * typed at prompts.
  */
 export class CliSession implements UtilitySession {
+  readonly keys: KeyCommands = {
+    list: (target) => this.#listKeys(target),
+    replicate: (from, to, key, options) =>
+      this.#sendForKey([to, from], `key replicate ${keyFlag(key)} ${copyFlags(from, to)}`, options),
+    share: (target, key, user, options) => {
+      const line = `key share ${keyFlag(key)} ${userFlags(user)} --cluster-id ${target.clusterId}`
+      return this.#sendForKey([target], line, options)
+    },
+  }
   readonly #loggedIn = new Map<TargetId, Target>()
   readonly #folder: SessionFolder
 
@@ -56,14 +73,6 @@ export class CliSession implements UtilitySession {
       // `user list` silently leaves out an HSM whose connection was lost.
       await this.check.confirm(target)
       return users
-    })
-  }
-
-  listKeys(target: Target): Promise<readonly TokenKey[]> {
-    return this.dialog.read([target], async () => {
-      const keys = await listKeys(this.dialog, target)
-      await this.check.confirm(target)
-      return keys
     })
   }
 
@@ -144,8 +153,7 @@ export class CliSession implements UtilitySession {
   ): Promise<CommandResult> {
     const tooOld = tooOldFor(this.program, 'user replicate')
     if (tooOld !== null) throw tooOld
-    const clusters = `--source-cluster-id ${from.clusterId} --destination-cluster-id ${to.clusterId}`
-    const line = `user replicate ${userFlags(user)} ${clusters}`
+    const line = `user replicate ${userFlags(user)} ${copyFlags(from, to)}`
     return this.#send(
       [to, from],
       { line, questions: [], beforeSend: () => beforeSend('user replicate') },
@@ -221,6 +229,37 @@ export class CliSession implements UtilitySession {
     return this.dialog.close()
   }
 
+  #listKeys(target: Target): Promise<readonly TokenKey[]> {
+    return this.dialog.read([target], async () => {
+      const keys = await listKeys(this.dialog, target)
+      await this.check.confirm(target)
+      return keys
+    })
+  }
+
+  /**
+   * Unlike `#send`, this doesn't count the HSMs after each success. That would double the time for
+   * each key, and the listing that follows counts them.
+   */
+  #sendForKey(
+    targets: readonly Target[],
+    line: string,
+    { beforeSend }: SendOptions,
+  ): Promise<CommandResult> {
+    const work = async () => {
+      const { reply } = await this.dialog.send({
+        line,
+        questions: [],
+        ends: ['command'],
+        beforeSend,
+      })
+      return keyResult(answerIn(reply))
+    }
+    return this.dialog.execute(targets, work, {
+      confirm: (target) => requireEveryHsmAnswers(this.dialog, target),
+    })
+  }
+
   /**
    * Lists the open quorum tokens for changes to users. Returns null if CloudHSM CLI can't list
    * them, since a rotation also works without the list.
@@ -281,4 +320,12 @@ export class CliSession implements UtilitySession {
 function userFlags(user: HsmUserRef): string {
   const { name, role } = typedUser(user)
   return `--username ${name} --role ${role}`
+}
+
+function keyFlag({ reference }: TokenKey): string {
+  return `--filter key-reference=${reference}`
+}
+
+function copyFlags(from: Target, to: Target): string {
+  return `--source-cluster-id ${from.clusterId} --destination-cluster-id ${to.clusterId}`
 }

@@ -1,10 +1,11 @@
+import pLimit from 'p-limit'
 import { LockstepError, orError } from '../../common/errors.js'
 import { formatUser } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
 import type { Login } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
-import type { TokenKey } from '../../hsm/hsm-client.js'
+import type { HsmSession, KeyCommands, TokenKey } from '../../hsm/hsm-client.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { locationOf, type Target } from '../../hsm/target.js'
 import { setRefusal, wasRefused } from '../../state/refusals.js'
@@ -29,6 +30,12 @@ export interface GuardedCluster extends ActiveCluster {
   readonly state: StoredState | null
 }
 
+/** A cluster, and a user's password there. */
+export interface ClusterLogin {
+  readonly cluster: GuardedCluster
+  readonly login: Login
+}
+
 /**
  * The result of trying a password on a cluster. A target that was skipped because of an earlier
  * refusal is in neither list.
@@ -44,7 +51,8 @@ export interface LoginResult {
  * Makes the logins of one run in a way that can't lock a user: each refusal is written to the state
  * at once, and the refused password isn't tried there again.
  *
- * Don't make concurrent calls for the same cluster. The methods throw `LockstepError` if an HSM
+ * Don't make concurrent calls for the same cluster, except of `withKeys` for different clusters
+ * together. The methods throw `LockstepError` if an HSM
  * neither accepts nor refuses a login, or if the state can't be written.
  */
 export class LoginGuard {
@@ -55,8 +63,10 @@ export class LoginGuard {
    * it.
    */
   readonly #logouts = new Map<ClusterId, Promise<unknown>>()
-  /** The key listings by cluster and user. Cached because a cluster may have thousands of keys. */
-  readonly #keys = new Map<string, Promise<readonly TokenKey[]>>()
+  /** The passwords that were accepted at their last try, by cluster and user. */
+  readonly #accepted = new Map<string, Login>()
+  /** `withKeys` logs in to a cluster in turn, so that each login knows of the refusal before it. */
+  readonly #turns = new Map<ClusterId, ReturnType<typeof pLimit>>()
 
   /**
    * @param retry whether `--retry` allows one more try of all passwords that earlier runs saw
@@ -127,7 +137,7 @@ export class LoginGuard {
     login: Login,
   ): Promise<FailedLogin | null> {
     const session = await this.sessions.get('user', cluster.targets)
-    const failure = await logIn(this.family.operator, session, target, login)
+    const failure = await this.#logIn(session, target, login)
     // Don't wait for the logout here, because applications may be stopped and waiting. Only a write
     // needs to wait, in `awaitLogout`. If the logout fails, the whole session fails too.
     if (failure === null) this.#logouts.set(cluster.clusterId, orError(session.logout()))
@@ -142,28 +152,61 @@ export class LoginGuard {
     await this.#logouts.get(clusterId)
   }
 
-  /**
-   * Lists the keys that a user can see. Call this only with a password that was just accepted.
-   * Requires CloudHSM CLI.
-   */
+  /** Lists the keys that a user can see, and logs in for that as `withKeys` does. */
   listKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
-    const subject = `${cluster.clusterId} ${formatUser(login.user)}`
-    return cached(this.#keys, subject, () => this.#readKeys(cluster, login))
+    return this.withKeys([{ cluster, login }], (keys) => keys.list(cluster.targets[0]))
   }
 
-  async #readKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
-    const [target] = cluster.targets
-    const session = await this.sessions.get('user', cluster.targets)
-    if (!session.listKeys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
-    const failure = await logIn(this.family.operator, session, target, login)
-    if (failure) {
-      await recordRefusal(cluster, login, [target])
-      throw refusedError(target, login, failure)
+  /**
+   * Logs in on these clusters in one session, runs `work`, and logs out. Requires CloudHSM CLI.
+   * @throws {LockstepError} `LOGIN_REFUSED`, also without a login if the state remembers a refusal
+   */
+  async withKeys<T>(
+    logins: readonly ClusterLogin[],
+    work: (keys: KeyCommands) => Promise<T>,
+  ): Promise<T> {
+    const targets = logins.flatMap(({ cluster }) => cluster.targets)
+    const session = await this.sessions.get('user', targets)
+    if (!session.keys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
+    try {
+      for (const one of logins) {
+        const inTurn = cached(this.#turns, one.cluster.clusterId, () => pLimit(1))
+        await inTurn(() => this.#requireLogin(session, one))
+      }
+      return await work(session.keys)
+    } finally {
+      // A session whose logout fails is broken, and its next command says so.
+      await orError(session.logout())
     }
-    const keys = await session.listKeys(target)
-    await session.logout()
-    return keys
   }
+
+  async #requireLogin(session: HsmSession, { cluster, login }: ClusterLogin): Promise<void> {
+    const {
+      state,
+      targets: [target],
+    } = cluster
+    // A password that was just set works, although the state keeps its refusal until the stage ends.
+    const wasAccepted = this.#accepted
+      .get(subjectOf(cluster, login))
+      ?.password.equals(login.password)
+    if (!wasAccepted && state && wasRefused(state.document, locationOf(target), login))
+      throw refusedError(target, login)
+    const failure = await this.#logIn(session, target, login)
+    if (failure === null) return
+    await recordRefusal(cluster, login, [target])
+    throw refusedError(target, login, failure)
+  }
+
+  async #logIn(session: HsmSession, target: Target, login: Login): Promise<FailedLogin | null> {
+    const failure = await logIn(this.family.operator, session, target, login)
+    if (failure === null) this.#accepted.set(subjectOf(target, login), login)
+    else this.#accepted.delete(subjectOf(target, login))
+    return failure
+  }
+}
+
+function subjectOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: Login): string {
+  return `${clusterId} ${formatUser(user)}`
 }
 
 /**

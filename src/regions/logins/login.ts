@@ -128,7 +128,7 @@ export function refusedError(
 export function noKeysError(user: string, cluster: Member): LockstepError {
   return new LockstepError('KEYS_MISSING', `${user} sees no key on ${formatCluster(cluster)}`, [
     'Applications can log in there, but they have no key to use. The cluster may come from a backup that is older than this user.',
-    'Log in as the owner of the keys, with the password that it had in that backup, and share each key with "cloudhsm-cli key share".',
+    'Log in as the owner of the keys, with the password that it had in that backup, and share the keys in CloudHSM CLI.',
   ])
 }
 

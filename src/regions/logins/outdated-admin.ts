@@ -7,7 +7,7 @@ import { LockstepError, type Message, orError } from '../../common/errors.js'
 import type { Operator } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
-import { shortenList } from '../../common/text.js'
+import { formatList } from '../../common/text.js'
 import type { AdminPasswords } from '../../family/admin-passwords.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
@@ -73,7 +73,7 @@ export async function outdatedAdminError(
   const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
   const [first, ...others] = listed instanceof LockstepError ? [] : listed
   if (first === undefined) return new LockstepError('ADMIN_REFUSED', message)
-  const where = shortenList(targetIdsOf([first, ...others]))
+  const where = formatList(targetIdsOf([first, ...others]))
   const purpose = `Unless ${login.user.name} has another password there on purpose, replace it on ${where} with the one that was accepted`
   const step = setPasswordStep(scope, login.user, [first, ...others], purpose)
   return new LockstepError('ADMIN_REFUSED', message, step)

@@ -5,6 +5,7 @@ import { CommandLine, type Hint } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
+import type { OpenFamily } from '../../family/family.js'
 import { unlessExpired } from '../../state/document.js'
 import { wantedGeneration } from '../../state/history.js'
 import type { EndedFailover, StepInputs, SuggestedCommand, Suggestion } from './inputs.js'
@@ -21,6 +22,26 @@ import { awaitedRegions, wordStep } from './wording.js'
 
 const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
 
+/** `keys sync` in a next step. */
+export class KeySyncCommand extends CommandLine {
+  constructor(
+    private readonly family: OpenFamily,
+    readonly sources: readonly RegionName[],
+    private readonly skip: Skip,
+  ) {
+    super(String(family.commandLine('keys sync', `--from ${[...new Set(sources)]}`, ...skip.flags)))
+  }
+
+  /** Returns this command with the Regions of all these, which must be of one run with `--all`. */
+  joinedWith(all: readonly KeySyncCommand[]): KeySyncCommand {
+    return new KeySyncCommand(
+      this.family,
+      all.flatMap(({ sources }) => sources),
+      this.skip,
+    )
+  }
+}
+
 /** Returns the first step that applies, or none if nothing needs to be done. */
 export function nextStep(inputs: StepInputs): readonly Hint[] {
   if (inputs.family.settings.stateName === 'admin-state') return stepForAdmins(inputs)
@@ -30,6 +51,7 @@ export function nextStep(inputs: StepInputs): readonly Hint[] {
     stepForOtherRun(inputs) ??
     worded(inputs, keepPasswordSetByHand(inputs)) ??
     stepForObstacle(inputs) ??
+    stepForKeys(inputs) ??
     worded(inputs, neededChange(inputs)) ??
     inputs.notReadyAdvice ??
     stepAfterChange(inputs) ??
@@ -98,6 +120,22 @@ function stepForObstacle({ obstacleAdvice, status }: StepInputs): readonly Hint[
   return obstacleAdvice ?? status.regions.find(({ error }) => error)?.error?.hints
 }
 
+/** Keys come before an unfinished rotation, since the traffic can't move away without them. */
+function stepForKeys({
+  family,
+  regions,
+  refusing,
+  skip,
+  keySources = [],
+}: StepInputs): Hint[] | null {
+  const isChanging = regions.some(({ state }) => state.document.changing)
+  if (keySources.length === 0 || isChanging || refusing.length > 0) return null
+  return [
+    'Copy the missing keys, unless they were deleted on purpose. lockstep lists them all, and asks:',
+    new KeySyncCommand(family, keySources, skip),
+  ]
+}
+
 /** Returns what is left to do if the states show nothing: to look again, or at what was skipped. */
 function stepAfterChange(inputs: StepInputs): Hint[] | null {
   const { skip, change, status } = inputs
@@ -122,6 +160,7 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
     const advice = `If you have lost ${formatList(silent)} too, say so.`
     return wordStep(inputs, { usual: failOver(inputs, advice, command) })
   }
+  if (failover.startable.length > 0) return startStep(inputs, failover)
   const byHand = keepPasswordSetByHand(inputs)
   if (byHand) return wordStep(inputs, byHand)
   if (failover.lacksPassword) {
@@ -129,18 +168,24 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
     return wordStep(inputs, { usual: typedPassword(inputs, family.settings.users[0], lead) })
   }
   const advice =
-    'After you have started or fixed a Region, fail over again before its applications start.'
+    'After you have done what is needed, fail over again before the applications start.'
   return followedBy(
     obstacleAdvice,
     wordStep(inputs, { usual: failOver(inputs, advice, failover.again()) }),
   )
 }
 
-function failbackStep(inputs: StepInputs, { lost, failback }: EndedFailover): Hint[] {
+function startStep(inputs: StepInputs, { startable, again }: EndedFailover): Hint[] {
+  const advice = `Start ${formatList(startable)}, and keep the applications there stopped meanwhile. That takes about 15 minutes, and AWS charges for each HSM by the hour.`
+  return wordStep(inputs, { usual: failOver(inputs, advice, again()) })
+}
+
+function failbackStep(inputs: StepInputs, { lost }: EndedFailover): Hint[] {
   if (lost.length === 0) return []
   const advice = `When you have ${formatList(lost)} back, fail back before applications start there.`
   const sets = wantedGeneration(inputs.history) ?? 'any'
-  return wordStep(inputs, { usual: { advice, command: failback, sets, only: lost } })
+  const command = inputs.family.commandLine('dr failback', `--to ${lost}`)
+  return wordStep(inputs, { usual: { advice, command, sets, only: lost } })
 }
 
 /** Once the lost Region answers, a job that is due would stop the Regions that have the traffic. */

@@ -28,6 +28,8 @@ export interface RunFacts {
   readonly silent?: readonly RegionName[]
   /** A user with a password that works, and that no generation has. */
   readonly unknownPasswordOf?: HsmUserRef
+  /** The Regions that have keys which a cluster lacks, and which `keys sync` could copy. */
+  readonly keySources?: readonly RegionName[]
   /** The advice of an error that would make any change fail. */
   readonly obstacleAdvice?: readonly Hint[] | undefined
   /** The advice of a finding that keeps the family from being ready, but not from working. */
@@ -49,9 +51,10 @@ export interface EndedFailover {
   /** Whether a Region can't be repaired, because its state has no password to set. */
   readonly lacksPassword: boolean
   readonly lost: readonly RegionName[]
+  /** The cold Regions that `again` would start, if the family has no other Region left. */
+  readonly startable: readonly RegionName[]
   /** Builds the same failover, with more flags. */
   again(...flags: string[]): CommandLine
-  readonly failback: CommandLine
 }
 
 /** A command that sets a password, with what it would do. */

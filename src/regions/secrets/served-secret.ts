@@ -12,7 +12,7 @@ import { hasCode, LockstepError, Message, waitForAll } from '../../common/errors
 import type { RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
 import { foreignText } from '../../common/printable.js'
-import { formatList, shortenList } from '../../common/text.js'
+import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type FamilySettings, secretIn } from '../../family/settings.js'
 import { includesLogin, slotsOf, type UserSlot } from '../slots.js'
@@ -159,7 +159,7 @@ export class ServedSecret {
     throw new LockstepError(
       'SECRET_UNUSABLE',
       new Message(
-        `${this.secret.label} would keep the previous password in ${shortenList(keys)}`,
+        `${this.secret.label} would keep the previous password in ${formatList(keys)}`,
         `lockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
       ),
       ['Remove the password there, or make it a value of its own.', OTHER_FORM_HINT],

@@ -18,7 +18,8 @@ import { isStopped, type ListedRegion, refusesAnywhere } from '../region-conditi
 import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
 
-export function failoverKind(): ChangeKind {
+/** @param started the Regions that `--start` has given HSMs, which are set even if a login works */
+export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
     name: 'failover',
     rules: {
@@ -40,18 +41,19 @@ export function failoverKind(): ChangeKind {
     sources: () => NO_SOURCES,
     requireReady() {},
     confirmCurrent: async () => [],
-    choose,
+    choose: (situation) => choose(situation, started),
     // `--retry` may show that a Region works after all.
-    leavesAlone: (situation, listed) => !needsFailover(situation, listed),
+    leavesAlone: (situation, listed) => !needsFailover(situation, listed, started),
     notes: notesOnJob,
     hintsForUnusableRegion,
     rerun: () => null,
   }
 }
 
-function choose(situation: Situation): Choice {
+function choose(situation: Situation, started: readonly RegionName[]): Choice {
   const byRegion = new Map<RegionName, Generation>()
-  for (const { region } of situation.regions.filter((one) => needsFailover(situation, one))) {
+  const needy = situation.regions.filter((one) => needsFailover(situation, one, started))
+  for (const { region } of needy) {
     const generation = generationFor(situation, region)
     if (generation) byRegion.set(region.name, generation)
   }
@@ -59,12 +61,17 @@ function choose(situation: Situation): Choice {
 }
 
 /**
- * Tells whether a Region is stopped, or refuses its applications' password. A Region whose secret has
- * a password that lockstep didn't set is left alone.
+ * Tells whether a Region has just started, is stopped, or refuses its applications' password. A
+ * Region whose secret has a password that lockstep didn't set is left alone.
  */
-function needsFailover({ family: { settings } }: Situation, listed: ListedRegion): boolean {
+function needsFailover(
+  { family: { settings } }: Situation,
+  listed: ListedRegion,
+  started: readonly RegionName[],
+): boolean {
   const { region } = listed
   if (loginsSetByHand(settings, region, region.state.document).length > 0) return false
+  if (started.includes(region.name)) return true
   return isStopped(listed) || refusesAnywhere(listed, servedLogins(settings, region))
 }
 

@@ -2,13 +2,13 @@ import { accountOf } from '../../aws/arn.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { formatUser } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
-import { formatDuration, formatList, shortenList } from '../../common/text.js'
+import { formatDuration, formatList } from '../../common/text.js'
 import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { lacksUser } from '../../hsm/listed-users.js'
 import { formatTarget } from '../../hsm/target.js'
 import { historyOf, nameOfWanted, readableRegions, servedLogins } from '../../regions/region.js'
-import { includesLogins, loginsOf } from '../../regions/slots.js'
+import { includesLogins, loginFor, loginsOf } from '../../regions/slots.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import { unlessExpired } from '../../state/document.js'
 import {
@@ -154,6 +154,7 @@ function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
     ...notesOnDryRun(plan),
     ...notesOnWait(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
+    ...notesOnKeys(plan, changed),
     ...notesOnSigners(changed),
   ]
 }
@@ -188,6 +189,22 @@ function notesOnWait(plan: Plan): string[] {
   return [`${note} "${resume}" would finish that run's change without waiting.`]
 }
 
+function notesOnKeys({ family, choice }: Plan, changed: readonly RegionPlan[]): string[] {
+  const { settings } = family
+  if (!settings.alternate || !rulesOfLastDecision(choice.history).needsSameKeys) return []
+  const switching = changed.filter(
+    ({ region, clusters, expected }) =>
+      clusters.length > 0 &&
+      !expected.some(({ user }) => loginFor([user], servedLogins(settings, region))),
+  )
+  const names = new Set(
+    switching.flatMap(({ expected }) => expected.map(({ user }) => formatUser(user))),
+  )
+  return [...names].map(
+    (name) => `If ${name} lacks keys that the other user owns, lockstep shares them (key share).`,
+  )
+}
+
 function notesOnSigners(regions: readonly RegionPlan[]): string[] {
   const requiredSigners = regions
     .flatMap(({ listings }) => listings)
@@ -210,7 +227,7 @@ function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
     notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
   for (const { user } of expected) {
     const lacking = listings.filter(({ users }) => lacksUser(users, user))
-    const where = shortenList(lacking.map(({ target }) => formatTarget(target)))
+    const where = formatList(lacking.map(({ target }) => formatTarget(target)))
     const keys = user.type === 'CU' ? ' A new user has no keys.' : ''
     if (lacking.length > 0)
       notes.push(`lockstep will create ${formatUser(user)} on ${where}.${keys}`)

@@ -1,35 +1,39 @@
-// With `alternate`, applications switch to another user, who may not see the same keys. These
-// checks find that out.
+// With `alternate`, applications switch to another user, who needs the same keys.
 
 import { formatCluster } from '../../clusters/cluster.js'
-import { CommandLine, LockstepError, Message, waitForAll } from '../../common/errors.js'
-import { formatUser, sameName, sameUser } from '../../common/hsm-user.js'
+import { Listing, LockstepError, Message, Quotation, waitForAll } from '../../common/errors.js'
+import { formatUser, type HsmUserRef, sameName, sameUser } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
-import { foreignText } from '../../common/printable.js'
-import { counted, shellWord, shortenList } from '../../common/text.js'
+import { counted } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
+import { formatKey, isPublic } from '../../regions/keys.js'
 import { noKeysError } from '../../regions/logins/login.js'
+import type { ClusterLogin } from '../../regions/logins/login-guard.js'
 import { loginsOf } from '../../regions/slots.js'
+import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import { generationById } from '../../state/history.js'
 import type { RegionGoal } from './goal.js'
 import type { StageRun } from './run.js'
 
-const SHOWN_COMMANDS = 10
-
 /**
- * With `alternate`, checks that each Region's next user sees every key that the applications'
- * present user sees.
- * @throws {LockstepError} `KEYS_MISSING`
+ * With `alternate`, makes sure that each Region's next user sees every key that the applications'
+ * present user sees. It shares the keys that the present user owns.
+ * @throws {LockstepError} `KEYS_MISSING` for a key that it can't share
  */
-export async function requireSameKeys(stage: StageRun): Promise<void> {
+export async function shareKeys(stage: StageRun): Promise<void> {
   const { family, history, goals } = stage
   const last = history.decisions.at(-1)
   if (!family.settings.alternate || !rulesOfLastDecision(history).needsSameKeys) return
   // If a Region's secret is empty, its applications get their login in another way. Assume that
   // they have the previous generation's user.
   const [previous] = loginsOf(family.settings, generationById(history, last?.previous))
-  await waitForAll(goals.map((goal) => compareKeys(stage, goal, goal.served[0] ?? previous)))
+  await waitForAll(
+    goals.map(async ({ clusters, logins: [next], served: [served = previous] }) => {
+      if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
+      for (const cluster of clusters) await shareOnCluster(stage, cluster, served, next)
+    }),
+  )
 }
 
 /**
@@ -41,56 +45,87 @@ export async function noteKeyless(
   { region, clusters, logins }: RegionGoal,
 ): Promise<void> {
   if (!family.settings.alternate) return
-  for (const cluster of clusters) {
+  for (const cluster of clusters.filter(({ clusterId }) => !progress.bothSeeKeys.has(clusterId))) {
     for (const login of logins) {
-      if ((await writer.listKeys(cluster, login)).length > 0) continue
+      if (!(await writer.listKeys(cluster, login)).every(isPublic)) continue
       const error = noKeysError(formatUser(login.user), cluster)
       progress.issues.push({ region: region.name, error })
     }
   }
 }
 
-async function compareKeys(
-  { guard, writer }: StageRun,
-  goal: RegionGoal,
-  served: Login | undefined,
+async function shareOnCluster(
+  stage: StageRun,
+  cluster: ActiveClusterWithState,
+  served: Login,
+  next: Login,
 ): Promise<void> {
-  const [next] = goal.logins
-  if (served === undefined || next === undefined || sameUser(served.user, next.user)) return
-  const { name } = next.user
-  for (const cluster of goal.clusters) {
-    // If the cluster refuses the applications' present password, they have no keys to lose there.
-    if (!(await guard.tryPassword(cluster, served)).works) continue
-    const needed = await guard.listKeys(cluster, served)
-    const usable = (await writer.listKeys(cluster, next)).filter((key) => isUsableBy(name, key))
+  const { guard, writer, progress } = stage
+  // If the cluster refuses the applications' present password, they have no keys to lose there.
+  if (!(await guard.tryPassword(cluster, served)).works) return
+  const needed = (await guard.listKeys(cluster, served)).filter((key) => !isPublic(key))
+  async function findUnshared(): Promise<TokenKey[]> {
+    const usable = (await writer.listKeys(cluster, next)).filter((key) => isUsable(key, next.user))
     const references = new Set(usable.map(({ reference }) => reference))
-    const missing = needed.filter(({ reference }) => !references.has(reference))
-    if (missing.length === 0) continue
-
-    const labels = shortenList(
-      missing.map(({ label, reference }) => foreignText(label || reference)),
-    )
-    const commands = missing.map(
-      ({ reference }) =>
-        new CommandLine(
-          `cloudhsm-cli key share --filter key-reference=${shellWord(reference)} --username ${name} --role crypto-user --cluster-id ${cluster.clusterId}`,
-        ),
-    )
-    throw new LockstepError(
-      'KEYS_MISSING',
-      new Message(
-        `${formatUser(next.user)} lacks ${counted(missing.length, 'key')} on ${formatCluster(cluster)}`,
-        `Applications still use ${formatUser(served.user)}, which sees: ${labels}.`,
-      ),
-      ['Share each key, logged in as its owner:', ...commands.slice(0, SHOWN_COMMANDS)],
-    )
+    return needed.filter(({ reference }) => !references.has(reference))
   }
+
+  let unshared = await findUnshared()
+  const owned = unshared.filter(({ owner }) => owner && sameName(owner, served.user.name))
+  let refusals: string[] = []
+  if (owned.length > 0) {
+    refusals = await sendShares(stage, { cluster, login: served }, owned, next.user)
+    unshared = await findUnshared()
+  }
+  if (unshared.length > 0) {
+    const message = new Message(
+      `can't share ${counted(unshared.length, 'key')} with ${formatUser(next.user)} on ${formatCluster(cluster)}`,
+      new Listing(
+        `Applications still use ${formatUser(served.user)}, which sees`,
+        unshared.map(formatKey),
+      ),
+      ...refusals.map((words) => new Quotation(words)),
+    )
+    throw new LockstepError('KEYS_MISSING', message, [
+      `Only a key's owner can share it. Ask the owner to share each with ${next.user.name}, on every cluster.`,
+    ])
+  }
+  if (needed.length > 0) progress.bothSeeKeys.add(cluster.clusterId)
+}
+
+/** Shares keys as their owner, and returns the utility's different messages for those that failed. */
+function sendShares(
+  { family, guard, leases }: StageRun,
+  owner: ClusterLogin,
+  owned: readonly TokenKey[],
+  user: HsmUserRef,
+): Promise<string[]> {
+  const { region, clusterId, targets } = owner.cluster
+  const beforeSend = () => leases.confirm([region])
+  return guard.withKeys([owner], async (keys) => {
+    const refusals = new Set<string>()
+    for (const [index, key] of owned.entries()) {
+      const answer = await keys.share(targets[0], key, user, { beforeSend })
+      if (answer.kind !== 'done') refusals.add(answer.text)
+      family.operator.report({
+        type: 'key',
+        command: 'key share',
+        region,
+        clusterId,
+        key: formatKey(key),
+        succeeded: answer.kind === 'done',
+        position: index + 1,
+        total: owned.length,
+      })
+    }
+    return [...refusals]
+  })
 }
 
 /**
  * Tells whether a user can use a key on every HSM. A key that is shared on only some HSMs fails on
  * the others.
  */
-function isUsableBy(name: string, key: TokenKey): boolean {
+function isUsable(key: TokenKey, { name }: HsmUserRef): boolean {
   return key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm
 }

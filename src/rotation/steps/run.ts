@@ -1,5 +1,5 @@
 import { type LockstepError, orError, waitForAll } from '../../common/errors.js'
-import type { RegionName } from '../../common/ids.js'
+import type { ClusterId, RegionName } from '../../common/ids.js'
 import type { StepScope } from '../../common/operator.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesLogins } from '../../regions/slots.js'
@@ -48,6 +48,8 @@ interface RunProgress {
    * accepted the applications' password.
    */
   readonly lastContact: Map<RegionName, LockstepError | null>
+  /** The clusters on which both alternating users see keys, so that no further listing is needed. */
+  readonly bothSeeKeys: Set<ClusterId>
   /** The errors for clusters on which an alternating user sees no key. */
   readonly issues: { readonly region: RegionName; readonly error: LockstepError }[]
 }
@@ -74,6 +76,7 @@ export function newProgress(
     needNoRestart: new Set(regionNames(running)),
     undone: [],
     lastContact: new Map(working.map((region) => [region, null])),
+    bothSeeKeys: new Set(),
     issues: [],
   }
 }

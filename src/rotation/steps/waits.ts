@@ -13,6 +13,8 @@ interface Wait {
   /** The words that complete "Waiting for …". */
   readonly what: string
   readonly limitMs: number
+  /** Set if the wait usually ends long before its limit. */
+  readonly usualMs?: number
   readonly pollMs?: number
   /** Called every `pollMs`. If it returns true, the wait ends early. */
   isOver?(): Promise<boolean>
@@ -25,11 +27,11 @@ interface Wait {
  */
 export async function waitFor(
   { clock, operator }: OpenFamily,
-  { what, limitMs, pollMs = limitMs, isOver }: Wait,
+  { what, limitMs, usualMs, pollMs = limitMs, isOver }: Wait,
 ): Promise<boolean> {
   if (limitMs <= 0) return false
   const end = clock.now() + limitMs
-  operator.report({ type: 'wait-started', what, until: isoTime(end) })
+  operator.report({ type: 'wait-started', what, until: isoTime(end), ...(usualMs && { usualMs }) })
   try {
     while (clock.now() < end) {
       await clock.wait(Math.min(end - clock.now(), pollMs), operator.signal)

@@ -1,5 +1,5 @@
 // The HTML page for auditors that a recorded command, such as `dr failover`, writes to `--out`.
-import { Message } from '../../common/errors.js'
+import { CommandLine, Message } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatJson } from '../../common/printable.js'
 import {
@@ -22,6 +22,7 @@ import {
   type Fact,
   factList,
   heading,
+  hintList,
   label,
   legend,
   Markup,
@@ -44,7 +45,10 @@ const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
 }
 
 const TERMS: readonly Fact[] = [
-  ['Works', "A login with the current password succeeded on each of the Region's clusters."],
+  [
+    'Works',
+    "A login with the current password succeeded on each of the Region's clusters. That says nothing about keys, or about applications.",
+  ],
   [
     'Recovery time',
     "The time from the start of the first failover until lockstep saw the Region work, including the operator's answers. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic. A record without a failover measures the failback.",
@@ -80,14 +84,15 @@ export function renderDrillPage(record: DrillRecord): string {
 
 function summaryArticle(record: DrillRecord): Content {
   const runs = runsOfDrill(record)
-  const failbacks = resultsOf(runs).filter(({ command }) => command === 'failback')
-  const lastFailbacks = new Map(failbacks.map((one) => [one.family, one]))
+  function lastOf(command: string, { family }: FamilySummary): FamilyRecord | undefined {
+    return resultsOf(runs).findLast((one) => one.command === command && one.family === family)
+  }
   const recovered = record.summary.filter(({ failover, failback }) => failover ?? failback)
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
   )
   return markup`<article><header>${drillHeading(runs)}\n${factsOf(runs)}</header>
-${recovered.map((family) => summarySection(family, lastFailbacks.get(family.family)))}${commandsSection(record)}
+${recovered.map((family) => summarySection(family, lastOf('failover', family), lastOf('failback', family)))}${commandsSection(record)}${auditLogSection(record)}
 ${section('sign-off', 'Sign-off', factList(signatures))}${recovered.length > 0 && legend(TERMS)}</article>\n`
 }
 
@@ -144,6 +149,7 @@ function titleOf({ command, dryRun }: RunRecord): string {
 
 function summarySection(
   { family, failover, failback, regions }: FamilySummary,
+  lastFailover: FamilyRecord | undefined,
   lastFailback: FamilyRecord | undefined,
 ): Content {
   const [over, back] = [failover, failback].map((outcome) =>
@@ -164,12 +170,29 @@ function summarySection(
   })
   return section(`summary-${family}`, `Family ${family}`, [
     factList([
-      ['Failover', over ?? ''],
-      ['Failback', back ?? ''],
+      ['Failover', [over ?? '', caveatsOf(lastFailover)]],
+      ['Failback', [back ?? '', caveatsOf(lastFailback)]],
     ]),
     rows.length > 0 && table(['Region', 'Result', 'Recovery time', 'Backup'], rows),
     regionTable('After the failback', lastFailback?.regions ?? []),
   ])
+}
+
+/** Says what a verdict doesn't rest on. */
+function caveatsOf(result: FamilyRecord | undefined): Content {
+  const notes = result?.findings.filter(({ code }) => code === 'NOT_CHECKED') ?? []
+  const headlines = new Set(notes.map(({ message }) => Message.fromJSON(message).headline))
+  return [...headlines].map((headline) => markup`<br>Note: ${headline}`)
+}
+
+function auditLogSection({ auditLog }: DrillRecord): Content {
+  const lead =
+    "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run these with each cluster's account:"
+  const commands = auditLog.map((command) => new CommandLine(command))
+  return (
+    commands.length > 0 &&
+    section('audit-log', "The HSMs' audit log", hintList([lead, ...commands]))
+  )
 }
 
 function runArticle(run: RunRecord, index: number): Content {

@@ -1,13 +1,77 @@
 // The final screens of `dr failover` and `dr failback`.
 
+import { LockstepError, withoutErrors } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
-import type { Failover, RemainingRegion } from '../../dr/failover.js'
+import type { Failover } from '../../dr/failover-result.js'
+import type { Recovery } from '../../dr/recovery.js'
+import type { RemainingRegion } from '../../dr/remaining-region.js'
+import type { FamilyOutcome } from '../../family/families.js'
 import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
+import { type Row, renderTable } from '../table.js'
 import { renderFamilyCheck, renderFindings, withOwnAdvice, workingRegions } from './check.js'
 import { renderPause } from './results.js'
+
+/** The parts of the final screen that differ between a failover and a failback. */
+export interface RecoveryView<Result extends Recovery> {
+  /** Returns the paragraphs above the verdict. `isOneOfSeveral` asks for fewer, with the family's name. */
+  details(result: Result, isOneOfSeveral: boolean): Line[][]
+  /** Returns the verdict of a screen that is about one family. */
+  verdict(result: Result): Line[]
+}
+
+const RESULTS: Record<Recovery['outcome'], Verdict> = {
+  done: { tone: 'ok', text: 'complete' },
+  partial: { tone: 'warning', text: 'not complete' },
+  paused: { tone: 'failed', text: 'paused' },
+  failed: { tone: 'failed', text: 'failed' },
+  declined: { tone: 'warning', text: 'declined' },
+  planned: { tone: 'unknown', text: 'planned' },
+}
+
+/**
+ * Renders the final screen, without the next step. The verdict comes last, so that it doesn't scroll
+ * away, together with what it doesn't rest on. For several families, it's a table in the file's order.
+ */
+export function renderRecoveries<Result extends Recovery>(
+  ends: readonly FamilyOutcome<Result>[],
+  view: RecoveryView<Result>,
+): Line[] {
+  const results = withoutErrors(ends.map(({ result }) => result))
+  const carriedOut = results.filter(
+    ({ outcome }) => outcome !== 'declined' && outcome !== 'planned',
+  )
+  const isSeveral = ends.length > 1
+  const verdict = isSeveral
+    ? renderTable(['FAMILY', 'RESULT', 'LOGINS WORK IN', 'WHY'], ends.map(rowOf))
+    : carriedOut.flatMap(view.verdict)
+  const caveats = renderCaveats(isSeveral ? results : carriedOut)
+  const details = carriedOut.flatMap((result) => view.details(result, isSeveral))
+  // Families that share a cluster have the same commands to create it, which must run only once.
+  const distinct = groupBy(details, (lines) => JSON.stringify(lines))
+  return paragraphs([...[...distinct.values()].map(([first]) => first), [...verdict, ...caveats]])
+}
+
+/** @param verbose whether to show each finding's advice, and how to create a cluster that isn't needed */
+export function failoverView(verbose = false): RecoveryView<Failover> {
+  return {
+    details: (failover, isOneOfSeveral) => detailsOfFailover(failover, isOneOfSeveral, verbose),
+    verdict: verdictOnFailover,
+  }
+}
+
+/** @param verbose whether to show each finding's advice */
+export function failbackView(verbose = false): RecoveryView<Failback> {
+  return {
+    details: (failback, isOneOfSeveral) =>
+      isOneOfSeveral && failback.outcome === 'done'
+        ? []
+        : [renderFailback(failback, isOneOfSeveral, verbose)],
+    verdict: verdictOnFailback,
+  }
+}
 
 /** Says in one line whether applications can use a Region. */
 export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
@@ -31,84 +95,91 @@ export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
   return { tone: 'unknown', text: `can't tell whether ${region} works` }
 }
 
-/**
- * Renders the final screen of a failover, without the next step. The verdicts come last, so that they
- * don't scroll away.
- * @param verbose whether to show each finding's advice, and how to start a cold Region even if
- *   another Region has HSMs
- */
-export function renderFailovers(failovers: readonly Failover[], verbose = false): Line[] {
-  // A cold Region starts from a backup, and lacks newer keys. So by default, suggest starting one
-  // only if no remaining Region has HSMs.
-  const starts = failovers
-    .filter(({ regions }) => verbose || regions.every(({ hsms }) => hsms === 0))
-    .flatMap(({ regions }) => regions.map(({ start }) => start))
-  const hasCold = failovers.some(({ regions }) => regions.some(({ start }) => start.length > 0))
-  const findings = failovers.flatMap(({ findings, error, next }) =>
-    withOwnAdvice(findings, next, verbose).filter(({ code }) => code !== error?.code),
+function rowOf({ family, result }: FamilyOutcome<Recovery>): Row {
+  if (result instanceof LockstepError)
+    return [family, paint('failed', 'failed'), 'not known', result.text.headline]
+  const { tone, text } = RESULTS[result.outcome]
+  const regions = result.regions.length > 0 ? result.regions : null
+  const working = regions ? workingRegions({ regions }) : formatList(result.change?.working ?? [])
+  return [
+    family,
+    paint(tone, text),
+    working || (regions ? 'no Region' : 'not known'),
+    reasonOf(result),
+  ]
+}
+
+function reasonOf({ outcome, error, findings, regions }: Recovery): string {
+  if (outcome === 'done') return ''
+  const cause = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
+  const isCold = regions.length > 0 && regions.every(({ hsms }) => hsms === 0)
+  return cause?.headline ?? (isCold ? 'only cold Regions are left' : '')
+}
+
+/** Prints each caveat once, with the names of its families unless it holds for all that work. */
+function renderCaveats(results: readonly Recovery[]): Line[] {
+  const concerned = results.filter(({ caveats }) => caveats.length > 0)
+  const all = concerned.flatMap(({ family, caveats }) =>
+    caveats.map(({ message }) => ({ family, text: message.headline })),
   )
-  return joinParagraphs([
-    ...starts,
-    renderFindings(findings),
-    ...failovers.map((failover) => renderTrouble(failover, failovers.length > 1)),
-    hasCold && starts.length === 0
-      ? ["If you need a cold Region too, add --verbose to get AWS's commands that start it."]
-      : [],
-    failovers.flatMap(renderVerdict),
-  ])
-}
-
-/**
- * Renders the final screen of a failback, without the next step. With several families, only those
- * whose failback isn't complete are shown in detail.
- */
-export function renderFailbacks(failbacks: readonly Failback[], verbose = false): Line[] {
-  const shown = failbacks.filter(({ outcome }) => outcome !== 'done' || failbacks.length === 1)
-  const verdicts = failbacks.map((failback) => {
-    const { family, outcome, findings } = failback
-    if (outcome === 'done')
-      return marked(
-        'ok',
-        `The failback of ${family} is complete: you can use ${workingRegions(failback)}`,
-      )
-    const lacking = new Set(
-      findings.flatMap(({ code, region }) => (code === 'KEYS_MISSING' && region) || []),
-    )
-    const warning = ` Don't move traffic to ${formatList([...lacking])} before the keys are there.`
-    return marked(
-      'warning',
-      `The failback of ${family} isn't complete.${lacking.size > 0 ? warning : ''}`,
-    )
+  return [...groupBy(all, ({ text }) => text)].map(([text, alike]) => {
+    const names =
+      alike.length < concerned.length ? `${formatList(alike.map(({ family }) => family))}: ` : ''
+    return marked('warning', names + text)
   })
-  return joinParagraphs([...shown.map((one) => renderFailback(one, verbose)), verdicts])
 }
 
-function renderFailback({ change, check, error }: Failback, verbose: boolean): Line[] {
-  if (change && error) return renderPause(change, error)
-  if (check === null) return ['The repair is done, but the check was interrupted.']
-  return renderFamilyCheck(check, '', verbose)
+function detailsOfFailover(
+  failover: Failover,
+  isOneOfSeveral: boolean,
+  verbose: boolean,
+): Line[][] {
+  const { family, regions, needsCluster, findings, error, change, next } = failover
+  const prefix = isOneOfSeveral ? `${family}: ` : ''
+  const shown = withOwnAdvice(findings, next, verbose)
+    .filter(({ code }) => code !== error?.code)
+    .map((finding) => ({ ...finding, message: finding.message.withPrefix(prefix) }))
+  const label = change?.error ? paint('warning', 'Paused:') : paint('failed', 'Error:')
+  const unused = regions
+    .filter(({ hsms, started }) => hsms === 0 && !started)
+    .map(({ region }) => region)
+  const offersStart = !isOneOfSeveral && unused.length > 0 && unused.length < regions.length
+  return [
+    ...(needsCluster || verbose ? regions.map(({ create }) => [...create]) : []),
+    renderFindings(shown),
+    error ? labeled(label, error.text.withPrefix(prefix)) : [],
+    offersStart && !needsCluster
+      ? [`If you need ${formatList(unused, 'or')} too, add --start with its name.`]
+      : [],
+  ]
 }
 
-function renderTrouble({ family, change, error }: Failover, isNamed: boolean): Line[] {
-  if (error === null) return []
-  const label = change === null ? paint('failed', 'Error:') : paint('warning', 'Paused:')
-  return labeled(label, error.text.withPrefix(isNamed ? `${family}: ` : ''))
-}
-
-function renderVerdict(failover: Failover): Line[] {
+function verdictOnFailover(failover: Failover): Line[] {
   const { family, outcome, lost, regions } = failover
   const without = lost.length > 0 ? ` without ${formatList(lost)}` : ''
   if (outcome === 'done')
-    return [marked('ok', `${family} works${without}: you can use ${workingRegions(failover)}`)]
+    return [
+      marked('ok', `${family} works${without}: a login succeeded in ${workingRegions(failover)}`),
+    ]
   const verdicts = regions.map(verdictOnRemaining)
   return [`The failover of ${family} isn't complete:`, ...verdicts.map(withMark)]
 }
 
-/**
- * Joins paragraphs, and drops empty and repeated ones. Families that share a cluster produce the
- * same AWS commands to start it, and pasting those commands twice would add extra HSMs.
- */
-function joinParagraphs(all: readonly (readonly Line[])[]): Line[] {
-  const alike = groupBy(all, (lines) => JSON.stringify(lines))
-  return paragraphs([...alike.values()].map(([first]) => first))
+function renderFailback(
+  { family, change, check, error }: Failback,
+  isOneOfSeveral: boolean,
+  verbose: boolean,
+): Line[] {
+  if (check !== null) return renderFamilyCheck(check, '', verbose)
+  const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
+  if (change && error) return [...heading, ...renderPause(change, error)]
+  return [...heading, 'The repair is done, but the check was interrupted.']
+}
+
+function verdictOnFailback(failback: Failback): Line[] {
+  const { family, outcome, regions } = failback
+  if (outcome !== 'done') return [marked('warning', `The failback of ${family} isn't complete.`)]
+  const hasKeys = regions.every(({ works, keys }) => !works || keys !== null)
+  const proof = `logins work in ${workingRegions(failback)}${hasKeys ? ', and no key is missing there' : ''}`
+  return [marked('ok', `The failback of ${family} is complete: ${proof}`)]
 }

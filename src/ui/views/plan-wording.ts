@@ -1,7 +1,9 @@
 // What a plan says differently for each kind of change, such as its headline and its question.
 
+import { formatCluster } from '../../clusters/cluster.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { counted, formatList } from '../../common/text.js'
+import type { StartPlan } from '../../dr/start-plan.js'
 import type { ChangeKindName, PlanSummary } from '../../rotation/change.js'
 
 interface Wording {
@@ -76,6 +78,20 @@ export function planQuestion(plan: PlanSummary): string {
   if (plan.takesOver.length > 0)
     return 'Another run was interrupted, or is still going. Take over from it?'
   return plan.stages.length === 0 ? 'Continue?' : wordingOf(plan).question
+}
+
+/** Says in one line what `--start` would do for a cluster. */
+export function startHeadline({ cluster, creates }: StartPlan): string {
+  const work = creates > 0 ? `create ${counted(creates, 'HSM')}, and set` : 'set'
+  return `Start ${formatCluster(cluster)}: ${work} the current password`
+}
+
+/** Returns the one question about several plans, none of which has an obstacle. */
+export function jointQuestion(plans: readonly PlanSummary[], starts: readonly StartPlan[]): string {
+  const families = formatList([...new Set([...plans, ...starts].map(({ family }) => family))])
+  const takesOver = [...plans, ...starts].some((plan) => plan.takesOver.length > 0)
+  const work = takesOver ? 'Take over from the other run, and carry' : 'Carry'
+  return `${work} out ${plans.length + starts.length > 1 ? 'these plans' : 'this plan'} for ${families}?`
 }
 
 function wordingOf(plan: PlanSummary): Wording {

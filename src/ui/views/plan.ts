@@ -1,12 +1,13 @@
 // The plan that the operator sees before confirming a change, and that `--dry-run` prints.
 
 import { formatDuration, formatList, formatMinute, shortenList } from '../../common/text.js'
+import type { StartPlan } from '../../dr/start-plan.js'
 import type { FamilySettings } from '../../family/settings.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/change.js'
 import { indented, type Line } from '../lines.js'
 import { joinText, paint, type Text } from '../style.js'
 import { columns, type Row } from '../table.js'
-import { KIND_VIEWS, planHeadline } from './plan-wording.js'
+import { KIND_VIEWS, planHeadline, startHeadline } from './plan-wording.js'
 
 type Settings = Pick<FamilySettings, 'hooks'>
 
@@ -39,6 +40,30 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
         describeOtherRun(holder, plan, settings),
       ]),
     ]),
+  ]
+}
+
+/** Renders what `--start` would do for a cluster. */
+export function renderStartPlan(start: StartPlan, { hooks }: Settings): Line[] {
+  const { family, simulated, creates, restores, backupAt, takesOver } = start
+  const backup = backupAt
+    ? `from ${formatMinute(backupAt)}. The cluster will lack every key that is newer.`
+    : 'lockstep found none, so AWS will probably refuse'
+  const applications = hooks['after-change']
+    ? 'keep them stopped. If the backup has another password, your hooks then start them.'
+    : 'keep them stopped until lockstep says that the Region works, or they lock their user'
+  const rows: (Row | false)[] = [
+    restores && ['Backup', backup],
+    creates > 0 && ['Time', `about ${creates * 6} minutes. If this run ends early, run it again.`],
+    creates > 0 && ['Cost', 'AWS charges for each HSM by the hour, until you delete it'],
+    ['Applications', applications],
+    ['Admin', "lockstep then logs in with the admin's password of that backup"],
+    simulated && ['Account', paint('warning', 'SIMULATOR')],
+    ...takesOver.map((holder) => [paint('warning', 'Other run'), `${holder}.`]),
+  ]
+  return [
+    paint('heading', `${family}: ${startHeadline(start)}`),
+    ...columns(rows.filter((row) => row !== false)),
   ]
 }
 

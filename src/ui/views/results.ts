@@ -102,7 +102,7 @@ export function renderIdle({ outcome, reason, status }: IdleResult): Line[] {
 }
 
 /**
- * Renders the end of `rotate start --all`, without the next step: details for each family that needs
+ * Renders the end of `rotate start --all` or `rotate resume --all`, without the next step: details for each family that needs
  * attention, and then a table of all families.
  */
 export function renderResults(results: readonly FamilyResult[]): Line[] {
@@ -120,7 +120,7 @@ export function renderResults(results: readonly FamilyResult[]): Line[] {
   return paragraphs([...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)])
 }
 
-/** Returns the next step of one family of `rotate start --all`. */
+/** Returns the next step of one family of `renderResults`. */
 export function familyStepOf(result: FamilyResult): FamilyStep {
   const { family } = result
   if (result.outcome === 'failed') return { family, next: result.error.hints }
@@ -153,6 +153,7 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
     }
     case 'not-due':
     case 'unscheduled':
+    case 'up-to-date':
     case 'planned':
     case 'declined':
       return null
@@ -174,5 +175,6 @@ function adviceOn({ regions, next }: Status): readonly Hint[] {
 function describeIdle(result: FamilyResult): string[] {
   if (result.outcome === 'not-due') return ['not due', result.reason]
   if (result.outcome === 'unscheduled') return ['unscheduled', 'its settings have no "every"']
+  if (result.outcome === 'up-to-date') return ['up to date', 'there is nothing to resume']
   return [result.outcome, 'nothing has changed']
 }

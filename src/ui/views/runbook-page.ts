@@ -1,12 +1,13 @@
 import { Marked } from 'marked'
+import { formatList } from '../../common/text.js'
 import { Markup, markup, renderPage } from '../html.js'
 
 /** A runbook has no HTML of its own, so whatever looks like HTML is shown as text. */
 const converter = new Marked({ renderer: { html: ({ text }) => markup`${text}`.text } })
 
-/** Renders a family's runbook, which is Markdown, as a page for printing. */
-export function renderRunbookPage(family: string, markdown: string): string {
+/** Renders the runbook, which is Markdown, as a page for printing. */
+export function renderRunbookPage(families: readonly string[], markdown: string): string {
   const content = new Markup(converter.parse(markdown, { async: false }))
-  const title = `Disaster recovery runbook: ${family}`
+  const title = `Disaster recovery runbook: ${formatList(families)}`
   return renderPage(title, markup`<div class="runbook">${content}</div>`)
 }

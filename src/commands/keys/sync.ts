@@ -1,0 +1,118 @@
+import type { Interfaces } from '@oclif/core'
+import { CommandLine, type Hint } from '../../common/errors.js'
+import type { Families } from '../../family/families.js'
+import { hasSentKeys, type KeySync, syncKeys } from '../../keys/sync-keys.js'
+import { byOutcome, ChangeCommand } from '../../ui/change-command.js'
+import {
+  allFlag,
+  dryRunFlag,
+  familyArg,
+  fileFlag,
+  recordFlags,
+  regionFlag,
+  skipFlag,
+  transcriptFlag,
+  verboseFlag,
+  yesFlag,
+} from '../../ui/flags.js'
+import { paragraphs } from '../../ui/lines.js'
+import type { Recorder } from '../../ui/recorder.js'
+import {
+  findingsOfSync,
+  keyPlanHeadline,
+  keyQuestion,
+  renderKeyPlan,
+  renderKeySyncs,
+} from '../../ui/views/keys.js'
+import { lastStep } from '../../ui/views/step.js'
+
+type SyncFlags = Interfaces.InferredFlags<typeof Sync.flags>
+
+export default class Sync extends ChangeCommand {
+  static override summary = "Copy the keys of a family's users to the clusters that lack them."
+  static override description =
+    "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. It needs no admin's password, and deletes nothing, so a key that you have deleted in only one Region comes back. If it's interrupted, run it again."
+  static override examples = [
+    'lockstep keys sync payments',
+    'lockstep keys sync payments --from eu-west-1 --to us-east-1 --dry-run',
+    'lockstep keys sync --all --from eu-west-1 --reason DR-2027-Q1 --out drill.html',
+  ]
+  static override args = { family: familyArg }
+  static override flags = {
+    from: regionFlag({
+      summary: "Copy this Region's keys; by default the source's",
+      multiple: true,
+      delimiter: ',',
+    }),
+    to: regionFlag({
+      summary: 'Copy only to this Region; by default to all that have HSMs',
+      multiple: true,
+      delimiter: ',',
+    }),
+    all: allFlag,
+    skip: skipFlag,
+    yes: yesFlag,
+    'dry-run': dryRunFlag,
+    ...recordFlags,
+    file: fileFlag,
+    verbose: verboseFlag,
+    transcript: transcriptFlag,
+  }
+
+  protected override readonly ctrlCTexts = {
+    canceling: ['Canceling after the key that is being copied.'],
+    canceled: ['Canceled. The keys that were copied so far stay where they are.'],
+    exited: [
+      'Exited. To see which keys are still missing:',
+      new CommandLine('lockstep check --keys'),
+    ],
+  }
+
+  async run(): Promise<{ families: KeySync[] }> {
+    const { args, flags } = await this.parse(Sync)
+    const recorder = flags.out ? await this.startRecording('keys sync', flags) : null
+    const families = await this.openChosen(args.family, flags)
+    const results = await syncKeys(families, {
+      from: flags.from ?? [],
+      to: flags.to ?? [],
+      dryRun: flags['dry-run'],
+      confirm: (plans) => this.#confirm(plans, flags, recorder),
+    })
+    await this.operator.endProgress()
+    const endings = results.map((result) => ({ ...result, changed: hasSentKeys(result) }))
+    this.exitWithWorst(endings)
+    const step = lastStep(byOutcome(results))
+    if (this.operator.progress.hasBegun) this.operator.note('')
+    this.print(
+      ...paragraphs([
+        renderKeySyncs(results),
+        step.length > 0 ? step : this.#finalStep(families, flags),
+      ]),
+    )
+    await recorder?.finish(
+      endings.map((end) => ({
+        family: end.family,
+        result: { ...end, findings: findingsOfSync(end) },
+      })),
+    )
+    return { families: results }
+  }
+
+  async #confirm(
+    plans: readonly KeySync[],
+    flags: SyncFlags,
+    recorder: Recorder | null,
+  ): Promise<boolean> {
+    const screen = renderKeyPlan(plans)
+    if (flags['dry-run']) this.print(...screen, '')
+    else this.operator.note(...screen, '')
+    const isConfirmed =
+      !flags['dry-run'] && (flags.yes || (await this.operator.askYesNo(keyQuestion(plans))))
+    for (const plan of plans) recorder?.addPlan(plan.family, keyPlanHeadline(plan), isConfirmed)
+    return isConfirmed
+  }
+
+  #finalStep(families: Families, flags: SyncFlags): Hint[] {
+    return process.exitCode || flags['dry-run'] ? [] : this.failbackStep(families)
+  }
+}

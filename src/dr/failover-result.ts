@@ -1,0 +1,137 @@
+// Turns what a family's failover has seen into its verdict and its next step.
+
+import { type Finding, Findings, findUncured, withStep, worstFirst } from '../check/findings.js'
+import { factsOf, regionsOf } from '../check/region-health.js'
+import { LockstepError, withoutErrors } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { formatList, formatMinute } from '../common/text.js'
+import type { RunFacts } from '../regions/next-step/inputs.js'
+import { statusOf } from '../regions/read-status.js'
+import { hasEnded, hasRun } from '../rotation/change.js'
+import type { FailoverFacts } from './family-failover.js'
+import { noteUnseenCopy, type Recovery } from './recovery.js'
+import { isStopped, needsRepair, type RemainingRegion } from './remaining-region.js'
+
+/**
+ * The result of a failover. The outcome is `done` if at least one Region has HSMs, all Regions with
+ * HSMs work, and no repair or start is left unfinished.
+ */
+export interface Failover extends Recovery {
+  readonly lost: readonly RegionName[]
+  readonly regions: readonly RemainingRegion[]
+  /** Whether a person has to create a cluster, with the commands in a Region's `create`. */
+  readonly needsCluster: boolean
+}
+
+/**
+ * If a family has only cold Regions left, and none was to be started, returns the best one to start:
+ * one with a cluster and a backup, if there is such a one.
+ */
+export function findRegionToStart({ regions, toStart }: FailoverFacts): RegionName | undefined {
+  if (toStart.length > 0 || !regions.every(({ hsms }) => hsms === 0)) return undefined
+  const withBackup = regions.filter(({ backupAt }) => backupAt !== null)
+  return (withBackup.find(({ create }) => create.length === 0) ?? withBackup[0])?.region
+}
+
+/** @param suggested what `findRegionToStart` has returned for all families, so one step starts all */
+export function concludeFailover(facts: FailoverFacts, suggested: readonly RegionName[]): Failover {
+  const { family, skip, request, checked, regions, toStart, started, repairs } = facts
+  const changes = withoutErrors(repairs)
+  const errors = [
+    ...repairs.map((one) => (one instanceof LockstepError ? one : one.error)),
+    ...started.map(({ error }) => error),
+  ]
+  const lost = request.lost.filter((region) => skip.regions.includes(region))
+  const wanted = [...toStart, findRegionToStart(facts)]
+  const needsCluster = regions.some((one) => wanted.includes(one.region) && one.create.length > 0)
+  const changed = changes.some(hasRun) || started.some(({ hasSent }) => hasSent)
+  const caveats = regions.some(({ works }) => works) ? caveatsOf(facts, lost) : []
+  const failover = {
+    family: family.settings.name,
+    outcome: outcomeOf(facts, changed, needsCluster),
+    error: errors.find((error) => error !== null) ?? null,
+    changed,
+    lost,
+    regions,
+    needsCluster,
+    findings: worstFirst(regions.flatMap(({ findings }) => findings)),
+    caveats,
+    change: changes.at(-1) ?? null,
+  }
+  const { next } = statusOf(family, regionsOf(checked), skip, stepFacts(facts, failover, suggested))
+  return { ...failover, findings: withStep(failover.findings, next), next }
+}
+
+function outcomeOf(
+  { request, checked, starts, started, repairs }: FailoverFacts,
+  changed: boolean,
+  needsCluster: boolean,
+): Failover['outcome'] {
+  const unfinished = repairs
+    .map((one) => (one instanceof LockstepError ? ({ outcome: 'failed' } as const) : one))
+    .find((one) => one.outcome === 'failed' || !hasEnded(one))?.outcome
+  const isInterrupted = started.some(({ error }) => error?.code === 'INTERRUPTED')
+  if (unfinished === 'paused' || isInterrupted) return 'paused'
+  if (unfinished !== undefined) return changed ? 'partial' : unfinished
+  if (starts.length > started.length) return request.dryRun ? 'planned' : 'declined'
+  if (needsCluster || started.some(({ error }) => error)) return 'partial'
+  const running = checked.filter(({ hsmCount }) => hsmCount !== 0)
+  const allWork = running.length > 0 && running.every(({ works }) => works)
+  return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
+}
+
+/** A login says nothing about keys, and the lost Region can't be asked which keys it had. */
+function caveatsOf({ family, regions }: FailoverFacts, lost: readonly RegionName[]): Finding[] {
+  const caveats = new Findings(null)
+  const why = lost.length > 0 ? `, so any that only ${formatList(lost, 'or')} has are missing` : ''
+  caveats.add('note', 'NOT_CHECKED', `keys weren't compared${why}`)
+  for (const { region, started, backupAt } of regions) {
+    if (!started || backupAt === null) continue
+    const message = `${region} has only the keys of its backup from ${formatMinute(backupAt)}`
+    caveats.add('note', 'NOT_CHECKED', message)
+  }
+  noteUnseenCopy(family.settings, caveats)
+  return caveats.all
+}
+
+/** Collects what the choice of the next step goes by. */
+function stepFacts(
+  facts: FailoverFacts,
+  { outcome, error, lost, findings, change, needsCluster }: Omit<Failover, 'next'>,
+  suggested: readonly RegionName[],
+): RunFacts {
+  const { family, skip, request, checked } = facts
+  const broken = checked.filter(needsRepair)
+  const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
+  const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]
+  if (error !== null && broken.length > 1)
+    advice.unshift(
+      'If one Region is in the way, add --skip with its name to repair the others first.',
+    )
+  const added = findRegionToStart(facts) ? suggested : []
+  const start = [...new Set([...(request.start ?? []), ...added])]
+  function again(...flags: string[]) {
+    const starting = start.length > 0 ? [`--start ${start}`] : []
+    const skipped = skip.withoutRegions(lost).flags
+    return family.commandLine(
+      'dr failover',
+      `--lost ${request.lost}`,
+      ...flags,
+      ...starting,
+      ...skipped,
+    )
+  }
+  return {
+    ...factsOf(checked),
+    obstacleAdvice: advice,
+    failover: {
+      isDone: outcome === 'done',
+      lacksPassword:
+        error === null &&
+        (isStillStopped || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+      lost,
+      startable: needsCluster ? [] : added,
+      again,
+    },
+  }
+}

@@ -1,0 +1,205 @@
+// The steps of one family's failover. `failOver` runs each step for all families before the next.
+
+import { checkBackups, type RestorePoint } from '../check/backups.js'
+import { inactiveHsms } from '../clusters/active.js'
+import { activeHsms } from '../clusters/cluster.js'
+import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { cached } from '../common/maps.js'
+import { Skip } from '../common/skip.js'
+import type { OpenFamily } from '../family/family.js'
+import type { Member } from '../family/settings.js'
+import { includedRegions } from '../family/skip.js'
+import type { ChangeResult, PlanSummary } from '../rotation/change.js'
+import { failoverKind } from '../rotation/kinds/failover.js'
+import { runChange } from '../rotation/run-change.js'
+import type { FamilyChange, JointChange, JointRequest } from '../rotation/together.js'
+import type { ClusterStart } from './cold-start.js'
+import {
+  checkRemainingRegion,
+  needsRepair,
+  type RemainingRegion,
+  summarizeRegion,
+  type TimedHealth,
+} from './remaining-region.js'
+import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js'
+
+/** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
+export interface FailoverRequest extends JointRequest {
+  /** The Regions that the operator has declared lost. lockstep never calls them. */
+  readonly lost: readonly RegionName[]
+  /** The cold Regions to start. */
+  readonly start?: readonly RegionName[]
+  /** Whether `--all` was given, so that only families without another Region start a cold one. */
+  readonly all?: boolean
+  /** The answer also holds for setting the password on each cluster of `starts`. */
+  confirmAll(plans: readonly PlanSummary[], starts?: readonly StartPlan[]): Promise<boolean>
+  /**
+   * Called for each Region as soon as it has been checked, before anything is repaired. If the run
+   * starts a cold Region, which takes long, it's called again for each Region that works after that.
+   */
+  onRegion?(region: RemainingRegion, family: string): void
+}
+
+/** All that one family's failover has seen and done. */
+export interface FailoverFacts {
+  readonly family: OpenFamily
+  readonly skip: Skip
+  readonly request: FailoverRequest
+  /** The last check of each remaining Region. */
+  readonly checked: readonly TimedHealth[]
+  readonly regions: readonly RemainingRegion[]
+  /** The Regions that `--start` applies to in this family. */
+  readonly toStart: readonly RegionName[]
+  readonly starts: readonly StartPlan[]
+  /** How each of `starts` has ended. Empty if they weren't confirmed. */
+  readonly started: readonly ClusterStart[]
+  /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
+  readonly repairs: readonly (ChangeResult | LockstepError)[]
+}
+
+/** One family's failover. Only `check` throws. The other steps keep their errors for `end`. */
+export class FamilyFailover {
+  readonly starts: StartPlan[] = []
+  readonly #toStart: readonly RegionName[]
+  readonly #repairs: (ChangeResult | LockstepError)[] = []
+  #started: Promise<ClusterStart[]> = Promise.resolve([])
+  /** Each Region's backups are listed once, since starting a cluster makes a new one. */
+  readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
+
+  /**
+   * Checks every remaining Region, and plans the start of the cold ones that were asked for.
+   * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
+   */
+  static async check(
+    family: OpenFamily,
+    skip: Skip,
+    request: FailoverRequest,
+  ): Promise<FamilyFailover> {
+    const checked = await waitForAll(
+      includedRegions(family.settings, skip).map(async (name) => {
+        const health = await checkRemainingRegion(family, name, skip)
+        throwIfInterrupted(family.operator.signal)
+        request.onRegion?.(summarizeRegion(health), family.settings.name)
+        return health
+      }),
+    )
+    const run = new FamilyFailover(family, skip, request, checked)
+    for (const health of checked.filter(({ name }) => run.#toStart.includes(name)))
+      run.starts.push(...(await planStart(health, await run.#backupsOf(health))))
+    return run
+  }
+
+  private constructor(
+    readonly family: OpenFamily,
+    private readonly skip: Skip,
+    private readonly request: FailoverRequest,
+    private checked: readonly TimedHealth[],
+  ) {
+    this.#toStart = chooseRegionsToStart(checked, request).map(({ name }) => name)
+  }
+
+  /** Returns the change that the Regions need, apart from those to start. Null if they need none. */
+  neededRepair(): FamilyChange | null {
+    // Don't repair a family that has lost no Region: it may be in the middle of a healthy rotation.
+    if (!this.request.lost.some((region) => this.skip.regions.includes(region))) return null
+    const broken = this.checked.filter((health) => needsRepair(health) && !this.#isStarting(health))
+    return broken.length > 0 ? { kind: failoverKind(), skip: this.#allBut(broken) } : null
+  }
+
+  /** Carries out `neededRepair`, and checks again. */
+  async repair(joint: JointChange): Promise<void> {
+    const change = this.neededRepair()
+    if (change === null) return
+    const result = await orError(joint.run(this.family, change))
+    this.#repairs.push(result)
+    if (!(result instanceof LockstepError) && ['declined', 'planned'].includes(result.outcome))
+      return
+    // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
+    // run would only wait for the same timeouts again.
+    await this.#checkAgain(
+      this.checked.filter((one) => (one.works || needsRepair(one)) && !this.#isStarting(one)),
+      this.skip,
+    )
+  }
+
+  /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
+  beginStart(start: (cluster: Member) => Promise<ClusterStart>): void {
+    this.#started = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
+  }
+
+  /** Waits for the new HSMs, and sets the password on those that are ACTIVE by then. */
+  async finishStart(): Promise<void> {
+    const { family, request } = this
+    const ends = await this.#started
+    if (ends.length === 0 || family.operator.signal.aborted) return
+    const running = ends.flatMap(({ cluster }) =>
+      cluster && activeHsms(cluster).length > 0 ? cluster : [],
+    )
+    const late = running.flatMap((cluster) => inactiveHsms(cluster, this.skip))
+    const withoutLate = new Skip(
+      [],
+      late.map(({ hsmId }) => hsmId),
+    )
+    const starting = this.checked.filter((health) => this.#isStarting(health))
+    const ready = starting.filter(({ name }) => running.some(({ region }) => region === name))
+    if (ready.length > 0) {
+      const kind = failoverKind(ready.map(({ name }) => name))
+      const skip = Skip.combine([this.#allBut(ready), withoutLate])
+      // The plan of the start has said that it sets the password, and a person has agreed to that.
+      const confirm = async () => true
+      this.#repairs.push(await orError(runChange(family, kind, { ...request, skip, confirm })))
+    }
+    await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]))
+  }
+
+  /** Lists the Regions' backups, and returns all that is known. */
+  async end(): Promise<FailoverFacts> {
+    const { family, skip, request, checked, starts } = this
+    const started = await this.#started
+    const restored = starts.filter(({ restores }) => restores && started.length > 0)
+    const regions = checked.map(async (health) => {
+      const isRestored = restored.some(({ cluster }) => cluster.region === health.name)
+      return summarizeRegion(health, await this.#backupsOf(health), isRestored)
+    })
+    return {
+      family,
+      skip,
+      request,
+      checked,
+      regions: await waitForAll(regions),
+      toStart: this.#toStart,
+      starts,
+      started,
+      repairs: this.#repairs,
+    }
+  }
+
+  async #checkAgain(outdated: readonly TimedHealth[], skip: Skip): Promise<void> {
+    const { family, request } = this
+    const { signal } = family.operator
+    const latest = this.checked.map(async (before) => {
+      if (signal.aborted || !outdated.includes(before)) return before
+      const after = await checkRemainingRegion(family, before.name, skip)
+      if (signal.aborted) return before
+      if (request.start?.length && after.works && !before.works)
+        request.onRegion?.(summarizeRegion(after), family.settings.name)
+      return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
+    })
+    this.checked = await waitForAll(latest)
+  }
+
+  /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
+  #allBut(needy: readonly TimedHealth[]): Skip {
+    const others = this.checked.filter((health) => !needy.includes(health))
+    return this.skip.withRegions(others.map(({ name }) => name))
+  }
+
+  #isStarting({ name }: TimedHealth): boolean {
+    return this.starts.some(({ cluster }) => cluster.region === name)
+  }
+
+  #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
+    return cached(this.#backups, health.name, () => checkBackups(health))
+  }
+}

@@ -1,0 +1,144 @@
+// Chooses the cold clusters that `dr failover --start` starts, and describes that for its plan.
+
+import type { AwsScope } from '../aws/aws.js'
+import type { RestorePoint } from '../check/backups.js'
+import type { RegionHealth } from '../check/region-health.js'
+import { activeHsms } from '../clusters/cluster.js'
+import { CommandLine, type Hint, LockstepError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { shellWord } from '../common/text.js'
+import type { Families } from '../family/families.js'
+import type { FamilySettings, Member } from '../family/settings.js'
+import { regionStatus } from '../regions/status.js'
+import { unlessExpired } from '../state/document.js'
+import { WANTED_HSMS } from './cold-start.js'
+
+/** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
+export interface StartPlan {
+  readonly family: string
+  readonly cluster: Member
+  readonly simulated: boolean
+  /** How many HSMs it creates. Fewer than two if an earlier run has created some. */
+  readonly creates: number
+  /** Whether the cluster has no HSM that is ACTIVE yet, and so starts from a backup. */
+  readonly restores: boolean
+  /** When that backup was made. Null if AWS lists none. */
+  readonly backupAt: string | null
+  /** The name of another run whose lease in that Region it would take, if there is one. */
+  readonly takesOver: readonly string[]
+}
+
+/** @throws {LockstepError} `USAGE` if a Region of `--start` is lost, skipped, or cold in no family */
+export function requireStartable(families: Families, start: readonly RegionName[]): void {
+  families.requireIncluded(start)
+  const warm = start.find((name) => !families.opened.some(({ settings }) => isCold(settings, name)))
+  if (warm !== undefined)
+    throw new LockstepError('USAGE', `--start needs a cold Region, and ${warm} isn't one`, [
+      'If its cluster has no HSMs, list that cluster under "cold" in lockstep.yaml.',
+    ])
+}
+
+/**
+ * Returns those of a family's remaining Regions that `--start` applies to. HSMs cost money, so with
+ * `--all` that is at most one, and only if the family has no other Region left.
+ */
+export function chooseRegionsToStart<Health extends RegionHealth>(
+  remaining: readonly Health[],
+  { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
+): Health[] {
+  const named = remaining.filter(
+    ({ family, name }) => start.includes(name) && isCold(family.settings, name),
+  )
+  if (!all) return named
+  const chosen =
+    named.find(({ hsmCount }) => hsmCount) ??
+    named.find(({ clusters }) => clusters?.length) ??
+    named[0]
+  const isLast = remaining.every((health) => health === chosen || health.hsmCount === 0)
+  return chosen && isLast ? [chosen] : []
+}
+
+/** Plans a Region's cold clusters. It leaves out those that have started, and need nothing more. */
+export async function planStart(
+  health: RegionHealth,
+  backups: readonly RestorePoint[],
+): Promise<StartPlan[]> {
+  const { family, name, region } = health
+  const lease = region && unlessExpired(region.state.document.lease, family.clock.now())
+  const plans: StartPlan[] = []
+  for (const listed of health.clusters ?? []) {
+    const cluster = family.settings.members.find(({ clusterId }) => clusterId === listed.clusterId)
+    const active = activeHsms(listed).length
+    if (cluster?.role !== 'cold' || (active >= WANTED_HSMS && isSetUp(health))) continue
+    plans.push({
+      family: family.settings.name,
+      cluster,
+      simulated: await family.aws.isSimulated(family.scopeOf(name)),
+      creates: Math.max(0, WANTED_HSMS - listed.hsms.length),
+      restores: active === 0,
+      backupAt: backups.find((one) => one.cluster === listed)?.backup.createdAt ?? null,
+      takesOver: lease ? [String(lease.holder)] : [],
+    })
+  }
+  return plans
+}
+
+/**
+ * Returns hints with AWS's commands that create a cluster in a Region that has only copied backups.
+ * A person must run them, since only a person knows the subnets and the applications' addresses.
+ */
+export function createClusterSteps({ scope, backup }: RestorePoint): Hint[] {
+  const { region, roleArn } = scope
+  const { backupId, hsmType = 'TYPE', mode } = backup
+  const source = [
+    '--source-backup-id',
+    backupId,
+    '--hsm-type',
+    hsmType,
+    ...(mode ? ['--mode', mode] : []),
+  ]
+  return [
+    `${region} has only backups, so you must create its cluster.`,
+    ...(roleArn ? [`Use credentials for the account of ${roleArn}.`] : []),
+    'Run this once, with your subnets in two zones:',
+    new CommandLine(
+      'aws cloudhsmv2 create-cluster',
+      awsFlags(scope),
+      ...source.map(shellWord),
+      "--subnet-ids SUBNET SUBNET --query 'Cluster.[ClusterId, SecurityGroup]'",
+    ),
+    "It prints the cluster's ID and its security group. Let this host and the applications in:",
+    new CommandLine(
+      'aws ec2 authorize-security-group-ingress',
+      awsFlags(scope),
+      '--group-id GROUP --protocol tcp --port 2223-2225 --cidr NETWORK',
+    ),
+    `In lockstep.yaml, replace ${region} under "cold" by ${region}/CLUSTER, with that ID.`,
+  ]
+}
+
+/**
+ * Returns the AWS CLI's `--region` and `--profile` flags for a scope. If the scope has a role, the
+ * profile is left out, because lockstep only uses that profile to assume the role.
+ */
+export function awsFlags({ region, profile, roleArn }: AwsScope): string {
+  return profile && !roleArn
+    ? `--region ${region} --profile ${shellWord(profile)}`
+    : `--region ${region}`
+}
+
+/** Tells whether lockstep.yaml lists a Region under `cold`, with or without a cluster. */
+function isCold({ regions, members }: FamilySettings, name: RegionName): boolean {
+  const own = members.filter(({ region }) => region === name)
+  return regions.includes(name) && (own.length === 0 || own.some(({ role }) => role === 'cold'))
+}
+
+/** Tells whether a Region works, and lockstep has set and verified its password on every HSM. */
+function isSetUp({ family, region, works }: RegionHealth): boolean {
+  if (!works || region === null) return false
+  const { document } = region.state
+  const { clusters } = regionStatus(family, region, document)
+  // Before lockstep has stored a password, it has none to set.
+  if (document.generations.length === 0) return true
+  return clusters.every(({ verified, joined }) => verified !== null && joined.length === 0)
+}

@@ -1,0 +1,156 @@
+// Opens the clusters of a `keys sync`. It logs in by the rules of `check`: it takes no lease, keeps out
+// of another run's way, and records each refused login.
+
+import { requireClones } from '../clusters/clones.js'
+import { requireDistinctAddresses } from '../clusters/cluster.js'
+import { hasCode, LockstepError, waitForAll } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { rerunHints } from '../common/operator.js'
+import type { Login } from '../common/password.js'
+import type { Skip } from '../common/skip.js'
+import type { OpenFamily } from '../family/family.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import { SessionPool } from '../hsm/session-pool.js'
+import { verifiedLogins } from '../regions/keys.js'
+import { LoginGuard } from '../regions/logins/login-guard.js'
+import { statusOf } from '../regions/read-status.js'
+import {
+  damageError,
+  type Region,
+  type RegionsByName,
+  readRegions,
+  readValidState,
+  servedLogins,
+} from '../regions/region.js'
+import { loginFor } from '../regions/slots.js'
+import { type ActiveClusterWithState, changeableClusters } from '../regions/targets.js'
+import { type RegionState, unlessExpired } from '../state/document.js'
+
+/**
+ * How often the states are read while keys are copied. HSMs refuse to change a user who is logged in,
+ * so a sync that went on would make another run's change fail.
+ */
+const WATCH_MS = 2_000
+
+/** A running cluster, with the passwords of the family's users there. */
+export interface OwnedCluster extends ActiveClusterWithState {
+  readonly logins: readonly Login[]
+  /** What the Region's applications get. With `alternate`, that leaves out the idle user. */
+  readonly served: readonly Login[]
+}
+
+/** The running clusters of a sync, and the means to log in there. */
+export interface OpenClusters {
+  readonly clusters: readonly OwnedCluster[]
+  readonly guard: LoginGuard
+  /** Every Region that isn't skipped, for the family's next step. */
+  readonly allRegions: RegionsByName
+  /**
+   * Call this before each login and each copy.
+   * @throws {LockstepError} `IN_USE` if another run has taken a lease meanwhile
+   */
+  requireStillIdle(): Promise<void>
+}
+
+/**
+ * Reads the family, and runs `work` on the running clusters of these Regions.
+ * @throws {LockstepError} before any login, if one of the Regions is changing, in use or can't be read
+ */
+export async function withClusters<T>(
+  family: OpenFamily,
+  names: readonly RegionName[],
+  skip: Skip,
+  work: (open: OpenClusters) => Promise<T>,
+): Promise<T> {
+  const allRegions = await readRegions(family, skip)
+  const regions = names.map((name) => requireUsable(family, allRegions, name, skip))
+  const listed = regions.flatMap(({ clusters }) => clusters)
+  requireClones(listed)
+  requireDistinctAddresses(listed)
+  const client = await family.openClient(listed)
+  const { title, listsKeys } = capabilitiesOf(client.utility)
+  if (!listsKeys)
+    throw new LockstepError('UTILITY_FAILED', `only CloudHSM CLI can copy keys, and not ${title}`, [
+      'Install it, and set "utility: cloudhsm-cli" in lockstep.yaml.',
+    ])
+  const clusters = regions.flatMap((region) =>
+    changeableClusters(family.settings, region, client.utility, skip).map((cluster) =>
+      withLogins(family, region, cluster),
+    ),
+  )
+  // A refused login couldn't be recorded in a state that can't be written.
+  await waitForAll(clusters.map(({ state }) => state.requireWritable()))
+
+  const sessions = new SessionPool(client, family.operator)
+  const guard = new LoginGuard(family, sessions, false)
+  const running = [...new Set(clusters.map(({ region }) => region))]
+  try {
+    return await work({ clusters, guard, allRegions, requireStillIdle: watch(family, running) })
+  } finally {
+    await sessions.close()
+  }
+}
+
+function requireUsable(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  name: RegionName,
+  skip: Skip,
+): Region {
+  const region = allRegions.get(name) as Region | LockstepError
+  if (region instanceof LockstepError) {
+    const purpose = `If you don't need ${name}, go on without it`
+    const isSilent = hasCode(region, 'AWS_UNREACHABLE')
+    throw region.withHints(
+      ...(isSilent ? rerunHints(family.operator, purpose, `--skip ${name}`) : []),
+    )
+  }
+  const damage = damageError(family, region.state)
+  if (damage) throw damage
+  const obstacle = describeChange(family, name, region.state.document)
+  if (obstacle) throw obstacle.withHints(...statusOf(family, allRegions, skip).next)
+  return region
+}
+
+/** Returns an error if another run may change a password in a Region, or has left that unfinished. */
+function describeChange(
+  { settings, clock }: OpenFamily,
+  name: RegionName,
+  { lease, changing }: RegionState,
+): LockstepError | null {
+  const running = unlessExpired(lease, clock.now())
+  if (running) return new LockstepError('IN_USE', `${settings.name} is in use by ${running.holder}`)
+  const unfinished = `a password change is unfinished in ${name}`
+  return changing && new LockstepError('UNFINISHED_CHANGE', unfinished)
+}
+
+/** If the state has verified no password for a user, the one that `check` would try is used. */
+function withLogins(
+  { settings }: OpenFamily,
+  region: Region,
+  cluster: ActiveClusterWithState,
+): OwnedCluster {
+  const served = servedLogins(settings, region)
+  const known = [...verifiedLogins(settings, region.state.document, cluster.clusterId), ...served]
+  const owners = settings.users.filter(({ type }) => type === 'CU')
+  return { ...cluster, served, logins: owners.flatMap((user) => loginFor([user], known) ?? []) }
+}
+
+/** Returns `requireStillIdle`. All callers share one read of the states for each `WATCH_MS`. */
+function watch(family: OpenFamily, names: readonly RegionName[]): () => Promise<void> {
+  async function look(name: RegionName): Promise<void> {
+    const change = describeChange(family, name, (await readValidState(family, name)).document)
+    if (change) throw new LockstepError('IN_USE', `another run has begun to change ${name}`)
+  }
+
+  let lookedAt = family.clock.now()
+  let lastLook: Promise<unknown> = Promise.resolve()
+  return async () => {
+    if (family.clock.now() - lookedAt >= WATCH_MS) {
+      lookedAt = family.clock.now()
+      // Once a look has failed, every later one fails too.
+      lastLook = lastLook.then(() => waitForAll(names.map(look)))
+    }
+    await lastLook
+  }
+}

@@ -1,0 +1,142 @@
+// The plan and the final screen of `keys sync`.
+
+import { type Finding, Findings } from '../../check/findings.js'
+import { Listing, Message, Quotation } from '../../common/errors.js'
+import { groupBy } from '../../common/maps.js'
+import { foreignText } from '../../common/printable.js'
+import { counted, formatList } from '../../common/text.js'
+import type { KeySync, SyncedKey } from '../../keys/sync-keys.js'
+import { formatKey } from '../../regions/keys.js'
+import { renderProblem } from '../errors.js'
+import { type Line, paragraphs, withMark } from '../lines.js'
+import { paint, type Verdict } from '../style.js'
+import { columns, renderTable } from '../table.js'
+import { renderFindings } from './check.js'
+
+/** Renders the plans of all families, with every key. The sums come last, next to the question. */
+export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
+  const head = ['LABEL', 'CLASS', 'REFERENCE', 'OWNER'].map((title) => paint('detail', title))
+  const lists = plans.flatMap(({ family, keys }) =>
+    [...groupBy(keys, (key) => `${routeOf(key)} ${key.reason}`).values()].map((alike) => {
+      const [first] = alike
+      const title = first.reason === null ? 'Copy' : 'Hold back'
+      return [
+        paint('heading', `${family}: ${title} ${counted(alike.length, 'key')} ${routeOf(first)}`),
+        ...(first.reason === null ? [] : [`That is because ${first.reason}.`]),
+        ...columns([head, ...alike.map(cellsOf)]),
+      ]
+    }),
+  )
+  const simulator = plans.some(({ simulated }) => simulated) ? [paint('warning', 'SIMULATOR')] : []
+  const warning =
+    "A key that was deleted on purpose would come back. lockstep can't tell such a key from a new one, and can't delete it again."
+  return paragraphs([
+    ...lists,
+    [...simulator, ...plans.map((plan) => `${plan.family}: ${keyPlanHeadline(plan)}`), warning],
+  ])
+}
+
+/** Says in one line what a family's plan would do. */
+export function keyPlanHeadline({ keys }: KeySync): string {
+  const sums = countByCluster(keys.filter(({ result }) => result === 'planned'))
+  const heldBack = keys.filter(({ result }) => result === 'held-back').length
+  return `Copy ${sums}${heldBack > 0 ? `, and hold back ${heldBack}` : ''}`
+}
+
+/** Returns the question that follows the plans. */
+export function keyQuestion(plans: readonly KeySync[]): string {
+  const planned = plans.flatMap(({ keys }) => keys).filter(({ result }) => result === 'planned')
+  return `Copy ${counted(planned.length, 'key')}?`
+}
+
+/** Renders the final screen, without the next step. For several families, it ends with a table. */
+export function renderKeySyncs(results: readonly KeySync[]): Line[] {
+  const isSeveral = results.length > 1
+  const details = results.map((result) => {
+    const prefix = isSeveral ? `${result.family}: ` : ''
+    const findings = findingsOfSync(result).map((one) => ({
+      ...one,
+      message: one.message.withPrefix(prefix),
+    }))
+    return [
+      ...renderFindings(findings),
+      ...(result.error ? renderProblem(result.error, prefix) : []),
+    ]
+  })
+  const verdicts = results.map((result) => ({ family: result.family, ...verdictOnSync(result) }))
+  const rows = verdicts.map(({ family, tone, text }) => [family, paint(tone, text)])
+  const lines = verdicts.map(({ family, tone, text }) =>
+    withMark({ tone, text: `${family}: ${text}` }),
+  )
+  return paragraphs([...details, isSeveral ? renderTable(['FAMILY', 'RESULT'], rows) : lines])
+}
+
+/** Returns a finding for the users and keys that a sync has left out, for the screen and the record. */
+export function findingsOfSync({ outcome, keys, unlisted }: KeySync): Finding[] {
+  const findings = new Findings(null)
+  for (const sentence of unlisted) findings.add('unknown', 'PASSWORD_UNKNOWN', sentence)
+  // The plan has just shown those keys.
+  if (outcome === 'planned' || outcome === 'declined') return findings.all
+  const open = keys.filter(({ result }) => result !== 'copied')
+  for (const alike of groupBy(
+    open,
+    (key) => `${key.result} ${routeOf(key)} ${key.reason}`,
+  ).values()) {
+    const [first] = alike
+    const { result, reason } = first
+    const what = `${counted(alike.length, 'key')} ${routeOf(first)}`
+    const headline = {
+      'held-back': `held back ${what}`,
+      failed: `couldn't copy ${what}`,
+      sent: `sent ${what}, but couldn't confirm that by a listing`,
+      planned: `didn't get to ${what}`,
+      copied: '',
+    }[result]
+    const why =
+      reason !== null &&
+      (result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason))
+    findings.add(
+      'error',
+      'KEYS_MISSING',
+      new Message(headline, new Listing('Keys', alike.map(formatKey)), why),
+    )
+  }
+  return findings.all
+}
+
+function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
+  const copied = keys.filter(({ result }) => result === 'copied')
+  if (outcome === 'planned')
+    return { tone: 'unknown', text: 'this was a dry run, and copied nothing' }
+  if (outcome === 'declined') return { tone: 'warning', text: 'canceled, and copied nothing' }
+  if (outcome !== 'done') {
+    const count =
+      keys.length > 0 ? `: ${copied.length} of ${counted(keys.length, 'missing key')} arrived` : ''
+    return { tone: 'failed', text: `the sync isn't complete${count}` }
+  }
+  if (from.length === 0)
+    return {
+      tone: 'warning',
+      text: 'left alone, since it has no two running clusters in these Regions',
+    }
+  if (copied.length > 0)
+    return { tone: 'ok', text: `copied ${countByCluster(copied)}, as a listing confirms` }
+  return {
+    tone: 'ok',
+    text: `no key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
+  }
+}
+
+/** Writes `40 keys to us-east-1/cluster-a and 2 keys to eu-west-1/cluster-b`. */
+function countByCluster(keys: readonly SyncedKey[]): string {
+  const byCluster = [...groupBy(keys, ({ to }) => to)]
+  return formatList(byCluster.map(([to, { length }]) => `${counted(length, 'key')} to ${to}`))
+}
+
+function routeOf({ from, to }: SyncedKey): string {
+  return `from ${from} to ${to}`
+}
+
+function cellsOf({ label, keyClass, reference, owner }: SyncedKey): string[] {
+  return [foreignText(label) || '-', keyClass, reference, owner ?? '-']
+}
