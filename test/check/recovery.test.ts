@@ -534,7 +534,7 @@ describe('dr failback', () => {
     for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
     const failback = await returnSource(world)
     const { check } = failback
-    expect(textOf(screenOfFailback(failback)).includes(`Don't move traffic to ${US}`)).toBe(
+    expect(textOf(screenOfFailback(failback)).includes(`don't move traffic to ${US}`)).toBe(
       codes.length > 0,
     )
     expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
@@ -613,7 +613,7 @@ test('the real check lists the keys of a standby with one HSM, and exits with th
   const { exitCode, stdout } = await lockstep(['check', '--keys', '--json', '--file', file], fleet)
   expect(JSON.parse(stdout).families).toMatchObject([
     { state: 'unknown' },
-    { state: 'ready', regions: [{ works: true, keys: 1 }] },
+    { state: 'ready', regions: [{ works: true, keys: 2 }] },
   ])
   expect(exitCode).toBe(3)
 })

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import type { Login } from '../../src/common/password.js'
+import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { readStatus } from '../../src/regions/read-status.js'
 import { withLateCommand } from '../../src/rotation/plan/late-commands.js'
@@ -510,6 +511,7 @@ describe('a rollback', () => {
 
   test('after a rotation that replaced one which no Region got, returns to what applications had', async () => {
     const world = new World({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    world.calls.at({ name: 'shareKey' }, 'deny', 'always')
     for (const takeOver of [false, true])
       expect((await world.change('rotate', { takeOver })).error?.code).toBe('KEYS_MISSING')
     expect((await world.change('rollback')).outcome).toBe('done')
@@ -743,23 +745,44 @@ describe('with alternate', () => {
     expect(world.hooks).toEqual([...ALL, ...ALL].map((region) => `after-change ${region}`))
   })
 
-  test("a missing standby is created, but isn't served while it lacks a key", async () => {
-    const world = new World({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
-    world.hsms.deleteUser(STANDBY)
-    expect((await world.change('rotate')).error?.code).toBe('KEYS_MISSING')
+  test.each([true, false])(
+    'each user gets the keys that the other has made (sharedUserSeesUsers: %s)',
+    async (sharedUserSeesUsers) => {
+      const world = new World({ alternate: true, switches: { sharedUserSeesUsers } })
+      world.hsms.deleteUser(STANDBY)
+      for (const [owner, next] of [[USER, STANDBY], [STANDBY, USER]] as const) {
+        for (const region of ALL) world.hsms.makeKey(region, `of-${owner}`, { owner, isPair: true })
+        expect((await world.change('rotate')).outcome).toBe('done')
+        const shares = world.hsms.all.map(({ hsm }) => [...hsm.keys.values()].at(-2)?.sharedWith)
+        expect(shares).toEqual(world.hsms.all.map(() => [next]))
+      }
+      expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('key share'))
+    },
+  )
+
+  test("a key of a third user stops the stage, so the standby isn't served", async () => {
+    const theirs = { label: 'theirs', owner: 'third', sharedWith: [USER] }
+    const users = [USER, STANDBY].map((name) => ({ type: 'CU' as const, name }))
+    const world = new World({
+      alternate: true,
+      users: [USER, STANDBY, 'third'],
+      keys: [theirs, { label: 'signing', owner: USER }],
+      settings: { users: users as [HsmUserRef, HsmUserRef] },
+    })
+    const { error } = await world.change('rotate')
+    expect([error?.code, error?.message.includes('signing')]).toEqual(['KEYS_MISSING', false])
     expect((await world.change('repair')).error?.code).toBe('KEYS_MISSING')
-    expect(world.served(US)[0]?.user.name).toBe(USER)
-    expect(working(world)).toEqual(ALL)
+    expect([world.served(US)[0]?.user.name, working(world)]).toEqual([USER, ALL])
   })
 
-  test("a standby without keys isn't published to an empty secret either", async () => {
+  test('the standby gets the keys before it is published to an empty secret too', async () => {
     const world = new World({
       alternate: true,
       secrets: 'empty',
       keys: [{ label: 'signing', owner: USER }],
     })
-    const { error } = await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
-    expect([error?.code, world.served(US)[0]?.user.name]).toEqual(['KEYS_MISSING', USER])
+    await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
+    expect(ALL.map((region) => world.hsms.hasKey(STANDBY, region))).toEqual([true, true, true])
   })
 
   test("a user that sees no key at all stops nothing, but the change isn't done", async () => {

@@ -58,6 +58,6 @@ test('failovers of five families cost their common admin one failed login for ea
   const { hsms: after } = await fleet.state()
   expect(after.flatMap((hsm) => hsm.users).filter(({ locked }) => locked)).toEqual([])
   expect(
-    (await run(`dr:failback --all --to ${US} --yes`)).stdout.match(/is complete/g),
+    (await run(`dr:failback --all --to ${US} --yes`)).stdout.match(/^p\d +complete/gm),
   ).toHaveLength(5)
 })

@@ -78,7 +78,7 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
         ...pageOf(key('0x1', 'secret-key', any), key('0x2', 'public-key', any)),
         ...any(),
       }),
-    [{ reference: '0x1' }],
+    [{ reference: '0x1' }, { reference: '0x2' }],
   ],
   ['login', (any) => loginResult(answer(ROW, any), APP, true), DONE],
   ['user change-password', (any) => changeResult(answer(ROW, any), APP), DONE],
