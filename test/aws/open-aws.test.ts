@@ -13,11 +13,13 @@ import { AwsSecret } from '../../src/aws/secret.js'
 import { describeClusters } from '../../src/clusters/describe.js'
 import { discoverClusters } from '../../src/clusters/discover.js'
 import { Secret } from '../../src/common/secret.js'
+import { startCluster } from '../../src/dr/cold-start.js'
 import { openFamily } from '../../src/family/family.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
 import { errorOf } from '../helpers/errors.js'
 import { lockstep } from '../helpers/lockstep.js'
 import { RecordingOperator } from '../helpers/operator.js'
+import { A, settingsOf } from '../world/layout.js'
 import { at, listen, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
 
 const EU = at('eu-west-1')
@@ -233,6 +235,27 @@ describe('endpoints', () => {
       expect(await describeClusters(aws, { ...EU, profile: 'keys' })).toEqual([])
       process.env['AWS_ENDPOINT_URL'] = 'https://vpce.example.com'
     }
+  })
+
+  test("CreateHsm isn't sent again after a server's error, whatever AWS_MAX_ATTEMPTS says", async () => {
+    await home.configure(KEYS)
+    process.env['AWS_MAX_ATTEMPTS'] = '3'
+    const Clusters = [
+      { ClusterId: A, State: 'ACTIVE', SubnetMapping: { 'eu-west-1a': 'subnet-1' } },
+    ]
+    const actions: string[] = []
+    nock(/cloudhsmv2/)
+      .persist()
+      .post('/')
+      .reply(function () {
+        actions.push(String(this.req.headers['x-amz-target']).replace(/.*\./, ''))
+        return actions.length === 1 ? [200, { Clusters }] : [500, {}]
+      })
+    const settings = settingsOf({ clusters: [{ region: EU.region, hsms: 0 }] })
+    const member = { ...settings.members[0], profile: 'keys' }
+    const family = openFamily({ ...settings, members: [member] }, operator, { services: { aws } })
+    expect((await startCluster(family, member)).error?.code).toBe('AWS_UNREACHABLE')
+    expect(actions).toEqual(['DescribeClusters', 'CreateHsm'])
   })
 
   test("without ListRegions, the partition's Regions are searched", async () => {

@@ -11,7 +11,7 @@ import { readStatus } from '../../src/regions/read-status.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
-import { expectScreen } from '../helpers/screens.js'
+import { commandsIn, expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import {
   A,
@@ -342,15 +342,31 @@ describe('readiness', () => {
     ])
   })
 
+  test('--keys finds a pair without its public key, and JSON names every missing key', async () => {
+    const world = await rotated({ keys: [{ label: 'signing', owner: USER, count: 40 }] })
+    for (const { hsm } of world.hsms.in(EU))
+      for (const [reference, { attributes }] of hsm.keys)
+        if (attributes['class'] === 'public-key') hsm.keys.delete(reference)
+    const { findings, next } = await check(world, { keys: true })
+    expect(JSON.stringify(findings[0]).match(/public-key/g)).toHaveLength(40)
+    expect(textOf(findings[0]?.message.details ?? [])).toContain('and 35 more')
+    expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${US}`])
+  })
+
+  test.each([
+    ['the idle user', 'app_standby', 'note'],
+    ['the applications', USER, 'error'],
+  ])('--keys finds a key that is not shared with %s', async (_, owner, severity) => {
+    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    for (const region of [US, EU, AP]) world.hsms.makeKey(region, 'new', { owner })
+    const { findings } = await check(world, { keys: true })
+    const unshared = findings.filter(({ code }) => code === 'KEYS_MISSING')
+    expect(unshared.map((finding) => finding.severity)).toEqual([severity, severity, severity])
+  })
+
   test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
-    const keys = [{ label: 'signing', owner: USER }]
-    const world = await rotated({
-      clusters: [
-        SOURCE,
-        { ...STANDBY, keys },
-        { region: AP, hsms: 1, keys: [{ label: 'signing', owner: USER, type: 'aes' }] },
-      ],
-    })
+    const world = await rotated()
+    for (const region of [EU, AP]) world.hsms.makeKey(region, 'signing', { seed: region })
     const result = await check(world, { keys: true, skip: skipping(US) })
     expect(summary(result)).toEqual([
       'not-ready',
@@ -358,7 +374,7 @@ describe('readiness', () => {
       `error KEYS_MISSING ${AP}`,
       'note NOT_CHECKED',
     ])
-    expect(result.findings.flatMap(({ next }) => next).join()).not.toContain('key replicate')
+    expect(result.next.join()).not.toContain('keys sync')
   })
 
   test("--keys with CMU couldn't tell", async () => {

@@ -339,7 +339,7 @@ describe('dr failover', () => {
     expect(world.plans.at(-1)?.stages).toMatchObject([[{ region: AP, stops: true }]])
   })
 
-  test("cold Regions get AWS's commands, and a repair once one has started", async () => {
+  test('if only cold Regions are left, a failover names --start, and repairs one that a person has started', async () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)
     expect(failover.outcome).not.toBe('done')

@@ -38,16 +38,21 @@ test("the runbook's first page takes three families through an outage, and its r
   await fleet.fault('region-lost', '--region', US)
   const [failover = '', ...afterOutage] = commands
   const ends = [await paste(failover, host)]
-  expect(ends[0]?.screen).toMatch(/^payments +complete +eu-west-1\n^cards .*\n^ledger +complete +ap-s/m)
+  expect(ends[0]?.screen).toMatch(
+    /^payments +complete +eu-west-1\n^cards .*\n^ledger +complete +ap-s/m,
+  )
   for (const { name, clone, newKeys } of FAMILIES) {
-    const make = (_: unknown, at: number) => `key generate-symmetric aes --label new-${at} --key-length-bytes 32`
+    const make = (_: unknown, at: number) =>
+      `key generate-symmetric aes --label new-${at} --key-length-bytes 32`
     await asApplication(fleet, name, clone, Array.from({ length: newKeys }, make))
   }
   await fleet.fault('region-lost', '--off')
   for (const command of afterOutage) ends.push(await paste(command, host))
 
   expect(ends.map(({ exitCode }) => exitCode)).toEqual([0, 6, 0, 0, 0])
-  expect(ends.map(({ screen }) => screen.match(/ for .*\? |Copy .*\? /g)?.length)).toEqual([1, 1, 1, 1, 1])
+  expect(ends.map(({ screen }) => screen.match(/ for .*\? |Copy .*\? /g)?.length)).toEqual([
+    1, 1, 1, 1, 1,
+  ])
   for (const { name, source, clone, newKeys } of FAMILIES) {
     for (const clusterId of [source, clone]) {
       const answer = await asApplication(fleet, name, clusterId, ['key list'])
@@ -55,10 +60,14 @@ test("the runbook's first page takes three families through an outage, and its r
     }
   }
 
-  const record = recordSchema.parse(recordIn(await readFile(join(fleet.dir, 'outage.html'), 'utf8')))
+  const record = recordSchema.parse(
+    recordIn(await readFile(join(fleet.dir, 'outage.html'), 'utf8')),
+  )
   const changes = [...record.earlier, record].map(({ command, steps }) => [
     command,
-    ...['hsm-created', 'write', 'key'].map((kind) => steps.filter(({ type }) => type === kind).length),
+    ...['hsm-created', 'write', 'key'].map(
+      (kind) => steps.filter(({ type }) => type === kind).length,
+    ),
   ])
   expect(changes).toEqual([
     ['failover', 2, 1, 0],
@@ -91,7 +100,11 @@ async function asApplication(
   const hsms = (await fleet.state()).hsms.filter((hsm) => hsm.clusterId === clusterId)
   const { password } = await readSecret(fleet, hsms[0]?.region ?? '', `hsm/${name}`)
   const servers = hsms.map(({ eniIp }) => ({ hostname: eniIp, port: 2223, enable: true }))
-  const cluster = { hsm_ca_file: 'ca.crt', servers, options: { disable_key_availability_check: true } }
+  const cluster = {
+    hsm_ca_file: 'ca.crt',
+    servers,
+    options: { disable_key_availability_check: true },
+  }
   const config = join(fleet.dir, 'application.cfg')
   await writeFile(config, JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
   const login = `login --username ${name} --role crypto-user --password ${password}`
@@ -125,7 +138,11 @@ function describeFleet(): object {
 function describeSettings(): object {
   const families = FAMILIES.map(({ name, source, clone, standby, hsms }) => [
     name,
-    { source: `${US}/${source}`, [hsms > 0 ? 'destinations' : 'cold']: [`${standby}/${clone}`], users: [name] },
+    {
+      source: `${US}/${source}`,
+      [hsms > 0 ? 'destinations' : 'cold']: [`${standby}/${clone}`],
+      users: [name],
+    },
   ])
   const defaults = {
     'admin-password': 'env:ADMIN',

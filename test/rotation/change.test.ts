@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import type { Login } from '../../src/common/password.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
+import type { Login } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import { readStatus } from '../../src/regions/read-status.js'
 import { withLateCommand } from '../../src/rotation/plan/late-commands.js'
@@ -745,20 +745,23 @@ describe('with alternate', () => {
     expect(world.hooks).toEqual([...ALL, ...ALL].map((region) => `after-change ${region}`))
   })
 
-  test.each([true, false])(
-    'each user gets the keys that the other has made (sharedUserSeesUsers: %s)',
-    async (sharedUserSeesUsers) => {
-      const world = new World({ alternate: true, switches: { sharedUserSeesUsers } })
-      world.hsms.deleteUser(STANDBY)
-      for (const [owner, next] of [[USER, STANDBY], [STANDBY, USER]] as const) {
-        for (const region of ALL) world.hsms.makeKey(region, `of-${owner}`, { owner, isPair: true })
-        expect((await world.change('rotate')).outcome).toBe('done')
-        const shares = world.hsms.all.map(({ hsm }) => [...hsm.keys.values()].at(-2)?.sharedWith)
-        expect(shares).toEqual(world.hsms.all.map(() => [next]))
-      }
-      expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('key share'))
-    },
-  )
+  test.each([
+    true,
+    false,
+  ])('each user gets the keys that the other has made (sharedUserSeesUsers: %s)', async (sharedUserSeesUsers) => {
+    const world = new World({ alternate: true, switches: { sharedUserSeesUsers } })
+    world.hsms.deleteUser(STANDBY)
+    for (const [owner, next] of [
+      [USER, STANDBY],
+      [STANDBY, USER],
+    ] as const) {
+      for (const region of ALL) world.hsms.makeKey(region, `of-${owner}`, { owner, isPair: true })
+      expect((await world.change('rotate')).outcome).toBe('done')
+      const shares = world.hsms.all.map(({ hsm }) => [...hsm.keys.values()].at(-2)?.sharedWith)
+      expect(shares).toEqual(world.hsms.all.map(() => [next]))
+    }
+    expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('key share'))
+  })
 
   test("a key of a third user stops the stage, so the standby isn't served", async () => {
     const theirs = { label: 'theirs', owner: 'third', sharedWith: [USER] }

@@ -1,14 +1,9 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
-import type { Skip } from '../../src/common/skip.js'
 import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
-import { Families } from '../../src/family/families.js'
-import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/family.js'
-import type { FamilySettings, Member } from '../../src/family/settings.js'
-import { type AllRequest, type FamilyResult, rotateAll } from '../../src/rotation/rotate-all.js'
+import { type FamilyResult, rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
 import { renderResults } from '../../src/ui/views/results.js'
 import { errorOf } from '../helpers/errors.js'
@@ -25,6 +20,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
 import { failOverOne, withConfirmAll } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -386,55 +382,4 @@ function outcomesOf(results: readonly FamilyResult[]): string[] {
 
 function passwordsSet(world: World): number {
   return new Set(world.calls.hsmWrites.map(({ password }) => password?.reveal())).size
-}
-
-/** Each family has a user of its name, and some of five clusters. Only `manual` lacks `every`. */
-function manyFamilies(clustersOf: Record<string, number[]>, layout: Layout = {}) {
-  const all = Object.keys(clustersOf)
-  const clusters = [US, US, US, US, EU].map((region) => ({ region, hsms: 1 }))
-  const world = new World({ clusters, users: [USER, ...all], secrets: 'none', ...layout })
-  // The world's applications would use every family's user.
-  world.calls.onArrived = () => [US, EU].map((region) => world.applications.stop(region))
-  for (const region of [US, EU]) {
-    for (const Name of all) world.cloud.send(region, 'CreateSecret', { Name })
-  }
-
-  function settingsOf(name: string): FamilySettings {
-    const members = world.settings.members.filter((_, index) => clustersOf[name]?.includes(index))
-    if (members.length === 0) throw new LockstepError('SETTINGS_INVALID', 'source is missing')
-    return {
-      ...world.settings,
-      name,
-      members: members as [Member, ...Member[]],
-      regions: [...new Set(members.map(({ region }) => region))],
-      users: [{ type: 'CU', name }],
-      state: { kind: 'secretsmanager', value: name },
-      everyMs: name === 'manual' ? undefined : DAY,
-    }
-  }
-
-  function open(whole: OpenFamily, names: readonly string[], skip?: Skip) {
-    async function openOne(name: string, shared: OpenOptions) {
-      const services = {
-        aws: whole.aws,
-        clock: whole.clock,
-        runShell: whole.runCommand.bind(whole),
-      }
-      const neighbors = all.filter((other) => other !== name).map(settingsOf)
-      const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, {
-        services,
-        ...shared,
-      })
-      family.openClient = (listed) => whole.openClient(listed)
-      return family
-    }
-    return Families.open(names, openOne, skip)
-  }
-
-  function run(request: Partial<AllRequest> & { skip?: Skip } = {}, names = all) {
-    return world.run(async (whole) =>
-      rotateAll(await open(whole, names, request.skip), { confirm: world.confirm, ...request }),
-    )
-  }
-  return { world, run, open }
 }

@@ -60,4 +60,11 @@ test('failovers of five families cost their common admin one failed login for ea
   expect(
     (await run(`dr:failback --all --to ${US} --yes`)).stdout.match(/^p\d +complete/gm),
   ).toHaveLength(5)
+
+  // Exit code 3 would say that nothing has changed.
+  await fleet.fault('failures', '--user=CU:p1', '--count=5', `--cluster=${B}`)
+  await fleet.fault('failures', '--user=CU:p2', '--count=5', `--cluster=${B}`)
+  const failing = { ...families, p2: { users: ['p2'], 'admin-password': 'env:UNSET' } }
+  await writeFile(LOCKSTEP_FILE, JSON.stringify({ version: 2, defaults, families: failing }))
+  expect([await failOver('--all'), await failOver('--all')]).toEqual([6, 3])
 })

@@ -1,0 +1,102 @@
+import { expect, test } from '@jest/globals'
+import { withoutErrors } from '../../src/common/errors.js'
+import { failBack } from '../../src/dr/failback.js'
+import { failOver } from '../../src/dr/failover.js'
+import type { FailoverRequest } from '../../src/dr/family-failover.js'
+import type { PlanSummary } from '../../src/rotation/change.js'
+import { resumeAll } from '../../src/rotation/rotate-all.js'
+import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
+import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
+import { AP, EU, US } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
+
+const NAMES = ['a', 'b', 'c']
+const CLUSTERS = [US, EU, AP].map((region) => ({ region, hsms: 1 }))
+
+/** `a` and `b` have their standby in `EU`, and `c` in `AP`. It records the questions by their families. */
+async function rotatedFamilies(clusters = CLUSTERS) {
+  const { world, run, open } = manyFamilies({ a: [0, 1], b: [0, 1], c: [0, 2] }, { clusters })
+  for (const Name of NAMES) world.cloud.send(AP, 'CreateSecret', { Name })
+  await run()
+  const questions: string[][] = []
+  function ask(plans: readonly Pick<PlanSummary, 'family'>[]): boolean {
+    return questions.push(plans.map(({ family }) => family)) > 0
+  }
+  const request: Pick<FailoverRequest, 'confirm' | 'confirmAll'> = {
+    confirm: async (plan) => ask([plan]),
+    confirmAll: async (plans, starts = []) => ask([...plans, ...starts]),
+  }
+  function failOverAll(flags: Partial<FailoverRequest> = {}) {
+    return world.run(async (whole) =>
+      failOver(await open(whole, NAMES, skipping(US)), {
+        ...request,
+        lost: [US],
+        all: true,
+        ...flags,
+      }),
+    )
+  }
+  return { world, run, open, request, questions, failOverAll }
+}
+
+test("a failover asks one question, in the file's order, whichever family answers first", async () => {
+  const { world, questions, failOverAll } = await rotatedFamilies()
+  for (const name of NAMES) world.hsms.lock(name)
+  world.calls.latencyMs = ({ secret }) => (secret === 'a' ? 3000 : 50)
+  await failOverAll()
+  expect(questions).toEqual([NAMES])
+  expect(
+    NAMES.map((name) => world.hsms.in(name === 'c' ? AP : EU)[0]?.hsm.findByName(name)?.locked),
+  ).toEqual([false, false, false])
+})
+
+test('a no changes no family, and the table still says where each works', async () => {
+  const { world, failOverAll } = await rotatedFamilies()
+  world.hsms.lock('b', EU)
+  world.calls.all.length = 0
+  const ends = await failOverAll({ confirmAll: async () => false })
+  expect(world.calls.hsmWrites).toEqual([])
+  expectScreen('failover-all.txt', renderRecoveries(ends, failoverView()))
+})
+
+test('a family whose plan has changed since the question is asked about again', async () => {
+  const { world, questions, failOverAll } = await rotatedFamilies()
+  world.hsms.lock('a', EU)
+  world.hsms.lock('c', AP)
+  await failOverAll({
+    confirmAll: async () => Boolean(world.hsms.add(world.settings.members[2]?.clusterId ?? '')),
+  })
+  expect(questions).toEqual([['c']])
+})
+
+test('families that share a cold cluster start it once, and one step names every Region to start', async () => {
+  const cold = CLUSTERS.map((cluster, at) => ({ ...cluster, hsms: at === 0 ? 1 : 0 }))
+  const { world, questions, failOverAll } = await rotatedFamilies(cold)
+  const [first] = withoutErrors((await failOverAll()).map(({ result }) => result))
+  expect(commandsIn(first?.next ?? [])).toEqual([expect.stringContaining(`--start ${EU},${AP}`)])
+  const ends = await failOverAll({ start: [EU, AP] })
+  expect(ends).toMatchObject(NAMES.map(() => ({ result: { outcome: 'done' } })))
+  expect([questions, world.hsms.in(EU).length, world.hsms.in(AP).length]).toEqual([[NAMES], 2, 2])
+})
+
+test("a failback's next step copies the keys of every family, into the same record", async () => {
+  const { world, open, request } = await rotatedFamilies()
+  world.hsms.makeKey(EU, 'of a', { owner: 'a' })
+  world.hsms.makeKey(AP, 'of c', { owner: 'c' })
+  const recorded = { all: true, reason: 'DR 1', out: 'dr.html' }
+  const ends = await world.run(async (whole) =>
+    failBack(await open(whole, NAMES, undefined, { recorded }), { ...request, to: [US] }),
+  )
+  const steps = withoutErrors(ends.map(({ result }) => result)).map(({ next }) => commandsIn(next))
+  const sync = `lockstep keys sync --all --from ${EU},${AP} --reason 'DR 1' --out dr.html`
+  expect([steps[0], steps[2]]).toEqual([[sync], [sync]])
+})
+
+test('a resume of all families leaves out those that are up to date', async () => {
+  const { world, run, open, request, questions } = await rotatedFamilies()
+  await run({ skip: skipping(EU) }, ['a', 'b'])
+  const ends = await world.run(async (whole) => resumeAll(await open(whole, NAMES), request))
+  expect(ends.map(({ outcome }) => outcome)).toEqual(['done', 'done', 'up-to-date'])
+  expect(questions).toEqual([['a', 'b']])
+})

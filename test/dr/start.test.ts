@@ -1,0 +1,145 @@
+import { describe, expect, test } from '@jest/globals'
+import type { StartPlan } from '../../src/dr/start-plan.js'
+import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
+import { renderStartPlan } from '../../src/ui/views/plan.js'
+import { errorOf } from '../helpers/errors.js'
+import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { AP, B, EU, type Layout, US, USER } from '../world/layout.js'
+import { type FailoverFlags, failOverOne } from '../world/recovery.js'
+import { rotated, type World } from '../world/world.js'
+
+const MINUTE = 60_000
+const COLD: Layout = {
+  clusters: [
+    { region: US, hsms: 1, certificate: 'absent' },
+    { region: EU, hsms: 0, certificate: 'absent' },
+  ],
+}
+
+function begin(world: World, flags: Partial<FailoverFlags> = {}) {
+  world.setLost(US)
+  const request = { lost: [US], start: [EU], confirm: world.confirm, ...flags }
+  return world.start((family) => failOverOne(family, request))
+}
+
+describe('dr failover --start', () => {
+  test('gives a cold cluster two HSMs in two zones, one after the other, and the current password', async () => {
+    const world = await rotated({ ...COLD, hooks: true })
+    const plans: StartPlan[] = []
+    const result = await begin(world, {
+      confirmAll: async (_, starts = []) => plans.push(...starts) > 0,
+      confirm: () => Promise.reject(new Error('a second question')),
+    }).result()
+    const [first, second] = world.calls.matching({ name: 'CreateHsm' })
+    expect((second?.sentAt ?? 0) - (first?.sentAt ?? 0)).toBeGreaterThan(world.cloud.provisionMs)
+    expect(new Set(world.hsms.in(B).map(({ zone }) => zone)).size).toBe(2)
+    expect([result.outcome, world.runs(EU)]).toEqual(['done', true])
+    expectScreen('failover-start.txt', [
+      ...plans.flatMap((plan) => renderStartPlan(plan, world.settings)),
+      '',
+      ...renderRecoveries([{ family: 'payments', result }], failoverView()),
+    ])
+  })
+
+  test('asks nothing and changes nothing once the cluster has started', async () => {
+    const world = await rotated(COLD)
+    await begin(world).result()
+    const again = begin(world, { confirmAll: () => Promise.reject(new Error('a question')) })
+    expect(await again.result()).toMatchObject({ outcome: 'done', changed: false })
+  })
+
+  test.each([
+    'kill-after',
+    'kill-late',
+  ] as const)('ends with two HSMs that work if it meets %s at any call, and is run again', async (fault) => {
+    async function prepare(): Promise<World> {
+      const world = await rotated(COLD)
+      world.cloud.provisionMs = 3000
+      world.calls.lateMs = 2500
+      return world
+    }
+    const calm = await prepare()
+    await begin(calm).result()
+    for (let nth = 1; nth <= calm.calls.all.length; nth++) {
+      const world = await prepare()
+      world.calls.at({}, fault, nth)
+      await begin(world).stopped()
+      await begin(world).stopped()
+      await world.time.pass(MINUTE)
+      expect([nth, world.hsms.in(B).length]).toEqual([nth, 2])
+      await begin(world).result()
+      expect([nth, world.works(EU)]).toEqual([nth, true])
+    }
+  })
+
+  test.each([
+    ['planned', { dryRun: true }],
+    ['declined', { confirmAll: async () => false }],
+  ])('creates nothing if it is only %s', async (outcome, flags) => {
+    const world = await rotated(COLD)
+    expect([(await begin(world, flags).result()).outcome, world.hsms.in(B)]).toEqual([outcome, []])
+  })
+
+  test('counts an HSM whose answer was lost, when it is run again', async () => {
+    const world = await rotated(COLD)
+    world.calls.at({ name: 'CreateHsm' }, 'drop-after')
+    expect(await begin(world).result()).toMatchObject({ outcome: 'partial', changed: true })
+    expect([(await begin(world).result()).outcome, world.hsms.in(B).length]).toEqual(['done', 2])
+  })
+
+  test('goes on with one HSM if AWS refuses the second', async () => {
+    const world = await rotated(COLD)
+    world.calls.at({ name: 'CreateHsm' }, 'deny', 2)
+    const { outcome, error, next } = await begin(world).result()
+    expect([outcome, error?.code, world.works(EU)]).toEqual(['partial', 'AWS_DENIED', true])
+    expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US} --start ${EU}`])
+  })
+
+  test("goes on without an HSM that isn't ACTIVE in 30 minutes", async () => {
+    const world = await rotated(COLD)
+    const slowDown = () => Object.assign(world.cloud, { provisionMs: 40 * MINUTE })
+    world.calls.at({ name: 'CreateHsm' }, slowDown, 2)
+    const { outcome, regions } = await begin(world).result()
+    expect([outcome, regions[0]?.works]).toEqual(['partial', true])
+    expect(world.hsms.in(B).map(({ state }) => state)).toEqual(['ACTIVE', 'CREATE_IN_PROGRESS'])
+  })
+
+  test('a signal ends the wait, and the run pauses', async () => {
+    const world = await rotated(COLD)
+    const process = begin(world)
+    await world.time.pass(MINUTE)
+    process.interrupt()
+    expect([(await process.result()).outcome, world.hsms.in(B).length]).toEqual(['paused', 1])
+  })
+
+  test('first repairs a Region that has HSMs, and says so before the long wait', async () => {
+    const world = await rotated({ clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }] })
+    world.hsms.lock(USER, AP)
+    const working: [string, number][] = []
+    await begin(world, {
+      onRegion: ({ region, works }) => works && working.push([region, world.hsms.in(B).length]),
+    }).result()
+    expect(working).toEqual([
+      [AP, 0],
+      [EU, 2],
+    ])
+  })
+
+  test('with --all, starts nothing for a family that has another Region left', async () => {
+    const world = await rotated({ clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }] })
+    expect((await begin(world, { all: true }).result()).outcome).toBe('done')
+    expect(world.hsms.in(B)).toEqual([])
+  })
+
+  test("in a Region with only backups, prints the commands that create a cluster, and isn't done", async () => {
+    const world = await rotated({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
+    const result = await begin(world).result()
+    expect(result.outcome).toBe('partial')
+    const screen = renderRecoveries([{ family: 'payments', result }], failoverView())
+    expectScreen('failover-backups.txt', [...screen, '', ...result.next])
+  })
+
+  test("is a usage error for a Region that isn't cold", async () => {
+    expect((await errorOf(begin(await rotated()).result())).code).toBe('USAGE')
+  })
+})

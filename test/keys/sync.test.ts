@@ -1,0 +1,230 @@
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import type { Skip } from '../../src/common/skip.js'
+import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/keys/sync-keys.js'
+import { renderKeyPlan, renderKeySyncs } from '../../src/ui/views/keys.js'
+import { errorOf } from '../helpers/errors.js'
+import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
+import { ADMIN_SECRET, AP, EU, type Layout, STANDBY, US, USER } from '../world/layout.js'
+import { alone } from '../world/recovery.js'
+import { rotated, World } from '../world/world.js'
+
+const LABELS = ['aes', 'pair', 'pair']
+
+function startSync(
+  world: World,
+  { skip, ...request }: Partial<KeySyncRequest> & { skip?: Skip } = {},
+) {
+  const defaults = { from: [], to: [], dryRun: false, confirm: async () => true }
+  return world.start(async (family) => {
+    const [result] = await syncKeys(await alone(family, skip), { ...defaults, ...request })
+    return result as KeySync
+  })
+}
+
+function sync(...args: Parameters<typeof startSync>): Promise<KeySync> {
+  return startSync(...args).result()
+}
+
+/** Returns a rotated world in which only one Region has the keys of `LABELS`. */
+async function withNewKeys(region = US, layout?: Layout): Promise<World> {
+  const world = await rotated(layout)
+  world.hsms.makeKey(region, 'aes')
+  world.hsms.makeKey(region, 'pair', { isPair: true })
+  return world
+}
+
+function labels(world: World): string[][] {
+  return [US, EU, AP].map((region) => world.hsms.labelsIn(region))
+}
+
+describe('keys sync', () => {
+  test('copies secret keys and both halves of a pair, with neither an admin nor a lease', async () => {
+    const world = await withNewKeys()
+    const revision = world.state(EU)?.revision
+    expect((await sync(world)).outcome).toBe('done')
+    expect(labels(world)).toEqual([LABELS, LABELS, LABELS])
+    expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
+    expect(world.state(EU)?.revision).toBe(revision)
+  })
+
+  test('copies only from --from, and only to --to', async () => {
+    const world = await withNewKeys(EU)
+    world.hsms.makeKey(AP, 'other')
+    await sync(world, { from: [EU], to: [US] })
+    expect(labels(world)).toEqual([LABELS, LABELS, ['other']])
+  })
+
+  test.each([
+    ['planned', { dryRun: true }],
+    ['declined', { confirm: async () => false }],
+  ])('copies nothing if it is only %s', async (outcome, request) => {
+    const world = await withNewKeys()
+    expect([(await sync(world, request)).outcome, labels(world)]).toEqual([
+      outcome,
+      [LABELS, [], []],
+    ])
+  })
+
+  test('is finished by running it again, wherever it was killed', async () => {
+    const calm = await withNewKeys(EU)
+    await sync(calm, { from: [EU] })
+    for (let nth = 1; nth <= calm.calls.all.length; nth++) {
+      const world = await withNewKeys(EU)
+      world.calls.at({}, 'kill-after', nth)
+      await startSync(world, { from: [EU] }).stopped()
+      expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+      expect(labels(world)).toEqual([LABELS, LABELS, LABELS])
+    }
+  })
+
+  test("a key that reaches only some HSMs has failed, doesn't stop the others, and is completed later", async () => {
+    const world = await withNewKeys(EU)
+    world.calls.at({ name: 'replicateKey', region: US }, 'partial')
+    const { outcome, keys } = await sync(world, { from: [EU], to: [US] })
+    expect([outcome, ...keys.map(({ result }) => result)]).toEqual([
+      'partial',
+      'failed',
+      'copied',
+      'copied',
+    ])
+    await sync(world, { from: [EU], to: [US] })
+    expect(world.hsms.labelsIn(US)).toEqual(LABELS)
+  })
+
+  test("a key that the utility calls copied isn't, unless a listing shows it", async () => {
+    const world = await withNewKeys()
+    world.calls.at(
+      { name: 'listKeys', region: EU },
+      () => world.hsms.in(EU)[0]?.hsm.keys.clear(),
+      2,
+    )
+    expect((await sync(world)).outcome).toBe('partial')
+  })
+
+  test("a cluster that drops its connection doesn't stop the other", async () => {
+    const world = await withNewKeys()
+    world.calls.at({ name: 'replicateKey', region: EU }, 'drop-before')
+    expect(await sync(world)).toMatchObject({
+      outcome: 'partial',
+      error: { code: 'HSM_UNREACHABLE' },
+    })
+    expect(labels(world)).toEqual([LABELS, [], LABELS])
+  })
+
+  test('holds back a key whose label or reference belongs to another key there', async () => {
+    const world = await withNewKeys()
+    world.hsms.makeKey(EU, 'aes', { seed: 'another value' })
+    world.hsms.makeKey(AP, 'same reference', { seed: 'aes' })
+    let plans: readonly KeySync[] = []
+    const result = await sync(world, {
+      async confirm(shown) {
+        plans = shown
+        return true
+      },
+    })
+    expect([result.outcome, labels(world)]).toEqual([
+      'partial',
+      [LABELS, LABELS, ['pair', 'pair', 'same reference']],
+    ])
+    expectScreen('keys-sync.txt', [
+      ...renderKeyPlan(plans),
+      '',
+      ...renderKeySyncs([result]),
+      '',
+      ...result.next,
+    ])
+  })
+
+  test("doesn't bring two Regions' different keys with one label together in a third", async () => {
+    const world = await rotated()
+    for (const region of [US, EU]) world.hsms.makeKey(region, 'aes', { seed: region })
+    expect((await sync(world, { from: [US, EU] })).outcome).toBe('partial')
+    expect(labels(world)).toEqual([['aes'], ['aes'], ['aes']])
+  })
+
+  test('logs in as each alternating user for its own keys', async () => {
+    const world = await withNewKeys(US, {
+      alternate: true,
+      switches: { sharedUserSeesUsers: false },
+    })
+    world.hsms.makeKey(US, 'of standby', { owner: STANDBY })
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(EU)).toEqual(['aes', 'of standby', 'pair', 'pair'])
+  })
+
+  test("names an owner whose password it lacks, and copies the others' keys", async () => {
+    const settings = { users: [{ type: 'CU', name: USER }] } as const
+    const world = await withNewKeys(US, { users: [USER, 'stranger'], settings })
+    world.hsms.makeKey(US, 'shared', { owner: 'stranger' })
+    world.hsms.shareKeys([USER], US)
+    const { outcome, keys } = await sync(world, { to: [EU] })
+    expect([outcome, world.hsms.labelsIn(EU)]).toEqual(['partial', LABELS])
+    expect(keys.find(({ result }) => result === 'held-back')?.reason).toContain('stranger')
+  })
+
+  test("before the first rotation, it takes the secret's password, and without one it isn't done", async () => {
+    const outcomes = []
+    for (const secrets of ['regional', 'none'] as const)
+      outcomes.push((await sync(new World({ secrets }))).outcome)
+    expect(outcomes).toEqual(['done', 'partial'])
+  })
+
+  test('tries a refused password only once, and names the repair', async () => {
+    const world = await withNewKeys()
+    world.hsms.setPassword(USER, new Secret('another-password'), EU)
+    await sync(world)
+    const { error, next } = await sync(world)
+    expect([error?.code, commandsIn(next).at(-1)]).toEqual([
+      'LOGIN_REFUSED',
+      'lockstep repair payments',
+    ])
+    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
+  })
+
+  test('uses the new password if a rotation has run while a person read the plan', async () => {
+    const world = await withNewKeys()
+    const asking = startSync(world, { confirm: () => world.time.wait(60_000).then(() => true) })
+    await world.time.pass(10_000)
+    await world.change('rotate')
+    expect((await asking.result()).outcome).toBe('done')
+    expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
+  })
+
+  test("doesn't log in while a Region is changing", async () => {
+    const world = await withNewKeys()
+    world.calls.at({ name: 'setPassword' }, 'kill-after')
+    await world.startChange('rotate').stopped()
+    for (const code of ['IN_USE', 'UNFINISHED_CHANGE']) {
+      const process = startSync(world)
+      expect((await process.result()).error?.code).toBe(code)
+      expect(world.calls.matching({ pid: process.pid, name: 'login' })).toEqual([])
+      await world.time.pass(20 * 60_000)
+    }
+  })
+
+  test('logs out when a lease appears, so that the rotation succeeds', async () => {
+    const world = await rotated({ settings: { waitForLogoutMs: 10_000 } })
+    for (let count = 0; count < 500; count++) world.hsms.makeKey(US, `key-${count}`)
+    const process = startSync(world)
+    await world.time.pass(3000)
+    expect((await world.change('rotate')).outcome).toBe('done')
+    expect(await process.result()).toMatchObject({ outcome: 'failed', error: { code: 'IN_USE' } })
+  })
+
+  test("doesn't call a skipped Region", async () => {
+    const world = await withNewKeys(EU)
+    await sync(world, { from: [EU], skip: skipping(US) })
+    expect([world.calls.matching({ region: US }), world.hsms.labelsIn(AP)]).toEqual([[], LABELS])
+  })
+
+  test('needs CloudHSM CLI, and two running clusters', async () => {
+    expect((await sync(await rotated({ utility: 'cmu' }))).error?.code).toBe('UTILITY_FAILED')
+    const clusters = [
+      { region: US, hsms: 1 },
+      { region: EU, hsms: 0 },
+    ]
+    expect((await errorOf(sync(await rotated({ clusters })))).code).toBe('USAGE')
+  })
+})
