@@ -128,7 +128,10 @@ function reportKeyless(health: RegionHealth): void {
   const served = health.region ? servedLogins(health.family.settings, health.region) : []
   for (const { user, cluster, keys } of health.keys) {
     if (!keys.every(isPublic) || !loginFor([user], served)) continue
-    health.findings.addError(noKeysError(formatUser(user), cluster), 'error')
+    // If the idle user sees keys there, `checkKeys` names them, and the command that shares them.
+    const others = health.keys.filter((listing) => listing.cluster === cluster)
+    if (others.every((listing) => listing.keys.every(isPublic)))
+      health.findings.addError(noKeysError(formatUser(user), cluster), 'error')
     health.works &&= false
   }
 }

@@ -19,12 +19,14 @@ import {
   subtract,
 } from '../regions/keys.js'
 import { servedLogins } from '../regions/region.js'
+import { isOwnedBy } from '../regions/share-keys.js'
+import { loginFor } from '../regions/slots.js'
 import type { RegionHealth } from './region-health.js'
 
 /**
  * Adds findings for keys that a cluster lacks, that only some of its HSMs have, or that aren't shared
  * with a user who needs them.
- * @returns the Regions from which `keys sync` could copy a missing key
+ * @returns the Regions from which `keys sync` could copy a missing key, or in which it could share one
  */
 export function checkKeys(family: OpenFamily, checked: readonly RegionHealth[]): RegionName[] {
   const listings = checked.flatMap((health) => health.keys)
@@ -36,8 +38,7 @@ export function checkKeys(family: OpenFamily, checked: readonly RegionHealth[]):
       reportMissing(health, missing)
       for (const { from, obstacle } of missing) if (obstacle === null) sources.add(from.region)
       reportUnproved(health, here, missing)
-      for (const listing of health.keys.filter(({ cluster }) => cluster === here.cluster))
-        reportUnshared(health, listing, here, listings)
+      if (reportUnshared(health, here, listings)) sources.add(health.name)
     }
   }
   return [...sources]
@@ -79,30 +80,48 @@ function reportUnproved(
 }
 
 /**
- * Reports the keys of a cluster that one user doesn't see. An alternating user needs all of them, and
+ * Reports the keys of a cluster that a user doesn't see. An alternating user needs all of them, and
  * any other user needs those that it sees on another cluster.
+ * @returns whether `keys sync` could share some of them with the applications' user
  */
 function reportUnshared(
-  { family: { settings }, region, findings }: RegionHealth,
-  { user, cluster, keys }: KeyListing,
+  health: RegionHealth,
   here: ClusterKeys,
   all: readonly KeyListing[],
-): void {
-  const elsewhere = all.filter((other) => sameUser(other.user, user)).flatMap((other) => other.keys)
-  const needed = new Set(elsewhere.map(({ identity }) => identity))
-  const unshared = subtract(here.own, keys).filter(
-    (key) => !isPublic(key) && (settings.alternate || needed.has(key.identity)),
-  )
-  if (unshared.length === 0) return
-  const headline = `${counted(unshared.length, 'key')} on ${formatCluster(cluster)} must still be shared with ${formatUser(user)}`
-  const message = new Message(headline, listed(unshared))
-  if (region && servedLogins(settings, region).some((login) => sameUser(login.user, user))) {
-    const advice = "Applications can't use them. Share them in CloudHSM CLI, as their owner."
-    findings.add('error', 'KEYS_MISSING', message, [advice])
-  } else {
-    const detail = "The next rotation shares them, but a rollback doesn't."
-    findings.add('note', 'KEYS_MISSING', message.withDetails(detail))
+): boolean {
+  const {
+    family: { settings },
+    region,
+    findings,
+  } = health
+  const served = region ? servedLogins(settings, region) : []
+  let canShare = false
+  for (const { user, cluster, keys } of all.filter((listing) => listing.cluster === here.cluster)) {
+    const elsewhere = all
+      .filter((other) => sameUser(other.user, user))
+      .flatMap((other) => other.keys)
+    const needed = new Set(elsewhere.map(({ identity }) => identity))
+    const unshared = subtract(here.own, keys).filter(
+      (key) => !isPublic(key) && (settings.alternate || needed.has(key.identity)),
+    )
+    if (unshared.length === 0) continue
+    const headline = `${formatUser(user)} can't use ${counted(unshared.length, 'key')} on ${formatCluster(cluster)}`
+    const message = new Message(headline, listed(unshared))
+    if (!loginFor([user], served)) {
+      const detail = "The next rotation shares them, but a rollback doesn't."
+      findings.add('note', 'KEYS_MISSING', message.withDetails(detail))
+    } else if (
+      settings.alternate &&
+      unshared.some((key) => here.users.some((one) => isOwnedBy(key, one)))
+    ) {
+      findings.add('error', 'KEYS_MISSING', message)
+      canShare = true
+    } else
+      findings.add('error', 'KEYS_MISSING', message, [
+        'Share them in CloudHSM CLI, as their owner.',
+      ])
   }
+  return canShare
 }
 
 function listed(keys: readonly TokenKey[]): Listing {

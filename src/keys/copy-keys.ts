@@ -1,23 +1,33 @@
-// Copies keys with `key replicate`, and finds out by a listing which of them have arrived.
+// Copies keys with `key replicate`, shares them where the applications use another user than their
+// owner, and finds out by a listing whether that has worked.
 
 import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
-import { sameName } from '../common/hsm-user.js'
+import { type HsmUserRef, sameName } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import type { CommandResult, KeyCommands, TokenKey } from '../hsm/hsm-client.js'
 import { formatKey, type MissingKey, subtract } from '../regions/keys.js'
 import type { ClusterLogin } from '../regions/logins/login-guard.js'
+import { shareOwnKeys } from '../regions/share-keys.js'
 import type { OpenClusters } from './clusters.js'
 
+/** A key of the idle alternating user, which a cluster's applications can't use until it's shared. */
+export interface UnsharedKey {
+  readonly key: TokenKey
+  readonly to: Member
+  /** The user that the applications there have. */
+  readonly user: HsmUserRef
+}
+
 /** What has become of a key whose command was sent. */
-export interface Copy {
+export interface KeyOutcome {
   /**
-   * `copied` if a listing shows it on every HSM, `failed` if not, and `sent` if the run ended before
-   * that listing.
+   * `copied` or `shared` if a listing shows that on every HSM, `failed` if not, and `sent` if the run
+   * ended before that listing.
    */
-  readonly result: 'copied' | 'failed' | 'sent'
+  readonly result: 'copied' | 'shared' | 'failed' | 'sent'
   /** The utility's own message, if it reported a failure. */
   readonly words: string | null
 }
@@ -27,20 +37,26 @@ type Batch = readonly [MissingKey, ...MissingKey[]]
 
 /** Copies one family's keys, and remembers what has become of each. */
 export class KeyCopier {
-  readonly copies = new Map<MissingKey, Copy>()
+  readonly outcomes = new Map<MissingKey | UnsharedKey, KeyOutcome>()
   /** The errors that have ended a batch early. */
   readonly errors: LockstepError[] = []
 
   constructor(
     private readonly family: OpenFamily,
     private readonly open: OpenClusters,
-    private readonly keys: readonly MissingKey[],
   ) {}
 
   /** Copies to all clusters at once. Neither a key nor a cluster that fails stops the others. */
-  async copyAll(): Promise<void> {
-    const destinations = groupBy(this.keys, ({ to }) => to.clusterId)
-    await waitForAll([...destinations.values()].map((keys) => this.#copyToCluster(keys)))
+  async copyAll(keys: readonly MissingKey[]): Promise<void> {
+    const destinations = groupBy(keys, ({ to }) => to.clusterId)
+    await waitForAll([...destinations.values()].map((own) => this.#copyToCluster(own)))
+  }
+
+  /** Shares on all clusters at once. Call it after `copyAll`, since a copy may need sharing. */
+  async shareAll(keys: readonly UnsharedKey[]): Promise<void> {
+    const clusters = [...groupBy(keys, ({ to }) => to.clusterId).values()]
+    const errors = await waitForAll(clusters.map((own) => orError(this.#shareOnCluster(own))))
+    this.errors.push(...errors.filter((error) => error instanceof LockstepError))
   }
 
   async #copyToCluster(keys: readonly MissingKey[]): Promise<void> {
@@ -54,22 +70,16 @@ export class KeyCopier {
 
   /** @param before how many of the cluster's `total` keys come before this batch */
   async #copyBatch(batch: Batch, before: number, total: number): Promise<void> {
-    const { family, open } = this
     const [{ key: first, from, to }] = batch
-    const [source, destination] = [this.#ownerOn(from, first), this.#ownerOn(to, first)]
+    const [source, destination] = [this.#loginOn(from, first.owner), this.#loginOn(to, first.owner)]
     const targets = [source.cluster.targets[0], destination.cluster.targets[0]] as const
-    async function beforeSend(): Promise<void> {
-      await open.requireStillIdle()
-      throwIfInterrupted(family.operator.signal)
-    }
-
-    await beforeSend()
-    await open.guard.withKeys([source, destination], async (commands) => {
+    await this.#requireGoOn()
+    await this.open.guard.withKeys([source, destination], async (commands) => {
       for (const [index, missing] of batch.entries()) {
         const answer = await commands.replicate(...targets, missing.key, {
           beforeSend: async () => {
-            await beforeSend()
-            this.copies.set(missing, { result: 'sent', words: null })
+            await this.#requireGoOn()
+            this.outcomes.set(missing, { result: 'sent', words: null })
           },
         })
         this.#report(missing, answer, before + index + 1, total)
@@ -80,7 +90,7 @@ export class KeyCopier {
 
   #report(missing: MissingKey, answer: CommandResult, position: number, total: number): void {
     const { region, clusterId } = missing.to
-    if (answer.kind !== 'done') this.copies.set(missing, { result: 'sent', words: answer.text })
+    if (answer.kind !== 'done') this.outcomes.set(missing, { result: 'sent', words: answer.text })
     this.family.operator.report({
       type: 'key',
       command: 'key replicate',
@@ -99,19 +109,51 @@ export class KeyCopier {
     const whole = listed.filter(({ isOnEveryHsm }) => isOnEveryHsm)
     const lacking = new Set(subtract(batch[0].among, whole))
     for (const missing of batch) {
-      const { words = null } = this.copies.get(missing) ?? {}
+      const { words = null } = this.outcomes.get(missing) ?? {}
       const hasFailed = lacking.has(missing.key)
-      this.copies.set(
+      this.outcomes.set(
         missing,
         hasFailed ? { result: 'failed', words } : { result: 'copied', words: null },
       )
     }
   }
 
+  async #shareOnCluster(planned: readonly [UnsharedKey, ...UnsharedKey[]]): Promise<void> {
+    const { guard } = this.open
+    const [{ key, to, user }] = planned
+    const { cluster, login } = this.#loginOn(to, user.name)
+    await this.#requireGoOn()
+    const { needed, unshared, refusals } = await shareOwnKeys(this.#loginOn(to, key.owner), {
+      operator: this.family.operator,
+      guard,
+      user,
+      listTheirs: () => this.#requireGoOn().then(() => guard.listKeys(cluster, login)),
+      beforeSend: async () => {
+        await this.#requireGoOn()
+        for (const one of planned) this.outcomes.set(one, { result: 'sent', words: null })
+      },
+    })
+    const lacking = new Set(
+      subtract(
+        planned.map((one) => one.key),
+        subtract(needed, unshared),
+      ),
+    )
+    for (const one of planned) {
+      const failure = { result: 'failed', words: refusals[0] ?? null } as const
+      this.outcomes.set(one, lacking.has(one.key) ? failure : { result: 'shared', words: null })
+    }
+  }
+
+  async #requireGoOn(): Promise<void> {
+    await this.open.requireStillIdle()
+    throwIfInterrupted(this.family.operator.signal)
+  }
+
   /** @throws {LockstepError} if the cluster or the password has gone since the plan was made */
-  #ownerOn(member: Member, { owner }: TokenKey): ClusterLogin {
+  #loginOn(member: Member, name: string | null): ClusterLogin {
     const cluster = this.open.clusters.find(({ clusterId }) => clusterId === member.clusterId)
-    const login = cluster?.logins.find(({ user }) => sameName(user.name, owner ?? ''))
+    const login = cluster?.logins.find(({ user }) => sameName(user.name, name ?? ''))
     if (cluster && login) return { cluster, login }
     throw new LockstepError(
       'IN_USE',

@@ -10,7 +10,7 @@ import {
   waitForAll,
   withoutErrors,
 } from '../common/errors.js'
-import { formatUser } from '../common/hsm-user.js'
+import { formatUser, sameName, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
 import type { Skip } from '../common/skip.js'
@@ -20,15 +20,18 @@ import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import {
   findMissingKeys,
+  isPublic,
   type KeyListing,
   keysByCluster,
   type MissingKey,
+  subtract,
 } from '../regions/keys.js'
 import { statusOf } from '../regions/read-status.js'
 import type { RegionsByName } from '../regions/region.js'
+import { findUnusable, isOwnedBy } from '../regions/share-keys.js'
 import { emptySlots, loginFor } from '../regions/slots.js'
 import { type OpenClusters, type OwnedCluster, withClusters } from './clusters.js'
-import { type Copy, KeyCopier } from './copy-keys.js'
+import { KeyCopier, type KeyOutcome, type UnsharedKey } from './copy-keys.js'
 
 /** What `keys sync` was asked to do. Each family takes those of the Regions that it has. */
 export interface KeySyncRequest {
@@ -57,7 +60,7 @@ export interface KeySync {
   /** The Regions whose keys were compared. Both are empty if the family has none to copy from or to. */
   readonly from: readonly RegionName[]
   readonly to: readonly RegionName[]
-  /** Every key that was missing, once for each cluster that lacked it. */
+  /** Every key that was missing, once for each cluster that lacked it, and then those to share. */
   readonly keys: readonly SyncedKey[]
   /** A sentence for each user whose keys couldn't be listed. */
   readonly unlisted: readonly string[]
@@ -65,7 +68,7 @@ export interface KeySync {
   readonly next: readonly Hint[]
 }
 
-/** A key that a cluster lacked. Clusters are written as `REGION/CLUSTER`. */
+/** A key that a cluster lacked, or that had to be shared there. Clusters are written as `REGION/CLUSTER`. */
 export interface SyncedKey {
   readonly label: string
   readonly keyClass: string
@@ -73,8 +76,10 @@ export interface SyncedKey {
   readonly owner: string | null
   readonly from: string
   readonly to: string
+  /** Null for a copy. Otherwise the user to share it with, and `from` is the same as `to`. */
+  readonly shareWith: string | null
   /** It's `planned` as long as no command was sent for it. */
-  readonly result: Copy['result'] | 'planned' | 'held-back'
+  readonly result: KeyOutcome['result'] | 'planned' | 'held-back'
   /** Why lockstep has held it back, or the utility's words about a failure. */
   readonly reason: string | null
 }
@@ -85,11 +90,13 @@ interface Plan extends Pick<KeySync, 'simulated' | 'from' | 'to' | 'unlisted'> {
   readonly skip: Skip
   readonly allRegions: RegionsByName
   readonly missing: readonly MissingKey[]
+  readonly unshared: readonly UnsharedKey[]
 }
 
 /**
- * Copies the keys that the families' users own to the running clusters that lack them. It needs no
- * admin, and deletes nothing.
+ * Copies the keys that the families' users own to the running clusters that lack them. With
+ * `alternate`, it also shares the idle user's keys with the applications' user. It needs no admin, and
+ * deletes nothing.
  * @throws {LockstepError} `USAGE` if no family has a Region of `from` or `to`, or if it's skipped, and
  *   `INTERRUPTED` before any copy
  */
@@ -103,7 +110,7 @@ export async function syncKeys(families: Families, request: KeySyncRequest): Pro
       'In --from and --to, name Regions that have HSMs.',
     ])
 
-  const toCopy = plans.filter((plan) => copyable(plan).length > 0)
+  const toCopy = plans.filter(hasWork)
   const summaries = toCopy.map((plan) => summarize(plan, 'planned'))
   const isConfirmed = toCopy.length > 0 && (await request.confirm(summaries)) && !request.dryRun
   const results = new Map(plans.map((plan) => [plan, resultWithoutCopy(plan, request)]))
@@ -136,7 +143,9 @@ async function planSync(family: OpenFamily, skip: Skip, request: KeySyncRequest)
     const { allRegions } = open
     const sources = open.clusters.filter(({ region }) => from.includes(region))
     const destinations = open.clusters.filter(
-      (cluster) => to.includes(cluster.region) && sources.some((source) => source !== cluster),
+      (cluster) =>
+        to.includes(cluster.region) &&
+        sources.some((source) => source !== cluster || settings.alternate),
     )
     const involved = destinations.length > 0 ? [...new Set([...sources, ...destinations])] : []
     const listings = await waitForAll(involved.map((one) => listKeys(open, one))).catch((error) => {
@@ -145,6 +154,9 @@ async function planSync(family: OpenFamily, skip: Skip, request: KeySyncRequest)
     })
     const listed = keysByCluster(settings, listings.flat())
     const origins = listed.filter(({ cluster }) => from.includes(cluster.region))
+    const missing = listed
+      .filter(({ cluster }) => to.includes(cluster.region))
+      .flatMap((here) => findMissingKeys(origins, here))
     return {
       family,
       skip,
@@ -152,9 +164,10 @@ async function planSync(family: OpenFamily, skip: Skip, request: KeySyncRequest)
       simulated: involved[0] !== undefined && (await family.aws.isSimulated(involved[0])),
       from: regionsOf(destinations.length > 0 ? sources : []),
       to: regionsOf(destinations),
-      missing: listed
-        .filter(({ cluster }) => to.includes(cluster.region))
-        .flatMap((here) => findMissingKeys(origins, here)),
+      missing,
+      unshared: destinations.flatMap((cluster) =>
+        findUnshared(family, cluster, listings.flat(), missing),
+      ),
       unlisted: involved.flatMap((cluster) => describeUnlisted(family, cluster)),
     }
   })
@@ -173,6 +186,34 @@ async function listKeys(open: OpenClusters, cluster: OwnedCluster): Promise<KeyL
   return listings
 }
 
+/**
+ * Returns the idle user's keys that a cluster's applications can't use, including those that are
+ * about to be copied there. The standby may have made them while it still had that user.
+ */
+function findUnshared(
+  { settings }: OpenFamily,
+  to: OwnedCluster,
+  listings: readonly KeyListing[],
+  missing: readonly MissingKey[],
+): UnsharedKey[] {
+  const [served] = to.served
+  const own = listings.filter(({ cluster }) => cluster === to)
+  const ofServed = own.find(({ user }) => served && sameUser(user, served.user))
+  const ofIdle = own.find((listing) => listing !== ofServed)
+  if (!settings.alternate || ofServed === undefined || ofIdle === undefined) return []
+  const { user } = ofServed
+  const copies = missing
+    .filter((one) => one.to === to && one.obstacle === null)
+    .map(({ key }) => key)
+  const unshared = [
+    ...findUnusable(subtract(ofIdle.keys, copies), ofServed.keys, user),
+    ...copies.filter(
+      (key) => !isPublic(key) && !key.users.some(({ name }) => sameName(name, user.name)),
+    ),
+  ]
+  return unshared.filter((key) => isOwnedBy(key, ofIdle.user)).map((key) => ({ key, to, user }))
+}
+
 function describeUnlisted({ settings }: OpenFamily, cluster: OwnedCluster): string[] {
   return emptySlots(settings, cluster.logins)
     .filter(([user]) => user.type === 'CU')
@@ -180,6 +221,10 @@ function describeUnlisted({ settings }: OpenFamily, cluster: OwnedCluster): stri
       (slot) =>
         `lockstep has no password of ${formatList(slot.map(formatUser), 'or')} on ${formatCluster(cluster)}, so it couldn't compare those keys`,
     )
+}
+
+function hasWork(plan: Plan): boolean {
+  return copyable(plan).length > 0 || plan.unshared.length > 0
 }
 
 function copyable({ missing }: Plan): MissingKey[] {
@@ -192,23 +237,27 @@ async function carryOut(plan: Plan): Promise<KeySync> {
   const names = [...new Set([...plan.from, ...plan.to])]
   const done = await orError(
     withClusters(family, names, skip, async (open) => {
-      const copier = new KeyCopier(family, open, copyable(plan))
-      await copier.copyAll()
+      const copier = new KeyCopier(family, open)
+      await copier.copyAll(copyable(plan))
+      await copier.shareAll(plan.unshared)
       return { copier, allRegions: open.allRegions }
     }),
   )
   if (done instanceof LockstepError)
     return { ...summarize(plan, 'failed'), error: done, next: done.hints }
 
-  const { copies, errors } = done.copier
+  const { outcomes, errors } = done.copier
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
-  const result = summarize(plan, 'partial', copies)
-  if (error === null && result.keys.every((key) => ['copied', 'held-back'].includes(key.result)))
+  const result = summarize(plan, 'partial', outcomes)
+  if (
+    error === null &&
+    result.keys.every((key) => ['copied', 'shared', 'held-back'].includes(key.result))
+  )
     return conclude({ ...plan, allRegions: done.allRegions }, result)
   const next = hasCode(error, 'LOGIN_REFUSED')
     ? statusOf(family, done.allRegions, skip).next
     : [...(error?.hints ?? []), ...rerunHints(family.operator, describeRerun(error))]
-  return { ...result, outcome: outcomeAfter(error, copies.size), error, next }
+  return { ...result, outcome: outcomeAfter(error, outcomes.size), error, next }
 }
 
 function describeRerun(error: LockstepError | null): string {
@@ -224,7 +273,7 @@ function outcomeAfter(error: LockstepError | null, sent: number): KeySync['outco
 }
 
 function resultWithoutCopy(plan: Plan, { dryRun }: KeySyncRequest): KeySync {
-  if (copyable(plan).length > 0) return summarize(plan, dryRun ? 'planned' : 'declined')
+  if (hasWork(plan)) return summarize(plan, dryRun ? 'planned' : 'declined')
   return conclude(plan, summarize(plan, 'partial'))
 }
 
@@ -242,22 +291,25 @@ function conclude({ family, allRegions, skip, from, to }: Plan, result: KeySync)
 }
 
 function summarize(
-  { family, simulated, from, to, missing, unlisted }: Plan,
+  { family, simulated, from, to, missing, unshared, unlisted }: Plan,
   outcome: KeySync['outcome'],
-  copies?: ReadonlyMap<MissingKey, Copy>,
+  outcomes?: KeyCopier['outcomes'],
 ): KeySync {
-  const keys = missing.map((one): SyncedKey => {
+  const keys = [...missing, ...unshared].map((one): SyncedKey => {
     const { label, keyClass, reference, owner } = one.key
-    const copy = copies?.get(one)
+    const isCopy = 'from' in one
+    const obstacle = isCopy ? one.obstacle : null
+    const { result = 'planned', words = null } = outcomes?.get(one) ?? {}
     return {
       label,
       keyClass,
       reference,
       owner,
-      from: formatCluster(one.from),
+      from: formatCluster(isCopy ? one.from : one.to),
       to: formatCluster(one.to),
-      result: one.obstacle ? 'held-back' : (copy?.result ?? 'planned'),
-      reason: one.obstacle ?? copy?.words ?? null,
+      shareWith: isCopy ? null : one.user.name,
+      result: obstacle ? 'held-back' : result,
+      reason: obstacle ?? words,
     }
   })
   const { name } = family.settings

@@ -154,6 +154,32 @@ describe('keys sync', () => {
     expect(world.hsms.labelsIn(EU)).toEqual(['aes', 'of standby', 'pair', 'pair'])
   })
 
+  test("shares the idle user's keys with the applications' user, also after it was killed in between", async () => {
+    const world = await withNewKeys(EU, { alternate: true })
+    world.calls.at({ name: 'shareKey' }, 'kill-before')
+    await startSync(world, { from: [EU] }).stopped()
+    expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+    const shares = world.hsms.all.map(({ hsm }) =>
+      [...hsm.keys.values()].flatMap((key) => key.sharedWith),
+    )
+    expect(shares).toEqual(world.hsms.all.map(() => [STANDBY, STANDBY]))
+  })
+
+  test("a copy that can't be shared isn't done", async () => {
+    const world = await withNewKeys(EU, { alternate: true })
+    world.calls.at({ name: 'shareKey', region: US }, 'deny')
+    const { outcome, keys } = await sync(world, { from: [EU], to: [US] })
+    const results = keys.map(({ result }) => result)
+    expect([outcome, ...results]).toEqual([
+      'partial',
+      'copied',
+      'copied',
+      'copied',
+      'failed',
+      'shared',
+    ])
+  })
+
   test("names an owner whose password it lacks, and copies the others' keys", async () => {
     const settings = { users: [{ type: 'CU', name: USER }] } as const
     const world = await withNewKeys(US, { users: [USER, 'stranger'], settings })

@@ -131,7 +131,7 @@ function stepForKeys({
   const isChanging = regions.some(({ state }) => state.document.changing)
   if (keySources.length === 0 || isChanging || refusing.length > 0) return null
   return [
-    'Copy the missing keys, unless they were deleted on purpose. lockstep lists them all, and asks:',
+    `${family.settings.alternate ? 'Copy or share' : 'Copy'} the missing keys, unless they were deleted on purpose. lockstep lists them all, and asks:`,
     new KeySyncCommand(family, keySources, skip),
   ]
 }

@@ -28,7 +28,7 @@ export interface RunFacts {
   readonly silent?: readonly RegionName[]
   /** A user with a password that works, and that no generation has. */
   readonly unknownPasswordOf?: HsmUserRef
-  /** The Regions that have keys which a cluster lacks, and which `keys sync` could copy. */
+  /** The Regions that have keys which a cluster lacks, and which `keys sync` could copy or share. */
   readonly keySources?: readonly RegionName[]
   /** The advice of an error that would make any change fail. */
   readonly obstacleAdvice?: readonly Hint[] | undefined

@@ -2,13 +2,12 @@
 
 import { formatCluster } from '../../clusters/cluster.js'
 import { Listing, LockstepError, Message, Quotation, waitForAll } from '../../common/errors.js'
-import { formatUser, type HsmUserRef, sameName, sameUser } from '../../common/hsm-user.js'
+import { formatUser, sameUser } from '../../common/hsm-user.js'
 import type { Login } from '../../common/password.js'
 import { counted } from '../../common/text.js'
-import type { TokenKey } from '../../hsm/hsm-client.js'
 import { formatKey, isPublic } from '../../regions/keys.js'
 import { noKeysError } from '../../regions/logins/login.js'
-import type { ClusterLogin } from '../../regions/logins/login-guard.js'
+import { shareOwnKeys } from '../../regions/share-keys.js'
 import { loginsOf } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
@@ -60,23 +59,19 @@ async function shareOnCluster(
   served: Login,
   next: Login,
 ): Promise<void> {
-  const { guard, writer, progress } = stage
+  const { family, guard, writer, leases, progress } = stage
   // If the cluster refuses the applications' present password, they have no keys to lose there.
   if (!(await guard.tryPassword(cluster, served)).works) return
-  const needed = (await guard.listKeys(cluster, served)).filter((key) => !isPublic(key))
-  async function findUnshared(): Promise<TokenKey[]> {
-    const usable = (await writer.listKeys(cluster, next)).filter((key) => isUsable(key, next.user))
-    const references = new Set(usable.map(({ reference }) => reference))
-    return needed.filter(({ reference }) => !references.has(reference))
-  }
-
-  let unshared = await findUnshared()
-  const owned = unshared.filter(({ owner }) => owner && sameName(owner, served.user.name))
-  let refusals: string[] = []
-  if (owned.length > 0) {
-    refusals = await sendShares(stage, { cluster, login: served }, owned, next.user)
-    unshared = await findUnshared()
-  }
+  const { needed, unshared, refusals } = await shareOwnKeys(
+    { cluster, login: served },
+    {
+      operator: family.operator,
+      guard,
+      user: next.user,
+      listTheirs: () => writer.listKeys(cluster, next),
+      beforeSend: () => leases.confirm([cluster.region]),
+    },
+  )
   if (unshared.length > 0) {
     const message = new Message(
       `can't share ${counted(unshared.length, 'key')} with ${formatUser(next.user)} on ${formatCluster(cluster)}`,
@@ -91,41 +86,4 @@ async function shareOnCluster(
     ])
   }
   if (needed.length > 0) progress.bothSeeKeys.add(cluster.clusterId)
-}
-
-/** Shares keys as their owner, and returns the utility's different messages for those that failed. */
-function sendShares(
-  { family, guard, leases }: StageRun,
-  owner: ClusterLogin,
-  owned: readonly TokenKey[],
-  user: HsmUserRef,
-): Promise<string[]> {
-  const { region, clusterId, targets } = owner.cluster
-  const beforeSend = () => leases.confirm([region])
-  return guard.withKeys([owner], async (keys) => {
-    const refusals = new Set<string>()
-    for (const [index, key] of owned.entries()) {
-      const answer = await keys.share(targets[0], key, user, { beforeSend })
-      if (answer.kind !== 'done') refusals.add(answer.text)
-      family.operator.report({
-        type: 'key',
-        command: 'key share',
-        region,
-        clusterId,
-        key: formatKey(key),
-        succeeded: answer.kind === 'done',
-        position: index + 1,
-        total: owned.length,
-      })
-    }
-    return [...refusals]
-  })
-}
-
-/**
- * Tells whether a user can use a key on every HSM. A key that is shared on only some HSMs fails on
- * the others.
- */
-function isUsable(key: TokenKey, { name }: HsmUserRef): boolean {
-  return key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm
 }

@@ -44,8 +44,10 @@ export function renderRecoveries<Result extends Recovery>(
     ({ outcome }) => outcome !== 'declined' && outcome !== 'planned',
   )
   const isSeveral = ends.length > 1
+  const rows = ends.map(rowOf)
+  const why = rows.some((row) => row.at(-1) !== '') ? 'WHY' : ''
   const verdict = isSeveral
-    ? renderTable(['FAMILY', 'RESULT', 'LOGINS WORK IN', 'WHY'], ends.map(rowOf))
+    ? renderTable(['FAMILY', 'RESULT', 'LOGINS WORK IN', why], rows)
     : carriedOut.flatMap(view.verdict)
   const caveats = renderCaveats(isSeveral ? results : carriedOut)
   const details = carriedOut.flatMap((result) => view.details(result, isSeveral))

@@ -19,7 +19,8 @@ export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
   const lists = plans.flatMap(({ family, keys }) =>
     [...groupBy(keys, (key) => `${routeOf(key)} ${key.reason}`).values()].map((alike) => {
       const [first] = alike
-      const title = first.reason === null ? 'Copy' : 'Hold back'
+      const action = first.shareWith === null ? 'Copy' : 'Share'
+      const title = first.reason === null ? action : 'Hold back'
       return [
         paint('heading', `${family}: ${title} ${counted(alike.length, 'key')} ${routeOf(first)}`),
         ...(first.reason === null ? [] : [`That is because ${first.reason}.`]),
@@ -38,15 +39,21 @@ export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
 
 /** Says in one line what a family's plan would do. */
 export function keyPlanHeadline({ keys }: KeySync): string {
-  const sums = countByCluster(keys.filter(({ result }) => result === 'planned'))
+  const sums = describeSums(
+    keys.filter(({ result }) => result === 'planned'),
+    'copy',
+    'share',
+  )
   const heldBack = keys.filter(({ result }) => result === 'held-back').length
-  return `Copy ${sums}${heldBack > 0 ? `, and hold back ${heldBack}` : ''}`
+  return `${sums}${heldBack > 0 ? `, and hold back ${heldBack}` : ''}`
 }
 
 /** Returns the question that follows the plans. */
 export function keyQuestion(plans: readonly KeySync[]): string {
   const planned = plans.flatMap(({ keys }) => keys).filter(({ result }) => result === 'planned')
-  return `Copy ${counted(planned.length, 'key')}?`
+  const copies = planned.filter(({ shareWith }) => shareWith === null).length
+  if (copies === 0) return `Share ${counted(planned.length, 'key')}?`
+  return `Copy ${counted(copies, 'key')}${copies < planned.length ? `, and share ${planned.length - copies}` : ''}?`
 }
 
 /** Renders the final screen, without the next step. For several families, it ends with a table. */
@@ -77,7 +84,7 @@ export function findingsOfSync({ outcome, keys, unlisted }: KeySync): Finding[] 
   for (const sentence of unlisted) findings.add('unknown', 'PASSWORD_UNKNOWN', sentence)
   // The plan has just shown those keys.
   if (outcome === 'planned' || outcome === 'declined') return findings.all
-  const open = keys.filter(({ result }) => result !== 'copied')
+  const open = keys.filter((key) => !hasArrived(key))
   for (const alike of groupBy(
     open,
     (key) => `${key.result} ${routeOf(key)} ${key.reason}`,
@@ -87,10 +94,11 @@ export function findingsOfSync({ outcome, keys, unlisted }: KeySync): Finding[] 
     const what = `${counted(alike.length, 'key')} ${routeOf(first)}`
     const headline = {
       'held-back': `held back ${what}`,
-      failed: `couldn't copy ${what}`,
+      failed: `couldn't ${first.shareWith === null ? 'copy' : 'share'} ${what}`,
       sent: `sent ${what}, but couldn't confirm that by a listing`,
       planned: `didn't get to ${what}`,
       copied: '',
+      shared: '',
     }[result]
     const why =
       reason !== null &&
@@ -105,7 +113,7 @@ export function findingsOfSync({ outcome, keys, unlisted }: KeySync): Finding[] 
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
-  const copied = keys.filter(({ result }) => result === 'copied')
+  const copied = keys.filter(hasArrived)
   if (outcome === 'planned')
     return { tone: 'unknown', text: 'this was a dry run, and copied nothing' }
   if (outcome === 'declined') return { tone: 'warning', text: 'canceled, and copied nothing' }
@@ -120,21 +128,36 @@ function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
       text: 'left alone, since it has no two running clusters in these Regions',
     }
   if (copied.length > 0)
-    return { tone: 'ok', text: `copied ${countByCluster(copied)}, as a listing confirms` }
+    return {
+      tone: 'ok',
+      text: `${describeSums(copied, 'copied', 'shared')}, as a listing confirms`,
+    }
   return {
     tone: 'ok',
     text: `no key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
   }
 }
 
-/** Writes `40 keys to us-east-1/cluster-a and 2 keys to eu-west-1/cluster-b`. */
-function countByCluster(keys: readonly SyncedKey[]): string {
-  const byCluster = [...groupBy(keys, ({ to }) => to)]
-  return formatList(byCluster.map(([to, { length }]) => `${counted(length, 'key')} to ${to}`))
+function hasArrived({ result }: SyncedKey): boolean {
+  return result === 'copied' || result === 'shared'
 }
 
-function routeOf({ from, to }: SyncedKey): string {
-  return `from ${from} to ${to}`
+/** Writes `copy 40 keys to us-east-1/cluster-a and share 2 keys with app_b on eu-west-1/cluster-b`. */
+function describeSums(keys: readonly SyncedKey[], copy: string, share: string): string {
+  const sums = [...groupBy(keys, ({ to, shareWith }) => `${to} ${shareWith}`).values()].map(
+    (alike) => {
+      const [first] = alike
+      const count = counted(alike.length, 'key')
+      return first.shareWith === null
+        ? `${copy} ${count} to ${first.to}`
+        : `${share} ${count} ${routeOf(first)}`
+    },
+  )
+  return formatList(sums)
+}
+
+function routeOf({ from, to, shareWith }: SyncedKey): string {
+  return shareWith === null ? `from ${from} to ${to}` : `with ${shareWith} on ${to}`
 }
 
 function cellsOf({ label, keyClass, reference, owner }: SyncedKey): string[] {

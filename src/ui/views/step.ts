@@ -1,4 +1,6 @@
 import { CommandLine, type Hint } from '../../common/errors.js'
+import { groupBy } from '../../common/maps.js'
+import { formatList } from '../../common/text.js'
 import type { Line } from '../lines.js'
 import { paint } from '../style.js'
 
@@ -9,15 +11,28 @@ export interface FamilyStep {
 }
 
 /**
- * Returns the one step with which a screen ends: that of the last family that has a step. If the screen
- * is about several families, a heading names that family.
+ * Returns the one step with which a screen ends: that of the last family that has a step. If its
+ * command is for other families too, it comes with the sentences of them all, since those name what it
+ * stops. A heading names the families, unless the step is for every one.
  */
 export function lastStep(families: readonly FamilyStep[]): Line[] {
   const last = families.findLast(({ next }) => next.length > 0)
   if (last === undefined) return []
-  const isShared = families.every(({ next }) => next.join() === last.next.join())
-  const heading = isShared ? [] : [paint('heading', `Next, for ${last.family}:`)]
-  return [...heading, ...renderStep(last.next)]
+  const command = String(last.next.at(-1))
+  const sharing = families.filter(({ next }) => next.length > 0 && String(next.at(-1)) === command)
+  const heading =
+    sharing.length < families.length ? [paint('heading', `Next, for ${namesOf(sharing)}:`)] : []
+  const wordings = [...groupBy(sharing, ({ next }) => next.join()).values()]
+  if (wordings.length === 1) return [...heading, ...renderStep(last.next)]
+  const sentences = wordings.map((alike) => {
+    const own = alike[0].next.filter((hint) => typeof hint === 'string').join(' ')
+    return `${namesOf(alike)}: ${own.replace(/:$/, '.')}`
+  })
+  return [...heading, ...sentences, ...last.next.filter((hint) => hint instanceof CommandLine)]
+}
+
+function namesOf(families: readonly FamilyStep[]): string {
+  return formatList(families.map(({ family }) => family))
 }
 
 /** Renders a step. If it has two commands, an empty line sets the second choice off from the first. */

@@ -1,0 +1,90 @@
+// Shares the keys of one alternating user with the other, for a rotation and for `keys sync`.
+
+import { type HsmUserRef, sameName } from '../common/hsm-user.js'
+import type { Operator } from '../common/operator.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
+import { formatKey, isPublic } from './keys.js'
+import type { ClusterLogin, LoginGuard } from './logins/login-guard.js'
+
+/** Whom to share keys with, and by what means. */
+interface Sharing {
+  readonly operator: Operator
+  readonly guard: LoginGuard
+  readonly user: HsmUserRef
+  /** Lists the keys that `user` sees. */
+  listTheirs(): Promise<readonly TokenKey[]>
+  /** Awaited just before each command. If it throws, no further command is sent. */
+  beforeSend(): Promise<void>
+}
+
+/** What a listing has shown after the sharing. */
+export interface SharingResult {
+  /** The owner's private and secret keys, including those that others share with it. */
+  readonly needed: readonly TokenKey[]
+  /** Those that the other user still can't use. */
+  readonly unshared: readonly TokenKey[]
+  /** The utility's different messages for the commands that have failed. */
+  readonly refusals: readonly string[]
+}
+
+/**
+ * Shares each key that a user owns on a cluster with another user, unless that one can use it already.
+ * @throws {LockstepError} if a login is refused, or the session breaks
+ */
+export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promise<SharingResult> {
+  const { guard, user, listTheirs } = sharing
+  const needed = (await guard.listKeys(owner.cluster, owner.login)).filter((key) => !isPublic(key))
+  const unshared = findUnusable(needed, await listTheirs(), user)
+  const owned = unshared.filter((key) => isOwnedBy(key, owner.login.user))
+  if (owned.length === 0) return { needed, unshared, refusals: [] }
+  const refusals = await sendShares(owner, owned, sharing)
+  return { needed, unshared: findUnusable(needed, await listTheirs(), user), refusals }
+}
+
+/**
+ * Returns those of a cluster's keys that a user can't use on every HSM. A key that is shared on only
+ * some HSMs fails on the others.
+ * @param theirs the keys that this user sees there
+ */
+export function findUnusable(
+  keys: readonly TokenKey[],
+  theirs: readonly TokenKey[],
+  { name }: HsmUserRef,
+): TokenKey[] {
+  const usable = theirs.filter(
+    (key) => key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm,
+  )
+  const references = new Set(usable.map(({ reference }) => reference))
+  return keys.filter((key) => !isPublic(key) && !references.has(key.reference))
+}
+
+/** Only a key's owner can share or copy it. */
+export function isOwnedBy({ owner }: TokenKey, { name }: HsmUserRef): boolean {
+  return owner !== null && sameName(owner, name)
+}
+
+function sendShares(
+  owner: ClusterLogin,
+  owned: readonly TokenKey[],
+  { operator, guard, user, beforeSend }: Sharing,
+): Promise<string[]> {
+  const { region, clusterId, targets } = owner.cluster
+  return guard.withKeys([owner], async (keys) => {
+    const refusals = new Set<string>()
+    for (const [index, key] of owned.entries()) {
+      const answer = await keys.share(targets[0], key, user, { beforeSend })
+      if (answer.kind !== 'done') refusals.add(answer.text)
+      operator.report({
+        type: 'key',
+        command: 'key share',
+        region,
+        clusterId,
+        key: formatKey(key),
+        succeeded: answer.kind === 'done',
+        position: index + 1,
+        total: owned.length,
+      })
+    }
+    return [...refusals]
+  })
+}
