@@ -18,6 +18,7 @@ export const MAX_SHARED_USERS = 7
 
 interface NewKey extends Pick<ListedKey, 'owner' | 'sharedWith'> {
   readonly label: string
+  readonly id?: string | undefined
   /** The reference and the check value are derived from the seed. */
   readonly seed: string
 }
@@ -25,7 +26,7 @@ interface NewKey extends Pick<ListedKey, 'owner' | 'sharedWith'> {
 /** Creates an AES key, or one half of an EC key pair. */
 export function createKey(
   keyClass: 'secret-key' | 'private-key' | 'public-key',
-  { seed, label, ...users }: NewKey,
+  { seed, label, id = '0x', ...users }: NewKey,
 ): ListedKey {
   const digest = hash('sha256', `${seed} ${keyClass}`)
   return {
@@ -33,7 +34,7 @@ export function createKey(
     reference: `0x${digest.slice(0, 12).padStart(16, '0')}`,
     attributes: {
       label,
-      id: '0x',
+      id,
       'check-value': `0x${digest.slice(-6)}`,
       'key-type': keyClass === 'secret-key' ? 'aes' : 'ec',
       class: keyClass,

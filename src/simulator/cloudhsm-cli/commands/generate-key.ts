@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { createKey } from '../../hsm/token-key.js'
+import { createKey, type ListedKey } from '../../hsm/token-key.js'
+import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf } from '../command-line.js'
 import type { Command } from '../program.js'
 import { checkAllSucceeded } from '../replies.js'
@@ -28,8 +29,44 @@ export const generateAes: Command = {
       owner: cluster.user?.username ?? null,
       sharedWith: listOf(values['share-crypto-users']).map((name) => name.toLowerCase()),
     })
-    const replies = await cluster.send({ op: 'create-key', key })
-    checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key generation', ...counts))
-    return { key: describeKey({ ...key, copies: [key], hsms: 1 }) }
+    return { key: await store(cluster, key) }
   },
+}
+
+/**
+ * `key generate-asymmetric-pair ec` gives both halves of a new pair to every HSM of one cluster.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-generate-asymmetric-pair-ec`.
+ */
+export const generateEcPair: Command = {
+  name: 'key generate-asymmetric-pair ec',
+  about: 'Generate an EC key pair',
+  options: [
+    CLUSTER_ID,
+    required('public-label', 'Label of the public key'),
+    required('private-label', 'Label of the private key'),
+    required('curve', 'Elliptic curve of the pair'),
+    list('private-attributes', 'Attributes of the private key; only id=0x… is simulated'),
+  ],
+  run: async (program, values) => {
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const pair = { seed: randomUUID(), owner: cluster.user?.username ?? null, sharedWith: [] }
+    const id = listOf(values['private-attributes']).find((word) => word.startsWith('id='))
+    const publicKey = createKey('public-key', { ...pair, label: values['public-label'] ?? '' })
+    const privateKey = createKey('private-key', {
+      ...pair,
+      label: values['private-label'] ?? '',
+      id: id?.replace('id=', ''),
+    })
+    return {
+      public_key: await store(cluster, publicKey),
+      private_key: await store(cluster, privateKey),
+    }
+  },
+}
+
+/** Sends a new key to every HSM, and returns it as the answer shows it. */
+async function store(cluster: ClusterConnection, key: ListedKey): Promise<object> {
+  const replies = await cluster.send({ op: 'create-key', key })
+  checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key generation', ...counts))
+  return describeKey({ ...key, copies: [key], hsms: 1 })
 }

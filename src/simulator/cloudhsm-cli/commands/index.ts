@@ -2,7 +2,7 @@ import { CommandFailed } from '../errors.js'
 import type { Command } from '../program.js'
 import { ASSUMED } from '../texts.js'
 import { changePassword, createUser, deleteUser } from './change-users.js'
-import { generateAes } from './generate-key.js'
+import { generateAes, generateEcPair } from './generate-key.js'
 import { deleteKey, listKeys, replicateKey, shareKey, unshareKey } from './keys.js'
 import { listUsers, replicateUser } from './list-and-replicate.js'
 import { CLUSTER_ID } from './options.js'
@@ -36,7 +36,8 @@ const COMMANDS: readonly Command[] = [
   unshareKey,
   deleteKey,
   generateAes,
-  notSimulated('key generate-asymmetric-pair'),
+  generateEcPair,
+  notSimulated('key generate-asymmetric-pair rsa'),
   notSimulated('crypto'),
 ]
 
