@@ -217,6 +217,31 @@ testWith(
   },
 )
 
+testWith(
+  { cliCopyKeepsReference: false },
+  'keys sync recognizes its copies, and a second sync makes no more',
+  async (behaviour) => {
+    await using host = await openHostWithMissingKey(behaviour)
+    for (const line of ['keys:sync -y', 'keys:sync -y --from eu-west-1', 'keys:sync -y'])
+      expect((await host.run(line)).exitCode).toBe(0)
+    const copies = host.sim
+      .keys()
+      .map((keys) => keys.filter(({ attributes }) => attributes['label'] === 'new'))
+    expect(copies.map(({ length }) => length)).toEqual([1, 1, 1, 1, 1])
+  },
+)
+
+testWith(
+  { cliCopyKeepsShares: false },
+  'keys sync succeeds, and check --keys reports the lost share',
+  async (behaviour) => {
+    await using host = await openHostWithMissingKey(behaviour)
+    expect((await host.run('keys:sync -y')).exitCode).toBe(0)
+    const { exitCode, stdout } = await host.run('check --keys')
+    expect([exitCode, stdout]).toEqual([6, expect.stringContaining('shared with CU:app_b')])
+  },
+)
+
 /** Declares a test that gets these switches, and counts them as run. */
 function testWith(
   behaviour: Behaviour,
@@ -227,9 +252,28 @@ function testWith(
   test(`with ${JSON.stringify(behaviour)}, ${fact}`, () => body(behaviour))
 }
 
-/** Starts a sample fleet, and points this process at it. `settings` are keys of its family. */
-async function openHost(sample: string, behaviour: Behaviour, settings: object) {
-  const sim = await simulate({ ...parse(await readFile(fleetFixture(sample), 'utf8')), behaviour })
+/** Applications have switched to app_b, and only the source has a key that app_a shares with app_b. */
+async function openHostWithMissingKey(behaviour: Behaviour) {
+  const key = { label: 'new', type: 'aes', owner: 'app_a', sharedWith: ['app_b'] }
+  const settings = { users: ['app_a', 'app_b'], alternate: true, secret: 'hsm/payments' }
+  const host = await openHost('alternate.yaml', behaviour, settings, [key])
+  expect((await host.rotate()).exitCode).toBe(0)
+  return host
+}
+
+/**
+ * Starts a sample fleet, and points this process at it. `settings` are keys of its family, and only
+ * the source has `sourceKeys`.
+ */
+async function openHost(
+  sample: string,
+  behaviour: Behaviour,
+  settings: object,
+  sourceKeys: object[] = [],
+) {
+  const fleet = parse(await readFile(fleetFixture(sample), 'utf8'))
+  fleet.families[0].clusters[0].keys = sourceKeys
+  const sim = await simulate({ ...fleet, behaviour })
   const payments = {
     source: 'us-east-1/cluster-aaaaaaaaaaa',
     destinations: ['eu-west-1/cluster-bbbbbbbbbbb'],
@@ -244,6 +288,7 @@ async function openHost(sample: string, behaviour: Behaviour, settings: object) 
   Object.assign(process.env, sim.env, { NEW: NEW.reveal() })
   return {
     sim,
+    run: (line: string) => run(`${line} --file`, file),
     doctor: () => run('doctor --file', file),
     rotate: () => run('rotate:start -y --new-password env:NEW --file', file),
     changed: async () =>

@@ -127,6 +127,13 @@ const CLI_SWITCHES = {
   cliQuorumsNeedLogin: z.boolean().default(false),
   /** Whether `quorum token-sign list` wraps its numbers in objects. */
   cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
+  /**
+   * Whether the copy that `key replicate` makes has the original's reference. If not, each repeated
+   * command makes another key.
+   */
+  cliCopyKeepsReference: z.boolean().default(true),
+  /** Whether that copy is shared with the same users as the original. */
+  cliCopyKeepsShares: z.boolean().default(true),
   /** How many log lines appear in the middle of each piece of output. */
   cliLogNoise: z.int().min(0).default(0),
   /** How long CloudHSM CLI waits for an HSM. */

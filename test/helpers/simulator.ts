@@ -12,6 +12,7 @@ import type { FaultReport } from '../../src/simulator/faults/catalog.js'
 import { parseUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
+import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import { type Ready, runSimulator } from '../../src/simulator/run-simulator.js'
 import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
 import type { FleetState, PasswordCheck } from '../../src/simulator/server/control-server.js'
@@ -31,6 +32,8 @@ export interface RunningFleet extends AsyncDisposable {
   state(options?: { readonly counters?: boolean }): Promise<FleetState>
   /** Says which HSMs have this password for a user such as `CU:app_crypto`. It costs no login. */
   check(user: string, password: string): Promise<PasswordCheck>
+  /** Returns the keys of each HSM, in the order of `state`. */
+  keys(): ListedKey[][]
   /** Takes the arguments of `lockstep-sim fault`: `fault('unreachable', '--hsm', id)`. */
   fault(...args: readonly string[]): Promise<FaultReport>
   /** Returns a function that restores all users, keys and secrets to what they are now. */
@@ -54,6 +57,7 @@ export async function simulate(fleet: object | string): Promise<RunningFleet> {
     hostEnv: async (name) => (await requestShell(dir, name)).variables,
     state: ({ counters = false } = {}) => requestState(dir, counters),
     check: (user, password) => requestCheck(dir, parseUser(user), password),
+    keys: () => running.simulator.servers.map(({ hsm }) => [...hsm.keys.values()]),
     fault: async (...words) => requestFault(dir, parseFault(words).request),
     snapshot: () => running.simulator.snapshot(),
     stop,

@@ -1,7 +1,9 @@
+import { randomBytes } from 'node:crypto'
 import type { KeyRequest } from '../../hsm/protocol.js'
 import type { ListedKey } from '../../hsm/token-key.js'
 import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf, type Option } from '../command-line.js'
+import type { Settings } from '../config.js'
 import { CommandFailed, fatal } from '../errors.js'
 import type { Command } from '../program.js'
 import {
@@ -82,7 +84,7 @@ export const deleteKey: Command = {
 }
 
 /**
- * Copies one key to every HSM of a clone. Assumed: it keeps its reference and shares, and a key
+ * Copies one key to every HSM of a clone. Assumed: it keeps its owner and attributes, and a key
  * that is there already stays as it is.
  */
 export const replicateKey: Command = {
@@ -99,13 +101,22 @@ export const replicateKey: Command = {
     if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
     const source = await program.connectLoggedIn(sourceId)
     const destination = await program.connectLoggedIn(destinationId, 'destination')
-    const key = await extractOne(source, listOf(values['filter']))
+    const key = copyOf(await extractOne(source, listOf(values['filter'])), program.settings)
     destination.checkKeyAvailability()
     const replies = await destination.send({ op: 'insert-key', key })
     const failures = refusalsIn(replies).length
     if (failures > 0) throw new CommandFailed(TEXTS.keyReplicateFailed(failures, replies.length))
     return { key: describeKey({ ...key, copies: [key], hsms: 1 }), message: TEXTS.keyReplicated }
   },
+}
+
+function copyOf(key: ListedKey, settings: Settings): ListedKey {
+  const newReference = `0x0000${randomBytes(6).toString('hex')}`
+  return {
+    ...key,
+    reference: settings.cliCopyKeepsReference ? key.reference : newReference,
+    sharedWith: settings.cliCopyKeepsShares ? key.sharedWith : [],
+  }
 }
 
 async function extractOne(
