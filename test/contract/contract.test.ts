@@ -75,14 +75,16 @@ function testBeliefs<Lab>(
   }
 }
 
-/** Whether the belief holds or not, every HSM must have its earlier users afterward, and no others. */
+/** Whether the belief holds or not, every HSM must have its earlier users and keys afterward, and no others. */
 async function checkHsms(belief: Belief<HsmLab>, { sim, openHsmLab }: StandIns): Promise<void> {
   const [before] = (await sim.state()).hsms
+  const [keysBefore] = sim.keys()
   const lab = await openHsmLab()
   try {
     await belief.check(lab)
   } finally {
     await lab.cleanUp()
     for (const { users } of (await sim.state()).hsms) expect(users).toEqual(before?.users)
+    for (const keys of sim.keys()) expect(keys).toEqual(keysBefore)
   }
 }

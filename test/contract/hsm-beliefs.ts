@@ -3,7 +3,8 @@ import { findUser } from '../../src/common/hsm-user.js'
 import { generatePassword, type Login } from '../../src/common/password.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type Belief, Skipped } from './belief.js'
-import { type HsmLab, logIn, requireDone, runCli, SEND } from './hsm-lab.js'
+import { type HsmLab, logIn, requireDone, SEND } from './hsm-lab.js'
+import { KEY_BELIEFS } from './key-beliefs.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
 const LOCKING_FAILURES = 6
@@ -129,38 +130,6 @@ const OF_CMU: readonly Belief<HsmLab>[] = [
 
 const OF_CLOUDHSM_CLI: readonly Belief<HsmLab>[] = [
   {
-    fact: 'key list shows a key to another user only once it is shared, and under the same reference',
-    basis: 'documented: key list, key share',
-    neededBy: 'alternate',
-    async check(lab) {
-      const { target } = lab
-      const admin = await lab.openAsAdmin()
-      const [ofOwner, ofOther] = [await lab.open(), await lab.open()]
-      const other = await lab.createUser(admin)
-      await logIn(ofOwner, target, await lab.createUser(admin))
-      await logIn(ofOther, target, other)
-      const label = `${lab.prefix}key`
-      await runCli(
-        ofOwner,
-        target,
-        `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
-      )
-      try {
-        assert.deepEqual(await ofOther.keys?.list(target), [])
-        await runCli(
-          ofOwner,
-          target,
-          `key share --filter attr.label=${label} --username ${other.user.name} --role crypto-user`,
-        )
-        const [owned] = (await ofOwner.keys?.list(target)) ?? []
-        const shared = (await ofOther.keys?.list(target))?.map(({ reference }) => reference)
-        assert.deepEqual(shared, [owned?.reference])
-      } finally {
-        await runCli(ofOwner, target, `key delete --filter attr.label=${label}`)
-      }
-    },
-  },
-  {
     fact: 'a login fails if one HSM of the cluster refuses the password',
     basis: 'assumed: login says only that it reaches all HSMs',
     neededBy: 'every "verified" and "works", which would otherwise speak for one HSM',
@@ -199,7 +168,7 @@ const OF_CLOUDHSM_CLI: readonly Belief<HsmLab>[] = [
 
 /** What lockstep believes of HSMs and each utility. The sources are pages of the AWS CloudHSM User Guide. */
 export const HSM_BELIEFS: Readonly<Record<UtilityName, readonly Belief<HsmLab>[]>> = {
-  'cloudhsm-cli': [...OF_BOTH, ...OF_CLOUDHSM_CLI],
+  'cloudhsm-cli': [...OF_BOTH, ...KEY_BELIEFS, ...OF_CLOUDHSM_CLI],
   cmu: [...OF_BOTH, ...OF_CMU],
 }
 

@@ -148,9 +148,9 @@ export function requireDone(answer: CommandResult): void {
 }
 
 /** Runs a command of CloudHSM CLI that lockstep never sends, so that its driver has no method for it. */
-export async function runCli(session: HsmSession, target: Target, command: string): Promise<void> {
+export function runCli(session: HsmSession, target: Target, command: string): Promise<unknown> {
   const dialog = (session as CliSession)['dialog']
-  await dialog.run([target], () => queryData(dialog, target, command))
+  return dialog.run([target], () => queryData(dialog, target, command))
 }
 
 async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): Promise<void> {

@@ -44,7 +44,7 @@ async function main(): Promise<void> {
   if (region === undefined) throw new Error(USAGE)
 
   person.note(`You are ${await surroundings.aws.callerArn({ region })}. This creates and deletes:`)
-  for (const name of names) person.note(`  users, an admin and a key on ${name}`)
+  for (const name of names) person.note(`  users, an admin and keys on ${name}`)
   for (const name of regions) person.note(`  secrets in ${name}`)
   if (!(await person.askYesNo('Are they only for tests?'))) throw new Error('Nothing was changed.')
 
@@ -72,7 +72,7 @@ async function tryHsms(clusters: HsmLab['clusters'], name: string, only: string)
   } finally {
     await lab.cleanUp().catch((error) => {
       reportError(error)
-      person.note(`Delete the users and the key whose names begin with ${lab.prefix}.`)
+      person.note(`Delete the users and keys whose names begin with ${lab.prefix}.`)
     })
   }
 }

@@ -5,7 +5,7 @@ import { openAws } from '../../src/aws/open-aws.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import type { Switches } from '../../src/simulator/switches.js'
 import { RecordingOperator } from '../helpers/operator.js'
-import { ADMIN, ADMIN_PASSWORD, startFleet } from '../hsm/fleet.js'
+import { ADMIN, ADMIN_PASSWORD, APP, startFleet } from '../hsm/fleet.js'
 import type { Surroundings } from './belief.js'
 import { findCluster, HsmLab } from './hsm-lab.js'
 import type { Moto } from './moto.js'
@@ -24,7 +24,9 @@ export type StandIns = Awaited<ReturnType<typeof startStandIns>>
 /** Starts a simulator that ends with the test. Its variables replace the host's, so that no real key is used. */
 export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }: Options = {}) {
   const behaviour = { promotedListedMs: 0, ...switches }
-  const { sim, client, a, b } = await startFleet(utility, { behaviour })
+  // A real cluster may have other users' keys, and every crypto user sees the public ones.
+  const cluster = { keys: [{ label: 'signing', owner: APP.name }] }
+  const { sim, client, a, b } = await startFleet(utility, { behaviour, cluster })
   jest.replaceProperty(process, 'env', {
     ...sim.env,
     PATH: process.env['PATH'],

@@ -1,0 +1,196 @@
+import assert from 'node:assert/strict'
+import { findUser, type HsmUserRef } from '../../src/common/hsm-user.js'
+import type { Login } from '../../src/common/password.js'
+import type { KeyCommands, TokenKey } from '../../src/hsm/hsm-client.js'
+import type { Target } from '../../src/hsm/target.js'
+import type { Belief } from './belief.js'
+import { type HsmLab, logIn, requireDone, runCli, SEND } from './hsm-lab.js'
+
+/** What lockstep believes of CloudHSM CLI's commands for keys. */
+export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
+  {
+    fact: 'key list shows the owner its secret key and both halves of its pair, and others only the public key',
+    basis: 'documented: key list',
+    neededBy: 'keys sync, check --keys and alternate',
+    check: (lab) =>
+      withKeys(lab, [lab.target], async ({ owner, other }) => {
+        const keys = await owner.list(lab.target)
+        assert.deepEqual(classesOf(keys), ['private-key', 'public-key', 'secret-key'])
+        for (const key of keys) {
+          assert.equal(key.owner, owner.user.name)
+          assert.deepEqual([key.hasCheckValue, key.isOnEveryHsm], [true, true])
+        }
+        assert.deepEqual(classesOf(await other.list(lab.target)), ['public-key'])
+      }),
+  },
+  {
+    fact: 'once the owner has shared a key by its reference, the other user sees it under that reference',
+    basis: 'documented: key share, key list',
+    neededBy: 'alternate',
+    check: (lab) =>
+      withKeys(lab, [lab.target], async ({ owner, other, share }) => {
+        await share()
+        const [owned, seen] = [await owner.list(lab.target), await other.list(lab.target)]
+        assert.deepEqual(
+          seen.map(({ reference }) => reference),
+          owned.map(({ reference }) => reference),
+        )
+        for (const { isOnEveryHsm, users } of seen)
+          assert.ok(isOnEveryHsm && users.every(({ isEverywhere }) => isEverywhere))
+      }),
+  },
+  {
+    fact: 'sharing a key a second time changes nothing, whatever the answer is',
+    basis: "assumed: key share doesn't mention it",
+    neededBy: 'alternate, which repeats a share that only some HSMs have',
+    check: (lab) =>
+      withKeys(lab, [lab.target], async ({ owner, other, share }) => {
+        const shared = await share()
+        const before = [await owner.list(lab.target), await other.list(lab.target)]
+        for (const key of shared) await owner.keys.share(lab.target, key, other.user, SEND)
+        assert.deepEqual([await owner.list(lab.target), await other.list(lab.target)], before)
+      }),
+  },
+  {
+    fact: 'the owner can replicate a secret key and each half of a pair by reference, and the copies have the same class, type, check value, label, ID and owner',
+    basis:
+      'assumed: key replicate documents the command and both logins, but shows only an AES key, and not its original',
+    neededBy: 'keys sync, which would otherwise copy the same keys again in each run',
+    check: (lab) =>
+      withKeys(lab, [lab.target, lab.clone], async ({ owner }) => {
+        const originals = await owner.list(lab.target)
+        assert.equal(originals.length, 3)
+        for (const key of originals)
+          assert.deepEqual(await owner.keys.replicate(lab.target, lab.clone, key, SEND), {
+            kind: 'done',
+          })
+        assert.deepEqual((await owner.list(lab.clone)).map(comparable), originals.map(comparable))
+      }),
+  },
+  {
+    fact: 'a replicated key keeps its shares',
+    basis: 'assumed: key replicate says only that those users must exist on the clone',
+    neededBy: "keys sync, which doesn't share its copies or compare their shares",
+    failsWith: { cliCopyKeepsShares: false },
+    check: (lab) =>
+      withKeys(lab, [lab.target, lab.clone], async ({ other, share, replicate }) => {
+        await share()
+        await replicate()
+        assert.deepEqual(classesOf(await other.list(lab.clone)), [
+          'private-key',
+          'public-key',
+          'secret-key',
+        ])
+      }),
+  },
+  {
+    fact: 'a replicated key keeps its reference, and replicating it again makes no second key',
+    basis: 'assumed: AWS documents only the failure if another key has that reference',
+    neededBy: 'keys sync, which recognizes an incomplete copy by its reference, and repeats it',
+    failsWith: { cliCopyKeepsReference: false },
+    check: (lab) =>
+      withKeys(lab, [lab.target, lab.clone], async ({ owner, replicate }) => {
+        const originals = await replicate()
+        for (const key of originals) await owner.keys.replicate(lab.target, lab.clone, key, SEND)
+        assert.deepEqual(await owner.list(lab.clone), originals)
+      }),
+  },
+]
+
+/** A crypto user who is logged in on all of a belief's clusters, in one session. */
+interface KeyUser {
+  readonly user: HsmUserRef
+  readonly keys: KeyCommands
+  /** Lists only the belief's own keys, sorted by class. A cluster may have other users' public keys. */
+  list(target: Target): Promise<TokenKey[]>
+}
+
+/** Two new users, and the steps that prepare a belief. The steps return their keys, or throw. */
+interface KeyLab {
+  readonly owner: KeyUser
+  readonly other: KeyUser
+  /** Shares the secret key and the private key with the other user. */
+  share(): Promise<TokenKey[]>
+  /** Copies all three keys to the clone. */
+  replicate(): Promise<TokenKey[]>
+}
+
+/**
+ * Creates two users on `targets`, and a secret key and a pair on the first cluster. Then it runs `check`,
+ * and deletes the keys everywhere, since a user who owns keys can't be deleted.
+ */
+async function withKeys(
+  lab: HsmLab,
+  targets: Target[],
+  check: (keyLab: KeyLab) => Promise<void>,
+): Promise<void> {
+  const { target } = lab
+  const [ownerLogin, otherLogin] = await createUsers(lab, targets)
+  const label = `${ownerLogin.user.name}_key`
+  const owner = await openAs(lab, targets, ownerLogin, label)
+  const other = await openAs(lab, targets, otherLogin, label)
+
+  async function share(): Promise<TokenKey[]> {
+    const keys = (await owner.list(target)).filter(({ keyClass }) => keyClass !== 'public-key')
+    for (const key of keys) requireDone(await owner.keys.share(target, key, other.user, SEND))
+    return keys
+  }
+  async function replicate(): Promise<TokenKey[]> {
+    const keys = await owner.list(target)
+    for (const key of keys) requireDone(await owner.keys.replicate(target, lab.clone, key, SEND))
+    return keys
+  }
+
+  try {
+    for (const command of [
+      `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
+      `key generate-asymmetric-pair ec --curve secp256r1 --public-label ${label} --private-label ${label} --private-attributes id=0x01`,
+    ])
+      await runCli(owner.session, target, command)
+    await check({ owner, other, share, replicate })
+  } finally {
+    for (const one of targets) await deleteKeys(lab, one, ownerLogin, label)
+  }
+}
+
+async function createUsers(lab: HsmLab, targets: Target[]): Promise<[Login, Login]> {
+  const admin = await lab.openAsAdmin(targets)
+  const logins: [Login, Login] = [await lab.createUser(admin), await lab.createUser(admin)]
+  const rows = await admin.listUsers(lab.target)
+  for (const { user } of logins) {
+    const row = findUser(rows, user)
+    if (row === undefined) throw new Error(`${user.name} isn't listed.`)
+    for (const clone of targets.slice(1))
+      requireDone(await admin.replicate(lab.target, clone, row, SEND))
+  }
+  return logins
+}
+
+async function openAs(lab: HsmLab, targets: Target[], login: Login, label: string) {
+  const session = await lab.open(targets)
+  for (const target of targets) await logIn(session, target, login)
+  const keys = session.keys as KeyCommands
+  async function list(target: Target): Promise<TokenKey[]> {
+    const own = (await keys.list(target)).filter((key) => key.label === label)
+    return own.sort((a, b) => a.keyClass.localeCompare(b.keyClass))
+  }
+  return { user: login.user, session, keys, list }
+}
+
+/** This uses neither the belief's session nor the driver's listing, since either may be what has failed. */
+async function deleteKeys(lab: HsmLab, target: Target, owner: Login, label: string): Promise<void> {
+  const session = await lab.open([target])
+  await logIn(session, target, owner)
+  const page = await runCli(session, target, `key list --filter attr.label=${label}`)
+  for (const key of (page as { matched_keys: { 'key-reference': string }[] }).matched_keys)
+    await runCli(session, target, `key delete --filter key-reference=${key['key-reference']}`)
+}
+
+function classesOf(keys: readonly TokenKey[]): string[] {
+  return keys.map(({ keyClass }) => keyClass)
+}
+
+/** Returns what `keys sync` needs to be the same in a copy. */
+function comparable({ identity, owner, isOnEveryHsm }: TokenKey) {
+  return { identity, owner, isOnEveryHsm }
+}
