@@ -54,6 +54,22 @@ for place in $CLUSTERS; do
   touch started-$region
 done`
 
+const KEYS = 200
+
+/** All keys would take the script over five minutes, so it copies only this many to each destination. */
+const SAMPLE_KEYS = 10
+
+/** An operator would write this script instead of `keys sync`. Each command starts the utility and logs in. */
+const KEY_SCRIPT = `
+export CLOUDHSM_ROLE=crypto-user DESTINATION_CLOUDHSM_ROLE=crypto-user
+export CLOUDHSM_PIN=app0:$OLD DESTINATION_CLOUDHSM_PIN=app0:$OLD
+for cluster in ${clusterId(0, 1)} ${clusterId(0, 2)}; do
+  clusters="--source-cluster-id ${clusterId(0, 0)} --destination-cluster-id $cluster"
+  for number in $(seq ${SAMPLE_KEYS}); do
+    ./cloudhsm-cli key replicate --filter attr.label=key-$number $clusters
+  done
+done`
+
 /** Node preloads this module into lockstep. The peak that it saves doesn't include AWS's utilities. */
 const SAVE_MEMORY = `data:text/javascript,import fs from 'node:fs';
 process.on('exit', () => fs.writeFileSync('memory', fs.readFileSync('/proc/self/status')))`
@@ -67,6 +83,7 @@ await benchRecovery(calmMs, 'failover')
 await benchRecovery(calmMs, 'resume')
 await benchCheck()
 await benchUsersList()
+await benchKeysSync()
 
 /** Returns the time of a calm rotation. */
 async function benchRotation(): Promise<number> {
@@ -171,6 +188,19 @@ async function benchUsersList(): Promise<void> {
   printMemory(large, 250)
 }
 
+/** Both destinations lack every key. At best, they get them at once, with one read and one write for each. */
+async function benchKeysSync(): Promise<void> {
+  await using ours = await openFleet({ keys: KEYS })
+  await using theirs = await openFleet({ keys: KEYS })
+  const ms = await timeCopies(ours, KEYS, () => startLockstep(ours, 'keys sync --yes'))
+  const sampleMs = await timeCopies(theirs, SAMPLE_KEYS, () =>
+    start(theirs, 'sh', ['-euc', KEY_SCRIPT], { OLD: OLD_PASSWORD }),
+  )
+  printTime(`sync of ${KEYS} keys, against a read and a write each`, ms, KEYS * 2 * HSM_MS, 1.5)
+  printSpeed(`sync of ${KEYS} keys, against a script`, ms, (sampleMs * KEYS) / SAMPLE_KEYS, 5)
+  console.log(`  the script's time is extrapolated from ${2 * SAMPLE_KEYS} of ${2 * KEYS} commands`)
+}
+
 async function timeRotation(fleet: RunningFleet): Promise<number> {
   const NEW = newPassword()
   const ms = await time(startLockstep(fleet, ROTATE, { NEW }))
@@ -201,6 +231,15 @@ async function timeLogins(fleet: RunningFleet, line: string, hsms: number): Prom
   const ms = await time(startLockstep(fleet, line))
   const after = await countLogins(fleet)
   equal(after.filter((count, index) => count !== before[index]).length, hsms)
+  return ms
+}
+
+/** Times a program that must copy the source's first `count` keys to the four other HSMs, which have none. */
+async function timeCopies(fleet: RunningFleet, count: number, run: () => Started): Promise<number> {
+  const [source = [], , ...before] = fleet.keys()
+  deepEqual([source.length, before], [KEYS, [[], [], [], []]])
+  const ms = await time(run())
+  for (const keys of fleet.keys().slice(2)) deepEqual(keys, source.slice(0, count))
   return ms
 }
 
@@ -253,12 +292,13 @@ async function countLogins(fleet: RunningFleet): Promise<number[]> {
   return hsms.map(({ logins }) => logins?.['CU:app0']?.ok ?? 0)
 }
 
-/** Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster. */
+/** Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, and only the source has `keys`. */
 async function openFleet({
   families = 1,
   clusters = 3,
   hsms = 2,
   users = 1,
+  keys = 0,
   hsmType = 'hsm2m.medium',
 } = {}): Promise<RunningFleet> {
   const simulated = range(families).map((family) => ({
@@ -273,6 +313,7 @@ async function openFleet({
       clonedFrom: index > 0 ? clusterId(family, 0) : undefined,
       hsms,
       hsmType,
+      keys: [{ label: 'key', type: 'aes', owner: 'app0', count: index === 0 ? keys : 0 }],
     })),
   }))
   const secrets = []
