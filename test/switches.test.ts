@@ -233,12 +233,13 @@ testWith(
 
 testWith(
   { cliCopyKeepsShares: false },
-  'keys sync succeeds, and check --keys reports the lost share',
+  'keys sync notices the lost share, and a second sync repairs it',
   async (behaviour) => {
     await using host = await openHostWithMissingKey(behaviour)
-    expect((await host.run('keys:sync -y')).exitCode).toBe(0)
-    const { exitCode, stdout } = await host.run('check --keys')
-    expect([exitCode, stdout]).toEqual([6, expect.stringContaining('shared with CU:app_b')])
+    const exitCodes = []
+    for (const line of ['keys:sync -y', 'keys:sync -y', 'check --keys'])
+      exitCodes.push((await host.run(line)).exitCode)
+    expect(exitCodes).toEqual([6, 0, 0])
   },
 )
 

@@ -103,17 +103,19 @@ export class KeyCopier {
     })
   }
 
-  /** The listing decides, whatever the utility has answered for each key. */
+  /** The listing decides, whatever the utility has answered. It must show each key with its users. */
   async #confirm(commands: KeyCommands, { cluster }: ClusterLogin, batch: Batch): Promise<void> {
     const listed = await commands.list(cluster.targets[0])
     const whole = listed.filter(({ isOnEveryHsm }) => isOnEveryHsm)
     const lacking = new Set(subtract(batch[0].among, whole))
+    const shares = new Set(whole.flatMap(sharesOf))
     for (const missing of batch) {
       const { words = null } = this.outcomes.get(missing) ?? {}
-      const hasFailed = lacking.has(missing.key)
+      const hasArrived =
+        !lacking.has(missing.key) && sharesOf(missing.key).every((share) => shares.has(share))
       this.outcomes.set(
         missing,
-        hasFailed ? { result: 'failed', words } : { result: 'copied', words: null },
+        hasArrived ? { result: 'copied', words: null } : { result: 'failed', words },
       )
     }
   }
@@ -160,4 +162,9 @@ export class KeyCopier {
       `${formatCluster(member)} has changed since the plan was made`,
     )
   }
+}
+
+/** Returns a text for each user of a key, which is the same on every cluster. */
+function sharesOf({ identity, users }: TokenKey): string[] {
+  return users.map(({ name }) => `${name.toLowerCase()} ${identity}`)
 }

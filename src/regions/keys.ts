@@ -65,10 +65,12 @@ export function findMissingKeys(sources: readonly ClusterKeys[], here: ClusterKe
   const missing: MissingKey[] = []
   for (const source of sources.filter((one) => one !== here)) {
     const known = [...here.seen, ...missing.map(({ key }) => key)]
-    // An interrupted copy may have reached only some HSMs. Copying the key again completes it.
-    const copies = new Set(source.own.filter(({ isOnEveryHsm }) => isOnEveryHsm).map(fingerprint))
-    const whole = known.filter((key) => key.isOnEveryHsm || !copies.has(fingerprint(key)))
-    const findConflict = conflictsWith(subtract(known, source.seen), source)
+    // An interrupted copy may have reached only some HSMs, so such a key still counts as missing.
+    const complete = new Set(
+      source.own.filter(({ isOnEveryHsm }) => isOnEveryHsm).map(({ identity }) => identity),
+    )
+    const whole = known.filter((key) => key.isOnEveryHsm || !complete.has(key.identity))
+    const findConflict = conflictsWith(known, source)
     for (const key of subtract(source.own, whole)) {
       const viewers = key.users.map(({ name }) => name)
       missing.push({
@@ -132,13 +134,18 @@ export function formatKey({
 /**
  * Returns a function that says why a key must not be copied. `key replicate` refuses a reference that
  * is taken, and a second key with the same class and label would make applications find two keys.
- * @param strangers the destination's keys that the source lacks
+ * @param known the destination's keys
  */
-function conflictsWith(strangers: readonly TokenKey[], source: ClusterKeys) {
+function conflictsWith(known: readonly TokenKey[], source: ClusterKeys) {
+  const strangers = subtract(known, source.seen)
   const references = new Set(strangers.map(({ reference }) => reference))
   const names = new Set(strangers.filter(({ label }) => label !== '').map(nameOf))
+  const partial = known.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
   return (key: TokenKey): string | null => {
     if (references.has(key.reference)) return 'another key there has the same reference'
+    // Copying a key again completes a partial copy only if that has kept the reference.
+    if (partial.some((one) => one.identity === key.identity && one.reference !== key.reference))
+      return 'some HSMs there have the key already, under another reference'
     if (!names.has(nameOf(key))) return null
     return `another key there, which ${source.cluster.region} lacks, has the same class and label`
   }
