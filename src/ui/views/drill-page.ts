@@ -128,9 +128,20 @@ function commandsSection(record: DrillRecord): Content {
   )
 }
 
-/** Returns a run's remark: its confirmed plan if it succeeded, or else why it didn't. */
+/** Returns a run's remark: its confirmed plans if it succeeded, or else why it didn't. */
 function remarkOn({ outcome, error, families, steps }: RunRecord): string {
-  if (outcome === 'done') return steps.find(({ type }) => type === 'plan-confirmed')?.text ?? ''
+  if (outcome === 'done') {
+    const plans = groupBy(
+      steps.filter(({ type }) => type === 'plan-confirmed'),
+      ({ text }) => text,
+    )
+    const remarks = [...plans].map(([text, alike]) =>
+      families.length > 1
+        ? `${text} (${formatList(alike.flatMap(({ family }) => family ?? []))})`
+        : text,
+    )
+    return shortenList(remarks, '; ')
+  }
   const findings = families.flatMap((family) => family.findings)
   const causes = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
   const regions = families.flatMap((family) => family.regions)
