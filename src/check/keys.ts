@@ -12,14 +12,12 @@ import {
   type ClusterKeys,
   findMissingKeys,
   formatKey,
-  isPublic,
   type KeyListing,
   keysByCluster,
   type MissingKey,
-  subtract,
 } from '../regions/keys.js'
 import { servedLogins } from '../regions/region.js'
-import { isOwnedBy } from '../regions/share-keys.js'
+import { findUnusable, isOwnedBy } from '../regions/share-keys.js'
 import { loginFor } from '../regions/slots.js'
 import type { RegionHealth } from './region-health.js'
 
@@ -101,8 +99,9 @@ function reportUnshared(
       .filter((other) => sameUser(other.user, user))
       .flatMap((other) => other.keys)
     const needed = new Set(elsewhere.map(({ identity }) => identity))
-    const unshared = subtract(here.own, keys).filter(
-      (key) => !isPublic(key) && (settings.alternate || needed.has(key.identity)),
+    // A key that only some HSMs have is reported as that.
+    const unshared = findUnusable(here.own, keys, user).filter(
+      (key) => key.isOnEveryHsm && (settings.alternate || needed.has(key.identity)),
     )
     if (unshared.length === 0) continue
     const headline = `${formatUser(user)} can't use ${counted(unshared.length, 'key')} on ${formatCluster(cluster)}`

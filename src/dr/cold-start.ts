@@ -1,9 +1,11 @@
 // `dr failover --start`: gives a cold cluster its HSMs.
 
 import { awsError } from '../aws/errors.js'
-import { type Cluster, formatCluster, type Hsm } from '../clusters/cluster.js'
+import { inactiveError, inactiveHsms } from '../clusters/active.js'
+import { activeHsms, type Cluster, formatCluster } from '../clusters/cluster.js'
 import { LockstepError, Message, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmId, isHsmId } from '../common/ids.js'
+import { Skip } from '../common/skip.js'
 import { formatDuration } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
@@ -14,7 +16,7 @@ export const WANTED_HSMS = 2
 
 const MINUTE_MS = 60_000
 /** In two public measurements, an HSM took 313 and 342 seconds. */
-const USUAL_MS = 6 * MINUTE_MS
+export const USUAL_HSM_MS = 6 * MINUTE_MS
 const LONGEST_MS = 30 * MINUTE_MS
 const POLL_MS = 2_000
 
@@ -32,7 +34,7 @@ export interface ClusterStart {
 }
 
 /**
- * Creates HSMs in a cold cluster, one after the other, until it has two that are ACTIVE. It counts
+ * Creates HSMs in a cold cluster, one after the other, until it has two. It counts
  * the HSMs that AWS lists, so a second run goes on where the first has stopped.
  */
 export async function startCluster(family: OpenFamily, member: Member): Promise<ClusterStart> {
@@ -61,6 +63,8 @@ async function createHsms(family: OpenFamily, member: Member, start: ClusterStar
     cluster = await awaitHsms(family, member, start, hsmId)
     count = Math.max(count + 1, cluster.hsms.length)
   }
+  const [broken] = inactiveHsms(cluster, Skip.NOTHING)
+  if (broken && activeHsms(cluster).length < WANTED_HSMS) throw inactiveError(cluster, broken)
 }
 
 /** Returns a zone in which the cluster has no HSM yet, if it has such a zone. */
@@ -89,7 +93,7 @@ async function createHsm(family: OpenFamily, member: Member, zone: string): Prom
 /**
  * Waits until AWS is creating nothing in a cluster. A change of users would miss an HSM that is still
  * joining, and AWS's own template creates only one HSM at a time.
- * @param created an HSM that must be ACTIVE by then, although AWS may not list it at first
+ * @param created an HSM to wait for, although AWS may not list it at first
  */
 async function awaitHsms(
   family: OpenFamily,
@@ -108,31 +112,18 @@ async function awaitHsms(
     (await waitFor(family, {
       what: `${created ?? 'AWS to finish its work'} in ${formatCluster(member)}`,
       limitMs: LONGEST_MS,
-      usualMs: USUAL_MS,
+      usualMs: USUAL_HSM_MS,
       pollMs: POLL_MS,
       // An error doesn't end the wait, since the HSM starts whether or not this host can ask.
       isOver: async () => (await orError(look())) === true,
     }))
-  const cluster = start.cluster as Cluster
-  const failed = cluster.hsms.find(({ hsmId, state }) => hsmId === created && state !== 'ACTIVE')
-  if (hasEnded && failed === undefined) return cluster
-  throw notActiveError(cluster, failed)
+  if (hasEnded) return start.cluster as Cluster
+  const headline = `the new HSM in ${formatCluster(member)} isn't ACTIVE after ${formatDuration(LONGEST_MS)}`
+  throw new LockstepError('CLUSTER_UNUSABLE', new Message(headline, 'AWS may still finish it.'))
 }
 
 function isSettled({ state, hsms }: Cluster, created: HsmId | undefined): boolean {
   const isListed = created === undefined || hsms.some(({ hsmId }) => hsmId === created)
   const states = [state, ...hsms.map((hsm) => hsm.state)]
   return isListed && !states.some((one) => one.endsWith('_IN_PROGRESS'))
-}
-
-function notActiveError(cluster: Cluster, hsm: Hsm | undefined): LockstepError {
-  const where = formatCluster(cluster)
-  if (hsm && hsm.state !== 'CREATE_IN_PROGRESS')
-    return new LockstepError(
-      'CLUSTER_UNUSABLE',
-      `the new HSM ${hsm.hsmId} in ${where} is ${hsm.state}`,
-      ['Delete that HSM, so that lockstep can create another.'],
-    )
-  const headline = `the new HSM in ${where} isn't ACTIVE after ${formatDuration(LONGEST_MS)}`
-  return new LockstepError('CLUSTER_UNUSABLE', new Message(headline, 'AWS may still finish it.'))
 }

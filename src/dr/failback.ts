@@ -9,8 +9,8 @@ import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { KeySyncCommand } from '../regions/next-step/choose.js'
 import { type ChangeResult, hasEnded, hasRun } from '../rotation/change.js'
+import { type FamilyChange, JointChange, type JointRequest } from '../rotation/joint-change.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
-import { type FamilyChange, JointChange, type JointRequest } from '../rotation/together.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
 
 /** What `dr failback` was asked to do. */

@@ -87,7 +87,8 @@ function caveatsOf({ family, regions }: FailoverFacts, lost: readonly RegionName
   caveats.add('note', 'NOT_CHECKED', `keys weren't compared${why}`)
   for (const { region, started, backupAt } of regions) {
     if (!started || backupAt === null) continue
-    const message = `${region} has only the keys of its backup from ${formatMinute(backupAt)}`
+    const what = family.settings.alternate ? 'keys and shares' : 'keys'
+    const message = `${region} has only the ${what} of its backup from ${formatMinute(backupAt)}`
     caveats.add('note', 'NOT_CHECKED', message)
   }
   noteUnseenCopy(family.settings, caveats)
@@ -103,6 +104,10 @@ function stepFacts(
   const { family, skip, request, checked } = facts
   const broken = checked.filter(needsRepair)
   const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
+  const hasNothingToSet = broken.some(
+    ({ findings, region }) =>
+      findings.has('LOGIN_REFUSED') && region?.state.document.generations.length === 0,
+  )
   const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]
   if (error !== null && broken.length > 1)
     advice.unshift(
@@ -128,7 +133,11 @@ function stepFacts(
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
-        (isStillStopped || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+        (isStillStopped ||
+          hasNothingToSet ||
+          findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+      isKeyless:
+        error === null && checked.some(({ accepted, works }) => accepted && works === false),
       lost,
       startable: needsCluster ? [] : added,
       again,

@@ -11,9 +11,9 @@ import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
 import type { ChangeResult, PlanSummary } from '../rotation/change.js'
+import type { FamilyChange, JointChange, JointRequest } from '../rotation/joint-change.js'
 import { failoverKind } from '../rotation/kinds/failover.js'
 import { runChange } from '../rotation/run-change.js'
-import type { FamilyChange, JointChange, JointRequest } from '../rotation/together.js'
 import type { ClusterStart } from './cold-start.js'
 import {
   checkRemainingRegion,
@@ -99,11 +99,13 @@ export class FamilyFailover {
     this.#toStart = chooseRegionsToStart(checked, request).map(({ name }) => name)
   }
 
-  /** Returns the change that the Regions need, apart from those to start. Null if they need none. */
+  /** Returns the change that the Regions need before any is started. Null if they need none. */
   neededRepair(): FamilyChange | null {
     // Don't repair a family that has lost no Region: it may be in the middle of a healthy rotation.
     if (!this.request.lost.some((region) => this.skip.regions.includes(region))) return null
-    const broken = this.checked.filter((health) => needsRepair(health) && !this.#isStarting(health))
+    const broken = this.checked.filter(
+      (health) => needsRepair(health) && !this.#isHalfStarted(health),
+    )
     return broken.length > 0 ? { kind: failoverKind(), skip: this.#allBut(broken) } : null
   }
 
@@ -118,7 +120,7 @@ export class FamilyFailover {
     // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
     // run would only wait for the same timeouts again.
     await this.#checkAgain(
-      this.checked.filter((one) => (one.works || needsRepair(one)) && !this.#isStarting(one)),
+      this.checked.filter((one) => (one.works || needsRepair(one)) && !this.#isHalfStarted(one)),
       this.skip,
     )
   }
@@ -146,8 +148,8 @@ export class FamilyFailover {
     if (ready.length > 0) {
       const kind = failoverKind(ready.map(({ name }) => name))
       const skip = Skip.combine([this.#allBut(ready), withoutLate])
-      // The plan of the start has said that it sets the password, and a person has agreed to that.
-      const confirm = async () => true
+      const confirm = async (plan: PlanSummary) =>
+        isAsAnnounced(plan, ready) || request.confirm(plan)
       this.#repairs.push(await orError(runChange(family, kind, { ...request, skip, confirm })))
     }
     await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]))
@@ -199,7 +201,24 @@ export class FamilyFailover {
     return this.starts.some(({ cluster }) => cluster.region === name)
   }
 
+  /** A cluster that an earlier run has begun to start is repaired once it has all its HSMs. */
+  #isHalfStarted({ clusters }: TimedHealth): boolean {
+    const withHsms = clusters?.filter(({ hsms }) => hsms.length > 0) ?? []
+    return this.starts.some(({ cluster }) =>
+      withHsms.some((one) => one.clusterId === cluster.clusterId),
+    )
+  }
+
   #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
     return cached(this.#backups, health.name, () => checkBackups(health))
   }
+}
+
+/**
+ * The plan of a start says that it sets the password. A person is asked again if that turns out to take
+ * more: creating a user, which a note says, taking over from a run, or stopping a Region whose other cluster works.
+ */
+function isAsAnnounced({ notes, takesOver }: PlanSummary, before: readonly TimedHealth[]): boolean {
+  const mayStopWorking = before.some(({ works, clusters }) => works && clusters?.length !== 1)
+  return notes.length === 0 && takesOver.length === 0 && !mayStopWorking
 }

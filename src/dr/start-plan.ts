@@ -10,7 +10,6 @@ import { shellWord } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import { regionStatus } from '../regions/status.js'
-import { unlessExpired } from '../state/document.js'
 import { WANTED_HSMS } from './cold-start.js'
 
 /** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
@@ -24,8 +23,6 @@ export interface StartPlan {
   readonly restores: boolean
   /** When that backup was made. Null if AWS lists none. */
   readonly backupAt: string | null
-  /** The name of another run whose lease in that Region it would take, if there is one. */
-  readonly takesOver: readonly string[]
 }
 
 /** @throws {LockstepError} `USAGE` if a Region of `--start` is lost, skipped, or cold in no family */
@@ -63,8 +60,7 @@ export async function planStart(
   health: RegionHealth,
   backups: readonly RestorePoint[],
 ): Promise<StartPlan[]> {
-  const { family, name, region } = health
-  const lease = region && unlessExpired(region.state.document.lease, family.clock.now())
+  const { family, name } = health
   const plans: StartPlan[] = []
   for (const listed of health.clusters ?? []) {
     const cluster = family.settings.members.find(({ clusterId }) => clusterId === listed.clusterId)
@@ -77,7 +73,6 @@ export async function planStart(
       creates: Math.max(0, WANTED_HSMS - listed.hsms.length),
       restores: active === 0,
       backupAt: backups.find((one) => one.cluster === listed)?.backup.createdAt ?? null,
-      takesOver: lease ? [String(lease.holder)] : [],
     })
   }
   return plans

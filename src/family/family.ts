@@ -61,29 +61,23 @@ interface Services {
 }
 
 /** The flags with which the commands of an incident stay in one record. */
-interface RecordedFlags {
+interface IncidentFlags {
   readonly reason?: string | undefined
   readonly out?: string | undefined
   readonly all?: boolean | undefined
 }
 
-/**
- * The commands that can add to a record, and whether a hint repeats `--all` for them. It doesn't for
- * a resume, whose step names only the applications of one family that it stops.
- */
-const REPEATS_ALL = new Map([
-  ['dr failover', true],
-  ['dr failback', true],
-  ['keys sync', true],
-  ['rotate resume', false],
-])
+/** The commands whose hints repeat `--all`. A resume's step names what it stops in only one family. */
+const FOR_ALL = ['dr failover', 'dr failback', 'keys sync']
+/** The commands whose hints repeat `--reason` and `--out`. */
+const RECORDED = [...FOR_ALL, 'rotate resume']
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
 export interface OpenOptions {
   /** The value of `--file`, which is repeated in the commands that hints suggest. */
   readonly file?: string | undefined
   /** What a command that keeps a record was given, and the next steps repeat. */
-  readonly recorded?: RecordedFlags | undefined
+  readonly recorded?: IncidentFlags | undefined
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
   /** The value of `--role-name`, which replaces the role's name in each `role-arn`. */
   readonly roleName?: string | undefined
@@ -326,11 +320,11 @@ export class OpenFamily {
    */
   commandLine(command: string, ...flags: string[]): CommandLine {
     const { file, recorded } = this.options
-    const { reason, out, all } = (REPEATS_ALL.has(command) && recorded) || {}
+    const { reason, out, all } = (RECORDED.includes(command) && recorded) || {}
     const kept = Object.entries({ reason, out, file }).map(
       ([name, value]) => value && `--${name} ${shellWord(value)}`,
     )
-    const families = all && REPEATS_ALL.get(command) ? '--all' : this.settings.name
+    const families = all && FOR_ALL.includes(command) ? '--all' : this.settings.name
     return new CommandLine('lockstep', command, families, ...flags, ...kept)
   }
 

@@ -33,7 +33,7 @@ import { type RegionState, unlessExpired } from '../state/document.js'
 const WATCH_MS = 2_000
 
 /** A running cluster, with the passwords of the family's users there. */
-export interface OwnedCluster extends ActiveClusterWithState {
+export interface ClusterWithLogins extends ActiveClusterWithState {
   readonly logins: readonly Login[]
   /** What the Region's applications get. With `alternate`, that leaves out the idle user. */
   readonly served: readonly Login[]
@@ -41,7 +41,9 @@ export interface OwnedCluster extends ActiveClusterWithState {
 
 /** The running clusters of a sync, and the means to log in there. */
 export interface OpenClusters {
-  readonly clusters: readonly OwnedCluster[]
+  readonly clusters: readonly ClusterWithLogins[]
+  /** False with CMU. */
+  readonly hasKeyCommands: boolean
   readonly guard: LoginGuard
   /** Every Region that isn't skipped, for the family's next step. */
   readonly allRegions: RegionsByName
@@ -68,11 +70,6 @@ export async function withClusters<T>(
   requireClones(listed)
   requireDistinctAddresses(listed)
   const client = await family.openClient(listed)
-  const { title, listsKeys } = capabilitiesOf(client.utility)
-  if (!listsKeys)
-    throw new LockstepError('UTILITY_FAILED', `only CloudHSM CLI can copy keys, and not ${title}`, [
-      'Install it, and set "utility: cloudhsm-cli" in lockstep.yaml.',
-    ])
   const clusters = regions.flatMap((region) =>
     changeableClusters(family.settings, region, client.utility, skip).map((cluster) =>
       withLogins(family, region, cluster),
@@ -84,8 +81,15 @@ export async function withClusters<T>(
   const sessions = new SessionPool(client, family.operator)
   const guard = new LoginGuard(family, sessions, false)
   const running = [...new Set(clusters.map(({ region }) => region))]
+  const hasKeyCommands = capabilitiesOf(client.utility).listsKeys
   try {
-    return await work({ clusters, guard, allRegions, requireStillIdle: watch(family, running) })
+    return await work({
+      clusters,
+      hasKeyCommands,
+      guard,
+      allRegions,
+      requireStillIdle: watch(family, running),
+    })
   } finally {
     await sessions.close()
   }
@@ -129,7 +133,7 @@ function withLogins(
   { settings }: OpenFamily,
   region: Region,
   cluster: ActiveClusterWithState,
-): OwnedCluster {
+): ClusterWithLogins {
   const served = servedLogins(settings, region)
   const known = [...verifiedLogins(settings, region.state.document, cluster.clusterId), ...served]
   const owners = settings.users.filter(({ type }) => type === 'CU')

@@ -1,7 +1,6 @@
 // Copies keys with `key replicate`, shares them where the applications use another user than their
 // owner, and finds out by a listing whether that has worked.
 
-import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import { type HsmUserRef, sameName } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
@@ -129,6 +128,7 @@ export class KeyCopier {
       operator: this.family.operator,
       guard,
       user,
+      only: new Set(planned.map((one) => one.key.identity)),
       listTheirs: () => this.#requireGoOn().then(() => guard.listKeys(cluster, login)),
       beforeSend: async () => {
         await this.#requireGoOn()
@@ -142,7 +142,7 @@ export class KeyCopier {
       ),
     )
     for (const one of planned) {
-      const failure = { result: 'failed', words: refusals[0] ?? null } as const
+      const failure = { result: 'failed', words: refusals.join('; ') || null } as const
       this.outcomes.set(one, lacking.has(one.key) ? failure : { result: 'shared', words: null })
     }
   }
@@ -152,15 +152,12 @@ export class KeyCopier {
     throwIfInterrupted(this.family.operator.signal)
   }
 
-  /** @throws {LockstepError} if the cluster or the password has gone since the plan was made */
-  #loginOn(member: Member, name: string | null): ClusterLogin {
-    const cluster = this.open.clusters.find(({ clusterId }) => clusterId === member.clusterId)
+  /** Only keys whose owner has listed them on both clusters are copied, so the login exists. */
+  #loginOn({ clusterId }: Member, name: string | null): ClusterLogin {
+    const cluster = this.open.clusters.find((one) => one.clusterId === clusterId)
     const login = cluster?.logins.find(({ user }) => sameName(user.name, name ?? ''))
     if (cluster && login) return { cluster, login }
-    throw new LockstepError(
-      'IN_USE',
-      `${formatCluster(member)} has changed since the plan was made`,
-    )
+    throw new Error(`${clusterId} has no login of ${name}`)
   }
 }
 

@@ -7,10 +7,8 @@ import {
   LockstepError,
   orError,
   throwIfInterrupted,
-  waitForAll,
   withoutErrors,
 } from '../common/errors.js'
-import { formatUser, sameName, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunHints } from '../common/operator.js'
 import type { Skip } from '../common/skip.js'
@@ -18,20 +16,12 @@ import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import {
-  findMissingKeys,
-  isPublic,
-  type KeyListing,
-  keysByCluster,
-  type MissingKey,
-  subtract,
-} from '../regions/keys.js'
+import type { MissingKey } from '../regions/keys.js'
 import { statusOf } from '../regions/read-status.js'
 import type { RegionsByName } from '../regions/region.js'
-import { findUnusable, isOwnedBy } from '../regions/share-keys.js'
-import { emptySlots, loginFor } from '../regions/slots.js'
-import { type OpenClusters, type OwnedCluster, withClusters } from './clusters.js'
-import { KeyCopier, type KeyOutcome, type UnsharedKey } from './copy-keys.js'
+import { type OpenClusters, withClusters } from './clusters.js'
+import { type Comparison, compareKeys, narrowTo, type Route } from './compare.js'
+import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
 /** What `keys sync` was asked to do. Each family takes those of the Regions that it has. */
 export interface KeySyncRequest {
@@ -62,8 +52,8 @@ export interface KeySync {
   readonly to: readonly RegionName[]
   /** Every key that was missing, once for each cluster that lacked it, and then those to share. */
   readonly keys: readonly SyncedKey[]
-  /** A sentence for each user whose keys couldn't be listed. */
-  readonly unlisted: readonly string[]
+  /** A sentence for each user whose keys couldn't be listed, and one for what was skipped. */
+  readonly notChecked: readonly string[]
   /** The one next step, in the form of an error's hints. */
   readonly next: readonly Hint[]
 }
@@ -84,13 +74,14 @@ export interface SyncedKey {
   readonly reason: string | null
 }
 
-/** What listing a family's keys has shown. */
-interface Plan extends Pick<KeySync, 'simulated' | 'from' | 'to' | 'unlisted'> {
+/** A family's keys to copy and to share. */
+interface Plan extends Comparison {
   readonly family: OpenFamily
   readonly skip: Skip
+  /** The skipped Regions and HSMs that would otherwise have got keys. */
+  readonly skipped: readonly string[]
+  readonly simulated: boolean
   readonly allRegions: RegionsByName
-  readonly missing: readonly MissingKey[]
-  readonly unshared: readonly UnsharedKey[]
 }
 
 /**
@@ -106,14 +97,21 @@ export async function syncKeys(families: Families, request: KeySyncRequest): Pro
   throwIfInterrupted((families.opened[0] as OpenFamily).operator.signal)
   const plans = withoutErrors(planned.map(({ result }) => result))
   if (plans.length === planned.length && plans.every(({ from }) => from.length === 0))
-    throw new LockstepError('USAGE', 'there are no two running clusters to copy between', [
-      'In --from and --to, name Regions that have HSMs.',
-    ])
+    throw new LockstepError(
+      'USAGE',
+      'found no two running clusters that CloudHSM CLI could copy between',
+      [
+        'In --from and --to, name Regions that have HSMs. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
+      ],
+    )
 
   const toCopy = plans.filter(hasWork)
   const summaries = toCopy.map((plan) => summarize(plan, 'planned'))
   const isConfirmed = toCopy.length > 0 && (await request.confirm(summaries)) && !request.dryRun
-  const results = new Map(plans.map((plan) => [plan, resultWithoutCopy(plan, request)]))
+  const unconfirmed = request.dryRun ? 'planned' : 'declined'
+  const results = new Map(
+    plans.map((plan) => [plan, hasWork(plan) ? summarize(plan, unconfirmed) : conclude(plan)]),
+  )
   if (isConfirmed)
     await families.changeEach(async (family) => {
       const plan = toCopy.find((one) => one.family === family)
@@ -129,6 +127,11 @@ export function hasSentKeys({ keys }: KeySync): boolean {
   return keys.some(({ result }) => result !== 'planned' && result !== 'held-back')
 }
 
+/** Tells whether a listing has confirmed a copy or a share. */
+export function hasArrived({ result }: SyncedKey): boolean {
+  return result === 'copied' || result === 'shared'
+}
+
 async function planSync(family: OpenFamily, skip: Skip, request: KeySyncRequest): Promise<Plan> {
   const { settings } = family
   const included = includedRegions(settings, skip)
@@ -137,90 +140,33 @@ async function planSync(family: OpenFamily, skip: Skip, request: KeySyncRequest)
     throw new LockstepError('USAGE', "the source's Region is skipped, so name another in --from")
   const from = included.filter((region) => named.includes(region))
   const to = included.filter((region) => request.to.length === 0 || request.to.includes(region))
+  const skipped = request.to.length === 0 ? skip.names : skip.hsms
+  return withComparison(
+    family,
+    { from, to },
+    skip,
+    async (comparison, { allRegions, clusters }) => {
+      const simulated = clusters[0] !== undefined && (await family.aws.isSimulated(clusters[0]))
+      return { ...comparison, family, skip, skipped, simulated, allRegions }
+    },
+  )
+}
+
+/** Compares the keys, and runs `work` while the clusters are open. */
+function withComparison<T>(
+  family: OpenFamily,
+  route: Route,
+  skip: Skip,
+  work: (comparison: Comparison, open: OpenClusters) => Promise<T>,
+): Promise<T> {
+  const { from, to } = route
   const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
-
   return withClusters(family, names, skip, async (open) => {
-    const { allRegions } = open
-    const sources = open.clusters.filter(({ region }) => from.includes(region))
-    const destinations = open.clusters.filter(
-      (cluster) =>
-        to.includes(cluster.region) &&
-        sources.some((source) => source !== cluster || settings.alternate),
-    )
-    const involved = destinations.length > 0 ? [...new Set([...sources, ...destinations])] : []
-    const listings = await waitForAll(involved.map((one) => listKeys(open, one))).catch((error) => {
-      if (!hasCode(error, 'LOGIN_REFUSED')) throw error
-      throw (error as LockstepError).withHints(...statusOf(family, allRegions, skip).next)
-    })
-    const listed = keysByCluster(settings, listings.flat())
-    const origins = listed.filter(({ cluster }) => from.includes(cluster.region))
-    const missing = listed
-      .filter(({ cluster }) => to.includes(cluster.region))
-      .flatMap((here) => findMissingKeys(origins, here))
-    return {
-      family,
-      skip,
-      allRegions,
-      simulated: involved[0] !== undefined && (await family.aws.isSimulated(involved[0])),
-      from: regionsOf(destinations.length > 0 ? sources : []),
-      to: regionsOf(destinations),
-      missing,
-      unshared: destinations.flatMap((cluster) =>
-        findUnshared(family, cluster, listings.flat(), missing),
-      ),
-      unlisted: involved.flatMap((cluster) => describeUnlisted(family, cluster)),
-    }
+    const comparison = await orError(compareKeys(family, open, route))
+    if (!(comparison instanceof LockstepError)) return work(comparison, open)
+    const isRefused = comparison.code === 'LOGIN_REFUSED'
+    throw comparison.withHints(...(isRefused ? statusOf(family, open.allRegions, skip).next : []))
   })
-}
-
-/** Lists a cluster's keys as each user. If only the idle user is refused, its keys are held back. */
-async function listKeys(open: OpenClusters, cluster: OwnedCluster): Promise<KeyListing[]> {
-  const listings: KeyListing[] = []
-  for (const login of cluster.logins) {
-    const { user } = login
-    await open.requireStillIdle()
-    const keys = await orError(open.guard.listKeys(cluster, login))
-    if (!(keys instanceof LockstepError)) listings.push({ user, cluster, keys })
-    else if (keys.code !== 'LOGIN_REFUSED' || loginFor([user], cluster.served)) throw keys
-  }
-  return listings
-}
-
-/**
- * Returns the idle user's keys that a cluster's applications can't use, including those that are
- * about to be copied there. The standby may have made them while it still had that user.
- */
-function findUnshared(
-  { settings }: OpenFamily,
-  to: OwnedCluster,
-  listings: readonly KeyListing[],
-  missing: readonly MissingKey[],
-): UnsharedKey[] {
-  const [served] = to.served
-  const own = listings.filter(({ cluster }) => cluster === to)
-  const ofServed = own.find(({ user }) => served && sameUser(user, served.user))
-  const ofIdle = own.find((listing) => listing !== ofServed)
-  if (!settings.alternate || ofServed === undefined || ofIdle === undefined) return []
-  const { user } = ofServed
-  const copies = missing
-    .filter((one) => one.to === to && one.obstacle === null)
-    .map(({ key }) => key)
-  const unshared = [
-    ...findUnusable(subtract(ofIdle.keys, copies), ofServed.keys, user),
-    ...copies.filter(
-      (key) => !isPublic(key) && !key.users.some(({ name }) => sameName(name, user.name)),
-    ),
-  ]
-  return unshared.filter((key) => isOwnedBy(key, ofIdle.user)).map((key) => ({ key, to, user }))
-}
-
-function describeUnlisted({ settings }: OpenFamily, cluster: OwnedCluster): string[] {
-  return emptySlots(settings, cluster.logins)
-    .filter(([user]) => user.type === 'CU')
-    .map(
-      (slot) =>
-        `lockstep has no password of ${formatList(slot.map(formatUser), 'or')} on ${formatCluster(cluster)}, so it couldn't compare those keys`,
-    )
 }
 
 function hasWork(plan: Plan): boolean {
@@ -231,33 +177,51 @@ function copyable({ missing }: Plan): MissingKey[] {
   return missing.filter(({ obstacle }) => obstacle === null)
 }
 
-/** Reads the family again, since a rotation may have run while a person was reading the plan. */
-async function carryOut(plan: Plan): Promise<KeySync> {
-  const { family, skip } = plan
-  const names = [...new Set([...plan.from, ...plan.to])]
-  const done = await orError(
-    withClusters(family, names, skip, async (open) => {
+/** Compares again first, since passwords and keys may have changed while a person read the plan. */
+async function carryOut(confirmed: Plan): Promise<KeySync> {
+  const { family, skip } = confirmed
+  const result = await orError(
+    withComparison(family, confirmed, skip, async (latest, open) => {
+      const plan = { ...confirmed, ...narrowTo(confirmed, latest), allRegions: open.allRegions }
       const copier = new KeyCopier(family, open)
       await copier.copyAll(copyable(plan))
       await copier.shareAll(plan.unshared)
-      return { copier, allRegions: open.allRegions }
+      return conclude(plan, copier)
     }),
   )
-  if (done instanceof LockstepError)
-    return { ...summarize(plan, 'failed'), error: done, next: done.hints }
+  if (!(result instanceof LockstepError)) return result
+  return { ...summarize(confirmed, 'failed'), error: result, next: result.hints }
+}
 
-  const { outcomes, errors } = done.copier
+/** Returns the result of a sync that has nothing more to try. */
+function conclude(plan: Plan, copier?: KeyCopier): KeySync {
+  const errors = copier?.errors ?? []
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
-  const result = summarize(plan, 'partial', outcomes)
-  if (
-    error === null &&
-    result.keys.every((key) => ['copied', 'shared', 'held-back'].includes(key.result))
-  )
-    return conclude({ ...plan, allRegions: done.allRegions }, result)
-  const next = hasCode(error, 'LOGIN_REFUSED')
-    ? statusOf(family, done.allRegions, skip).next
-    : [...(error?.hints ?? []), ...rerunHints(family.operator, describeRerun(error))]
-  return { ...result, outcome: outcomeAfter(error, outcomes.size), error, next }
+  const result = { ...summarize(plan, 'done', copier?.outcomes), error }
+  return { ...result, outcome: outcomeOf(result), next: stepAfter(plan, result) }
+}
+
+function outcomeOf(result: KeySync): KeySync['outcome'] {
+  const { error, keys, notChecked } = result
+  if (error !== null && (error.code === 'IN_USE' || !hasSentKeys(result))) return 'failed'
+  if (error?.code === 'INTERRUPTED') return 'paused'
+  return error === null && notChecked.length === 0 && keys.every(hasArrived) ? 'done' : 'partial'
+}
+
+function stepAfter(plan: Plan, { error, keys }: KeySync): readonly Hint[] {
+  const { family, allRegions, skip } = plan
+  const open = keys.filter((key) => !hasArrived(key))
+  // If lockstep lacks a working password, the family's own next step says how it gets one.
+  if (hasCode(error, 'LOGIN_REFUSED') || (error === null && plan.unlisted.length > 0))
+    return statusOf(family, allRegions, skip).next
+  if (error !== null || open.some(({ result }) => result !== 'held-back'))
+    return [...(error?.hints ?? []), ...rerunHints(family.operator, describeRerun(error))]
+  if (open.length > 0)
+    return [
+      'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.',
+    ]
+  const working = [...plan.from, ...plan.to]
+  return statusOf(family, allRegions, skip, { working, isAside: true }).next
 }
 
 function describeRerun(error: LockstepError | null): string {
@@ -266,32 +230,8 @@ function describeRerun(error: LockstepError | null): string {
   return 'When you have fixed that, copy the remaining keys'
 }
 
-/** @param sent for how many keys a command was sent */
-function outcomeAfter(error: LockstepError | null, sent: number): KeySync['outcome'] {
-  if (error !== null && (sent === 0 || error.code === 'IN_USE')) return 'failed'
-  return error?.code === 'INTERRUPTED' ? 'paused' : 'partial'
-}
-
-function resultWithoutCopy(plan: Plan, { dryRun }: KeySyncRequest): KeySync {
-  if (hasWork(plan)) return summarize(plan, dryRun ? 'planned' : 'declined')
-  return conclude(plan, summarize(plan, 'partial'))
-}
-
-/** Completes the result of a sync that has copied all that it could. */
-function conclude({ family, allRegions, skip, from, to }: Plan, result: KeySync): KeySync {
-  if (result.unlisted.length > 0)
-    return { ...result, next: statusOf(family, allRegions, skip).next }
-  if (result.keys.some((key) => key.result === 'held-back')) {
-    const advice =
-      'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.'
-    return { ...result, next: [advice] }
-  }
-  const { next } = statusOf(family, allRegions, skip, { working: [...from, ...to], isAside: true })
-  return { ...result, outcome: 'done', next }
-}
-
 function summarize(
-  { family, simulated, from, to, missing, unshared, unlisted }: Plan,
+  { family, simulated, from, to, missing, unshared, unlisted, skipped }: Plan,
   outcome: KeySync['outcome'],
   outcomes?: KeyCopier['outcomes'],
 ): KeySync {
@@ -313,14 +253,15 @@ function summarize(
     }
   })
   const { name } = family.settings
-  return { family: name, outcome, error: null, simulated, from, to, keys, unlisted, next: [] }
+  const left =
+    skipped.length > 0 && from.length > 0
+      ? [`you skipped ${formatList(skipped)}, where keys may still be missing`]
+      : []
+  const notChecked = [...unlisted, ...left]
+  return { family: name, outcome, error: null, simulated, from, to, keys, notChecked, next: [] }
 }
 
 function unplanned(family: string, error: LockstepError): KeySync {
-  const nothing = { simulated: false, from: [], to: [], keys: [], unlisted: [] }
+  const nothing = { simulated: false, from: [], to: [], keys: [], notChecked: [] }
   return { family, outcome: 'failed', error, ...nothing, next: error.hints }
-}
-
-function regionsOf(clusters: readonly OwnedCluster[]): RegionName[] {
-  return [...new Set(clusters.map(({ region }) => region))]
 }

@@ -11,6 +11,8 @@ interface Sharing {
   readonly operator: Operator
   readonly guard: LoginGuard
   readonly user: HsmUserRef
+  /** The `identity` of each key that may be shared. By default, all may. */
+  readonly only?: ReadonlySet<string>
   /** Lists the keys that `user` sees. */
   listTheirs(): Promise<readonly TokenKey[]>
   /** Awaited just before each command. If it throws, no further command is sent. */
@@ -32,10 +34,12 @@ export interface SharingResult {
  * @throws {LockstepError} if a login is refused, or the session breaks
  */
 export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promise<SharingResult> {
-  const { guard, user, listTheirs } = sharing
+  const { guard, user, only, listTheirs } = sharing
   const needed = (await guard.listKeys(owner.cluster, owner.login)).filter((key) => !isPublic(key))
   const unshared = findUnusable(needed, await listTheirs(), user)
-  const owned = unshared.filter((key) => isOwnedBy(key, owner.login.user))
+  const owned = unshared.filter(
+    (key) => isOwnedBy(key, owner.login.user) && (only?.has(key.identity) ?? true),
+  )
   if (owned.length === 0) return { needed, unshared, refusals: [] }
   const refusals = await sendShares(owner, owned, sharing)
   return { needed, unshared: findUnusable(needed, await listTheirs(), user), refusals }

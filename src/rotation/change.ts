@@ -99,6 +99,8 @@ export interface PlanSummary {
   readonly restartsAll: boolean
   /** Whole sentences about what a person might not expect, such as that there is no rollback. */
   readonly notes: readonly string[]
+  /** A sentence about the wait for an earlier run's commands, or null if there is none. */
+  readonly wait: string | null
   /** The names of the other runs whose leases this run would take. */
   readonly takesOver: readonly string[]
   /** The error that prevents the change, if any: a Region's, or else the whole family's. */

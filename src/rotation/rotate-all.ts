@@ -9,10 +9,10 @@ import { readStatus } from '../regions/read-status.js'
 import type { RegionStatus, Status } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
+import { JointChange, type JointRequest } from './joint-change.js'
 import { resumeKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import { type IdleResult, objectionOf, rotateIfDue, runUnlessBlocked } from './schedule.js'
-import { JointChange, type JointRequest } from './together.js'
 
 /** What `rotate start --all` was asked to do. */
 export interface AllRequest
@@ -40,7 +40,7 @@ interface OwnRequest {
   troubleElsewhere(): string | null
 }
 
-const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'skipped']
+const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty']
 
 /**
  * Rotates several families. An error in one family doesn't stop the others, unless its applications

@@ -25,9 +25,9 @@ import {
   type PlanSummary,
 } from '../rotation/change.js'
 import type { ChangeKind } from '../rotation/change-kind.js'
+import type { JointRequest } from '../rotation/joint-change.js'
 import type { FamilyResult } from '../rotation/rotate-all.js'
 import { runChange } from '../rotation/run-change.js'
-import type { JointRequest } from '../rotation/together.js'
 import { BaseCommand } from './base-command.js'
 import { exitCodeOf, renderProblem } from './errors.js'
 import type { changeFlags } from './flags.js'
@@ -96,7 +96,7 @@ interface Ending {
 }
 
 /**
- * The base class of commands that change passwords. Such a command shows its plan, asks for
+ * The base class of commands that change passwords or copy keys. Such a command shows its plan, asks for
  * confirmation, shows progress, and ends with the family's status.
  */
 export abstract class ChangeCommand extends BaseCommand {
@@ -285,7 +285,7 @@ export abstract class ChangeCommand extends BaseCommand {
     const to = this.#recorder?.regionsToFailBack ?? []
     if (family === undefined || to.length === 0) return []
     return [
-      `If you have ${formatList(to)} back, complete the failback and its record. It checks every Region again:`,
+      `The record says that you had lost ${formatList(to)}. Once it's back, complete the failback. That stops the applications there only if they lack the current password:`,
       family.commandLine('dr failback', `--to ${to}`),
     ]
   }

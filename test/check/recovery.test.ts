@@ -152,9 +152,7 @@ describe('dr failover', () => {
     expect((await loseSource(world)).outcome).toBe('done')
     await world.time.pass(RESPONSE_TIMEOUT_MS)
     expect(before.map(({ password }) => world.hsms.accept(USER, password, EU))).toEqual([true])
-    expect(world.plans.at(-1)?.notes).toEqual([
-      expect.stringMatching(/waits 1m 20s.*rotate resume/),
-    ])
+    expect(world.plans.at(-1)?.wait).toMatch(/waits 1m 20s.*rotate resume/)
   })
 
   test('a failover that a logged-in client keeps from finishing a change undoes it, and has succeeded', async () => {

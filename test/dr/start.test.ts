@@ -1,12 +1,14 @@
 import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
 import type { StartPlan } from '../../src/dr/start-plan.js'
 import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
 import { renderStartPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
 import { AP, B, EU, type Layout, US, USER } from '../world/layout.js'
 import { type FailoverFlags, failOverOne } from '../world/recovery.js'
-import { rotated, type World } from '../world/world.js'
+import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
 const COLD: Layout = {
@@ -102,6 +104,41 @@ describe('dr failover --start', () => {
     const { outcome, regions } = await begin(world).result()
     expect([outcome, regions[0]?.works]).toEqual(['partial', true])
     expect(world.hsms.in(B).map(({ state }) => state)).toEqual(['ACTIVE', 'CREATE_IN_PROGRESS'])
+  })
+
+  test("isn't done while one of the two HSMs is DEGRADED", async () => {
+    const world = await rotated(COLD)
+    world.hsms.add(B, 'DEGRADED')
+    expect([(await begin(world).result()).outcome, world.hsms.in(B).length]).toEqual(['partial', 2])
+  })
+
+  test('asks again before it creates a user that the backup lacks', async () => {
+    const world = await rotated(COLD)
+    world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, B)
+    const { outcome } = await begin(world, {
+      confirmAll: async () => true,
+      confirm: async () => false,
+    }).result()
+    expect([outcome, world.calls.hsmWrites]).toEqual(['partial', []])
+  })
+
+  test('names the repair if lockstep has no password to set', async () => {
+    const world = new World(COLD)
+    world.overwriteSecret(EU, new Secret('newer-than-backup'))
+    const [step] = commandsIn((await begin(world).result()).next)
+    expect(step).toBe(`lockstep repair payments --current-password prompt --skip ${US}`)
+  })
+
+  test("if the backup lacks an alternating user's shares, the rotation that it names makes the Region work", async () => {
+    const world = await rotated({
+      ...COLD,
+      alternate: true,
+      keys: [{ label: 'signing', owner: USER }],
+    })
+    const [step] = commandsIn((await begin(world).result()).next)
+    expect(step).toBe(`lockstep rotate start payments --skip ${US}`)
+    await world.change('rotate', { skip: skipping(US) })
+    expect((await begin(world).result()).outcome).toBe('done')
   })
 
   test('a signal ends the wait, and the run pauses', async () => {

@@ -98,7 +98,7 @@ describe('keys sync', () => {
     world.calls.at(
       { name: 'listKeys', region: EU },
       () => world.hsms.in(EU)[0]?.hsm.keys.clear(),
-      2,
+      3,
     )
     expect((await sync(world)).outcome).toBe('partial')
   })
@@ -218,6 +218,24 @@ describe('keys sync', () => {
     expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
   })
 
+  test('does only what the plan has shown, and what is still right after the answer', async () => {
+    const world = await withNewKeys(US, { alternate: true })
+    async function confirm(): Promise<boolean> {
+      world.hsms.makeKey(US, 'later')
+      world.hsms.makeKey(EU, 'aes', { seed: 'another value' })
+      return true
+    }
+    expect((await sync(world, { confirm })).outcome).toBe('partial')
+    expect(labels(world).slice(1)).toEqual([LABELS, LABELS])
+    expect([...(world.hsms.all[0]?.hsm.keys.values() ?? [])].at(-1)?.sharedWith).toEqual([])
+  })
+
+  test("isn't done if the idle user is locked, whose keys it then can't see", async () => {
+    const world = await withNewKeys(EU, { alternate: true })
+    world.hsms.lock(USER, EU)
+    expect((await sync(world, { from: [EU] })).outcome).toBe('partial')
+  })
+
   test("doesn't log in while a Region is changing", async () => {
     const world = await withNewKeys()
     world.calls.at({ name: 'setPassword' }, 'kill-after')
@@ -239,14 +257,14 @@ describe('keys sync', () => {
     expect(await process.result()).toMatchObject({ outcome: 'failed', error: { code: 'IN_USE' } })
   })
 
-  test("doesn't call a skipped Region", async () => {
+  test("doesn't call a skipped Region, and isn't done", async () => {
     const world = await withNewKeys(EU)
-    await sync(world, { from: [EU], skip: skipping(US) })
+    expect((await sync(world, { from: [EU], skip: skipping(US) })).outcome).toBe('partial')
     expect([world.calls.matching({ region: US }), world.hsms.labelsIn(AP)]).toEqual([[], LABELS])
   })
 
   test('needs CloudHSM CLI, and two running clusters', async () => {
-    expect((await sync(await rotated({ utility: 'cmu' }))).error?.code).toBe('UTILITY_FAILED')
+    expect((await errorOf(sync(await rotated({ utility: 'cmu' })))).code).toBe('USAGE')
     const clusters = [
       { region: US, hsms: 1 },
       { region: EU, hsms: 0 },

@@ -7,7 +7,7 @@ import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import { Families, type FamilyOutcome } from '../../src/family/families.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
-import type { JointRequest } from '../../src/rotation/together.js'
+import type { JointRequest } from '../../src/rotation/joint-change.js'
 
 /** A request with `--skip`. Without `confirmAll`, `confirm` is asked about each plan. */
 type Flags<Request extends JointRequest> = Omit<Request, 'confirmAll'> &

@@ -51,9 +51,10 @@ export interface LoginResult {
  * Makes the logins of one run in a way that can't lock a user: each refusal is written to the state
  * at once, and the refused password isn't tried there again.
  *
- * Don't make concurrent calls for the same cluster, except of `withKeys` for different clusters
- * together. The methods throw `LockstepError` if an HSM
- * neither accepts nor refuses a login, or if the state can't be written.
+ * Don't make concurrent calls for the same cluster, since they would share a session. The exception is
+ * `withKeys` for different pairs of clusters: each pair has its own session, and their logins take turns.
+ * The methods throw `LockstepError` if an HSM neither accepts nor refuses a login, or if the state
+ * can't be written.
  */
 export class LoginGuard {
   readonly admins: AdminGuard

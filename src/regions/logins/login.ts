@@ -127,8 +127,8 @@ export function refusedError(
  */
 export function noKeysError(user: string, cluster: Member): LockstepError {
   return new LockstepError('KEYS_MISSING', `${user} sees no key on ${formatCluster(cluster)}`, [
-    'Applications can log in there, but they have no key to use. The cluster may come from a backup that is older than this user.',
-    'Log in as the owner of the keys, with the password that it had in that backup, and share the keys in CloudHSM CLI.',
+    'Applications can log in there, but they have no key to use. The cluster may come from a backup that is older than this user or its shares.',
+    'If the other alternating user owns the keys, the next rotation switches to that user. Otherwise their owner must share them in CloudHSM CLI.',
   ])
 }
 

@@ -10,8 +10,10 @@ import { unlessExpired } from '../../state/document.js'
 import { wantedGeneration } from '../../state/history.js'
 import type { EndedFailover, StepInputs, SuggestedCommand, Suggestion } from './inputs.js'
 import {
+  canRotate,
   finishChange,
   keepPasswordSetByHand,
+  newPassword,
   plainRepair,
   repairRegions,
   rerunPausedCommand,
@@ -149,7 +151,7 @@ function stepAfterChange(inputs: StepInputs): Hint[] | null {
   return wordStep({ ...inputs, skip: Skip.NOTHING }, { usual: { ...repair, advice, ...only } })
 }
 
-/** The Regions that work have the traffic now, so only a person's own password leads to a repair. */
+/** The Regions that work have the traffic now, so a change is suggested only if a failover can't help. */
 function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonly Hint[] {
   const { family, skip, silent, obstacleAdvice = [] } = inputs
   if (failover.isDone) return failbackStep(inputs, failover)
@@ -166,6 +168,11 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
   if (failover.lacksPassword) {
     const lead = 'Give lockstep the password that your applications use.'
     return wordStep(inputs, { usual: typedPassword(inputs, family.settings.users[0], lead) })
+  }
+  if (failover.isKeyless && canRotate(inputs)) {
+    const lead =
+      'The other user probably owns the keys. Rotate, which replaces its password and gives it to the applications.'
+    return wordStep(inputs, { usual: newPassword(inputs, lead) })
   }
   const advice =
     'After you have done what is needed, fail over again before the applications start.'

@@ -63,6 +63,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.rules.applicationsStop === 'everywhere',
     notes: obstacle ? [] : notesOn(plan, stages.flat()),
+    wait: obstacle ? null : describeWait(plan),
     takesOver: [...new Set(holders.map(String))],
     obstacle,
   }
@@ -152,7 +153,6 @@ function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
     ...plan.kind.notes(plan, plan.standIns, plan.sources),
     ...notesOnDryRun(plan),
-    ...notesOnWait(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
     ...notesOnKeys(plan, changed),
     ...notesOnSigners(changed),
@@ -166,7 +166,7 @@ function notesOnDryRun({ request, sources }: Plan): string[] {
     : []
 }
 
-function notesOnWait(plan: Plan): string[] {
+function describeWait(plan: Plan): string | null {
   const { family, request, regions } = plan
   const { rules } = plan.kind
   const now = family.clock.now()
@@ -180,16 +180,16 @@ function notesOnWait(plan: Plan): string[] {
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)
-  if (where.length === 0) return []
+  if (where.length === 0) return null
   const duration = formatDuration(Math.max(...waits.map(({ ms }) => ms)))
   const note = `lockstep first waits ${duration}, because a command of an earlier run may still reach ${formatList(where)}.`
   const canResume = regions.some(({ region }) => region.state.document.changing)
-  if (!canResume || waits.some(({ resumeMs }) => resumeMs > 0)) return [note]
+  if (!canResume || waits.some(({ resumeMs }) => resumeMs > 0)) return note
   const resume = family.commandLine('rotate resume', ...request.skip.flags)
-  return [`${note} "${resume}" would finish that run's change without waiting.`]
+  return `${note} "${resume}" would finish that run's change without waiting.`
 }
 
-function notesOnKeys({ family, choice }: Plan, changed: readonly RegionPlan[]): string[] {
+function notesOnKeys({ family, choice, regions }: Plan, changed: readonly RegionPlan[]): string[] {
   const { settings } = family
   if (!settings.alternate || !rulesOfLastDecision(choice.history).needsSameKeys) return []
   const switching = changed.filter(
@@ -200,8 +200,14 @@ function notesOnKeys({ family, choice }: Plan, changed: readonly RegionPlan[]): 
   const names = new Set(
     switching.flatMap(({ expected }) => expected.map(({ user }) => formatUser(user))),
   )
+  const cold = regionNames(regions.filter(({ clusters }) => clusters.length === 0))
+  const backups =
+    cold.length > 0
+      ? ` The backup in ${formatList(cold)} lacks those shares until you replace it.`
+      : ''
   return [...names].map(
-    (name) => `If ${name} lacks keys that the other user owns, lockstep shares them (key share).`,
+    (name) =>
+      `If ${name} lacks keys that the other user owns, lockstep shares them (key share).${backups}`,
   )
 }
 

@@ -182,6 +182,6 @@ function verdictOnFailback(failback: Failback): Line[] {
   const { family, outcome, regions } = failback
   if (outcome !== 'done') return [marked('warning', `The failback of ${family} isn't complete.`)]
   const hasKeys = regions.every(({ works, keys }) => !works || keys !== null)
-  const proof = `logins work in ${workingRegions(failback)}${hasKeys ? ', and no key is missing there' : ''}`
+  const proof = `logins work in ${workingRegions(failback)}${hasKeys ? ", and each has the keys that the others' applications see" : ''}`
   return [marked('ok', `The failback of ${family} is complete: ${proof}`)]
 }

@@ -5,7 +5,7 @@ import { Listing, Message, Quotation } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
 import { counted, formatList } from '../../common/text.js'
-import type { KeySync, SyncedKey } from '../../keys/sync-keys.js'
+import { hasArrived, type KeySync, type SyncedKey } from '../../keys/sync-keys.js'
 import { formatKey } from '../../regions/keys.js'
 import { renderProblem } from '../errors.js'
 import { type Line, paragraphs, withMark } from '../lines.js'
@@ -79,9 +79,9 @@ export function renderKeySyncs(results: readonly KeySync[]): Line[] {
 }
 
 /** Returns a finding for the users and keys that a sync has left out, for the screen and the record. */
-export function findingsOfSync({ outcome, keys, unlisted }: KeySync): Finding[] {
+export function findingsOfSync({ outcome, keys, notChecked }: KeySync): Finding[] {
   const findings = new Findings(null)
-  for (const sentence of unlisted) findings.add('unknown', 'PASSWORD_UNKNOWN', sentence)
+  for (const sentence of notChecked) findings.add('unknown', 'NOT_CHECKED', sentence)
   // The plan has just shown those keys.
   if (outcome === 'planned' || outcome === 'declined') return findings.all
   const open = keys.filter((key) => !hasArrived(key))
@@ -92,24 +92,25 @@ export function findingsOfSync({ outcome, keys, unlisted }: KeySync): Finding[] 
     const [first] = alike
     const { result, reason } = first
     const what = `${counted(alike.length, 'key')} ${routeOf(first)}`
-    const headline = {
-      'held-back': `held back ${what}`,
-      failed: `couldn't ${first.shareWith === null ? 'copy' : 'share'} ${what}`,
-      sent: `sent ${what}, but couldn't confirm that by a listing`,
-      planned: `didn't get to ${what}`,
-      copied: '',
-      shared: '',
-    }[result]
     const why =
       reason !== null &&
       (result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason))
     findings.add(
       'error',
       'KEYS_MISSING',
-      new Message(headline, new Listing('Keys', alike.map(formatKey)), why),
+      new Message(describeOpen(first, what), new Listing('Keys', alike.map(formatKey)), why),
     )
   }
   return findings.all
+}
+
+/** @param what such as `2 keys from A to B` */
+function describeOpen({ result, shareWith }: SyncedKey, what: string): string {
+  if (result === 'held-back') return `held back ${what}`
+  if (result === 'failed') return `couldn't ${shareWith === null ? 'copy' : 'share'} ${what}`
+  return result === 'sent'
+    ? `sent ${what}, but couldn't confirm that by a listing`
+    : `didn't get to ${what}`
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
@@ -125,7 +126,7 @@ function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
   if (from.length === 0)
     return {
       tone: 'warning',
-      text: 'left alone, since it has no two running clusters in these Regions',
+      text: 'left alone, since it uses CMU, or has no two running clusters in these Regions',
     }
   if (copied.length > 0)
     return {
@@ -136,10 +137,6 @@ function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
     tone: 'ok',
     text: `no key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
   }
-}
-
-function hasArrived({ result }: SyncedKey): boolean {
-  return result === 'copied' || result === 'shared'
 }
 
 /** Writes `copy 40 keys to us-east-1/cluster-a and share 2 keys with app_b on eu-west-1/cluster-b`. */

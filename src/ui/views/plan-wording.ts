@@ -89,7 +89,7 @@ export function startHeadline({ cluster, creates }: StartPlan): string {
 /** Returns the one question about several plans, none of which has an obstacle. */
 export function jointQuestion(plans: readonly PlanSummary[], starts: readonly StartPlan[]): string {
   const families = formatList([...new Set([...plans, ...starts].map(({ family }) => family))])
-  const takesOver = [...plans, ...starts].some((plan) => plan.takesOver.length > 0)
+  const takesOver = plans.some((plan) => plan.takesOver.length > 0)
   const work = takesOver ? 'Take over from the other run, and carry' : 'Carry'
   return `${work} out ${plans.length + starts.length > 1 ? 'these plans' : 'this plan'} for ${families}?`
 }

@@ -1,6 +1,7 @@
 // The plan that the operator sees before confirming a change, and that `--dry-run` prints.
 
 import { formatDuration, formatList, formatMinute, shortenList } from '../../common/text.js'
+import { USUAL_HSM_MS } from '../../dr/cold-start.js'
 import type { StartPlan } from '../../dr/start-plan.js'
 import type { FamilySettings } from '../../family/settings.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../../rotation/change.js'
@@ -34,7 +35,10 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
       ...facts,
       ['Account', account.length > 0 ? joinText(account) : 'not known'],
       ['Stored in', plan.storedIn],
-      ...plan.notes.map((note) => [paint('warning', 'Note'), note]),
+      ...[...plan.notes, ...(plan.wait ? [plan.wait] : [])].map((note) => [
+        paint('warning', 'Note'),
+        note,
+      ]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'Other run'),
         describeOtherRun(holder, plan, settings),
@@ -45,7 +49,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
 
 /** Renders what `--start` would do for a cluster. */
 export function renderStartPlan(start: StartPlan, { hooks }: Settings): Line[] {
-  const { family, simulated, creates, restores, backupAt, takesOver } = start
+  const { family, simulated, creates, restores, backupAt } = start
   const backup = backupAt
     ? `from ${formatMinute(backupAt)}. The cluster will lack every key that is newer.`
     : 'lockstep found none, so AWS will probably refuse'
@@ -54,12 +58,14 @@ export function renderStartPlan(start: StartPlan, { hooks }: Settings): Line[] {
     : 'keep them stopped until lockstep says that the Region works, or they lock their user'
   const rows: (Row | false)[] = [
     restores && ['Backup', backup],
-    creates > 0 && ['Time', `about ${creates * 6} minutes. If this run ends early, run it again.`],
+    creates > 0 && [
+      'Time',
+      `about ${formatDuration(USUAL_HSM_MS)} for each HSM. If this run ends early, run it again.`,
+    ],
     creates > 0 && ['Cost', 'AWS charges for each HSM by the hour, until you delete it'],
     ['Applications', applications],
     ['Admin', "lockstep then logs in with the admin's password of that backup"],
     simulated && ['Account', paint('warning', 'SIMULATOR')],
-    ...takesOver.map((holder) => [paint('warning', 'Other run'), `${holder}.`]),
   ]
   return [
     paint('heading', `${family}: ${startHeadline(start)}`),

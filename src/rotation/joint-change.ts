@@ -90,7 +90,7 @@ export class JointChange {
   }
 }
 
-/** The notes don't count, because they name waits, which get shorter. */
+/** A wait doesn't count, because it gets shorter. */
 function isSamePlan(a: PlanSummary, b: PlanSummary): boolean {
-  return isDeepStrictEqual({ ...a, notes: [] }, { ...b, notes: [] })
+  return isDeepStrictEqual({ ...a, wait: null }, { ...b, wait: null })
 }
