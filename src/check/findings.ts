@@ -21,6 +21,7 @@ export const FINDING_CODES = {
   CLONE_NOT_LISTED: "AWS lists a clone that lockstep.yaml doesn't.",
   NO_BACKUP: 'A cold Region has no backup to start from.',
   OLD_BACKUP: "A cold Region's newest backup is over 90 days old.",
+  STARTED: 'After a failback, a cluster that is listed as cold still has HSMs.',
   ONE_HSM: "A cluster has one HSM, on which AWS's clients use no key by default.",
   ONE_REGION: 'The family has no Region to fail over to.',
   USERS_DIFFER: "A user that isn't the family's is missing or locked on some HSMs.",

@@ -88,7 +88,7 @@ async function checkAfter(
   }
 }
 
-function caveatsOf({ settings }: OpenFamily, { regions, findings }: FamilyCheck): Finding[] {
+function caveatsOf({ settings }: OpenFamily, { state, regions, findings }: FamilyCheck): Finding[] {
   const caveats = new Findings(null)
   const lacking = findings.flatMap(({ code, severity, region }) =>
     code === 'KEYS_MISSING' && severity === 'error' && region ? region : [],
@@ -102,6 +102,17 @@ function caveatsOf({ settings }: OpenFamily, { regions, findings }: FamilyCheck)
     const where = formatList(unlisted.map(({ region }) => region))
     const message = `keys weren't compared in ${where}, so those that were made during the outage may be missing`
     caveats.add('note', 'NOT_CHECKED', message)
+  }
+  for (const { region, role } of settings.members) {
+    const isStarted =
+      role === 'cold' &&
+      regions.some((one) => one.region === region && one.hsms && one.clusters.length === 1)
+    if (isStarted && state === 'ready')
+      caveats.add(
+        'note',
+        'STARTED',
+        `AWS charges for the HSMs in ${region} until you delete them, as the runbook shows`,
+      )
   }
   if (regions.some(({ works }) => works)) noteUnseenCopy(settings, caveats)
   return caveats.all

@@ -114,6 +114,7 @@ function stepFacts(
       'If one Region is in the way, add --skip with its name to repair the others first.',
     )
   const added = findRegionToStart(facts) ? suggested : []
+  const isUnstarted = facts.starts.length > facts.started.length
   const start = [...new Set([...(request.start ?? []), ...added])]
   function again(...flags: string[]) {
     const starting = start.length > 0 ? [`--start ${start}`] : []
@@ -139,7 +140,7 @@ function stepFacts(
       isKeyless:
         error === null && checked.some(({ accepted, works }) => accepted && works === false),
       lost,
-      startable: needsCluster ? [] : added,
+      startable: needsCluster ? [] : [...added, ...(isUnstarted ? facts.toStart : [])],
       again,
     },
   }

@@ -12,7 +12,8 @@ import { formatAbove } from '../common/json.js'
 export const RECORD_FORMAT = 1
 
 const time = z.iso.datetime()
-const outcome = z.enum(['done', 'partial', 'paused', 'failed', 'declined', 'planned'])
+/** A run is `unfinished` while it's at work, and stays so if it's killed. */
+const outcome = z.enum(['unfinished', 'done', 'partial', 'paused', 'failed', 'declined', 'planned'])
 
 const errorSchema = z.strictObject({
   code: z.string(),
@@ -65,8 +66,8 @@ const stepSchema = z.strictObject({
 
 const runSchema = z.strictObject({
   /**
-   * `outcome` and `error` are those of the family that fared worst. But if one family has changed,
-   * another's `failed` or `declined` makes the run `partial`.
+   * `outcome` and `error` are those of the family that fared worst. But if one family is done or has
+   * changed, another's `failed` or `declined` makes the run `partial`.
    */
   outcome,
   error: errorSchema.nullable(),

@@ -21,7 +21,8 @@ import {
 import type { RecoveredRegion, Recovery } from './recovery.js'
 
 /** What a record needs of a family's result. */
-export type RecordedResult = Pick<Recovery, 'outcome' | 'error'> &
+export type RecordedResult = Pick<FamilyRecord, 'outcome'> &
+  Pick<Recovery, 'error'> &
   Partial<Pick<Recovery, 'changed' | 'change' | 'regions' | 'findings' | 'caveats'>>
 
 /** What a command knows about its own run. */
@@ -48,6 +49,7 @@ const BADNESS: Record<RunRecord['outcome'], number> = {
   declined: 3,
   failed: 4,
   paused: 5,
+  unfinished: 6,
 }
 
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
@@ -71,9 +73,11 @@ export function recordRun(
   const families = ends.map((end) => recordFamily(end, facts.startedAt))
   const [worst] = families.toSorted((a, b) => BADNESS[b.outcome] - BADNESS[a.outcome])
   const outcome = worst?.outcome ?? 'failed'
-  const hasChanged = withoutErrors(ends.map(({ result }) => result)).some(({ changed }) => changed)
+  const isBegun = withoutErrors(ends.map(({ result }) => result)).some(
+    (one) => one.changed || one.outcome === 'done',
+  )
   return {
-    outcome: hasChanged && (outcome === 'failed' || outcome === 'declined') ? 'partial' : outcome,
+    outcome: isBegun && (outcome === 'failed' || outcome === 'declined') ? 'partial' : outcome,
     error: worst?.error ?? null,
     by,
     accounts: [...new Set(by.flatMap((arn) => accountOf(arn) ?? []))],
@@ -131,9 +135,15 @@ function regionsAfter({ outcome, status, working, stopped }: ChangeResult): Reco
     }))
 }
 
-/** Adds a run to a drill's record, or starts a new record if `record` is null. */
+/**
+ * Adds a run to a drill's record, or starts a new record if `record` is null. It replaces what the same
+ * run has stored while it was unfinished.
+ */
 export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
-  const earlier = record === null ? [] : [...record.earlier, lastRunOf(record)]
+  const earlier = (record === null ? [] : [...record.earlier, lastRunOf(record)]).filter(
+    ({ outcome, host, startedAt }) =>
+      outcome !== 'unfinished' || host !== run.host || startedAt !== run.startedAt,
+  )
   const runs = runsOfDrill({ ...run, earlier })
   const summary = [...groupBy(resultsOf(runs), ({ family }) => family)].map(([family, its]) =>
     summarize(family, its),
@@ -205,10 +215,15 @@ function lastRunOf(record: DrillRecord): RunRecord {
 /** A family's result, with the command and the start of its run. */
 type FamilyResult = FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>
 
-/** Lists the results of all families, in the order of the runs. */
+/**
+ * Lists the results of all families, in the order of the runs. A plan that was declined before anything
+ * was checked says nothing about its family, and is left out.
+ */
 export function resultsOf(runs: readonly RunRecord[]): FamilyResult[] {
   return runs.flatMap(({ command, startedAt, families }) =>
-    families.map((one) => ({ ...one, command, startedAt })),
+    families
+      .filter(({ outcome, regions }) => outcome !== 'declined' || regions.length > 0)
+      .map((one) => ({ ...one, command, startedAt })),
   )
 }
 

@@ -67,15 +67,15 @@ interface IncidentFlags {
   readonly all?: boolean | undefined
 }
 
-/** The commands whose hints repeat `--all`. A resume's step names what it stops in only one family. */
-const FOR_ALL = ['dr failover', 'dr failback', 'keys sync']
-/** The commands whose hints repeat `--reason` and `--out`. */
-const RECORDED = [...FOR_ALL, 'rotate resume']
+/** The commands that can add to a record. Their hints repeat a recorded run's `IncidentFlags`. */
+const RECORDED = ['dr failover', 'dr failback', 'keys sync', 'rotate resume']
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
 export interface OpenOptions {
   /** The value of `--file`, which is repeated in the commands that hints suggest. */
   readonly file?: string | undefined
+  /** Whether the command works on several families, and on all of the file. */
+  readonly isWholeFile?: boolean
   /** What a command that keeps a record was given, and the next steps repeat. */
   readonly recorded?: IncidentFlags | undefined
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
@@ -165,6 +165,11 @@ export class OpenFamily {
         members.some((member) => member.clusterId === clusterId && sameUser(member.admin, admin)),
       )
       .map((settings) => this.#openBeside(withRoleName(settings, this.options.roleName)))
+  }
+
+  /** Whether this run is a failover or a failback, or adds to the record of one. */
+  get isInIncident(): boolean {
+    return this.options.recorded !== undefined
   }
 
   /** Short for `scopeOf` with this family's settings. */
@@ -319,13 +324,20 @@ export class OpenFamily {
    * Adds `--file` if this run was given that flag, and this run's record if the command can keep it.
    */
   commandLine(command: string, ...flags: string[]): CommandLine {
-    const { file, recorded } = this.options
+    const { file, recorded, isWholeFile } = this.options
     const { reason, out, all } = (RECORDED.includes(command) && recorded) || {}
     const kept = Object.entries({ reason, out, file }).map(
       ([name, value]) => value && `--${name} ${shellWord(value)}`,
     )
-    const families = all && FOR_ALL.includes(command) ? '--all' : this.settings.name
-    return new CommandLine('lockstep', command, families, ...flags, ...kept)
+    // A Region is lost for every family, and a failover harms none.
+    const isForAll = all || (isWholeFile && command === 'dr failover')
+    return new CommandLine(
+      'lockstep',
+      command,
+      isForAll ? '--all' : this.settings.name,
+      ...flags,
+      ...kept,
+    )
   }
 
   /** Builds the command that creates the family's missing secrets. */

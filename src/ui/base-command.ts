@@ -136,12 +136,14 @@ export abstract class BaseCommand extends Command {
     optionsOf = (_name: string): OpenOptions => ({}),
     lost: readonly RegionName[] = [],
   ): Promise<Families> {
-    const names = named.length > 0 ? [...new Set(named)] : (await this.readSettings()).names
+    const all = (await this.readSettings()).names
+    const names = named.length > 0 ? [...new Set(named)] : all
+    const isWholeFile = all.length > 1 && all.every((name) => names.includes(name))
     return Families.open(
       names,
       (name, shared) => {
         const operator = names.length > 1 ? this.operator.forFamily(name) : this.operator
-        return this.openFamily(name, { ...optionsOf(name), ...shared }, operator)
+        return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, operator)
       },
       this.skip.withRegions(lost),
     )

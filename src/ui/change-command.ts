@@ -8,6 +8,7 @@ import {
   withoutErrors,
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { rerunHints } from '../common/operator.js'
 import { formatList } from '../common/text.js'
 import type { FailoverRequest } from '../dr/family-failover.js'
 import type { RecordedResult } from '../dr/record.js'
@@ -36,7 +37,7 @@ import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedFlags, Recorder } from './recorder.js'
 import { type RecoveryView, renderRecoveries } from './views/failover.js'
-import { renderPlan, renderStartPlan } from './views/plan.js'
+import { renderPlan, renderPlans, renderStartPlan } from './views/plan.js'
 import { jointQuestion, planQuestion, startHeadline } from './views/plan-wording.js'
 import {
   failureNotice,
@@ -144,6 +145,11 @@ export abstract class ChangeCommand extends BaseCommand {
     const { all, lost, reason, out, 'admin-password': given = [] } = flags
     if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
+    if (this.#recorder && !all && !name && file.names.length > 1)
+      throw new LockstepError('USAGE', 'the settings have several families', [
+        `Name one of these: ${file.names.join(', ')}`,
+        ...rerunHints(this.operator, 'Or take them all', '--all'),
+      ])
     const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
@@ -247,6 +253,8 @@ export abstract class ChangeCommand extends BaseCommand {
         return { family, outcome: 'failed', error: result, next: result.hints }
       }
       const { outcome, error, next } = result
+      // Among others that work, a declined family is the one that still needs a step.
+      if (outcome === 'declined' && ends.length > 1) return result
       if (outcome === 'declined' || outcome === 'planned') return { ...result, next: [] }
       const lines = drawLines([...renderRecoveries([{ family, result }], view), ...next])
       this.outbox.send({ outcome, code: error?.code ?? null, lines }, family)
@@ -331,7 +339,7 @@ export abstract class ChangeCommand extends BaseCommand {
     flags: ChangeFlags,
   ): Promise<boolean> {
     const screen = paragraphs([
-      ...plans.map((plan) => renderPlan(plan, file.family(plan.family), flags.verbose)),
+      ...renderPlans(plans, (family) => file.family(family), flags.verbose),
       ...starts.map((start) => renderStartPlan(start, file.family(start.family))),
     ])
     const possible = plans.filter(({ obstacle }) => obstacle === null)

@@ -44,12 +44,26 @@ interface RecordedCommand {
 
 const FORMATS = ['html', 'json'] as const
 
+/** The steps after which the file is written at once, so that it has them even if the run is killed. */
+const CHANGING_STEPS = [
+  'plan-confirmed',
+  'step-started',
+  'write',
+  'published',
+  'hsm-created',
+  'key',
+]
+
 /**
  * Records a command's run for auditors, and adds it to the file of `--out`. A command opens a recorder
  * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
  */
 export class Recorder {
   readonly #steps: RecordedStep[] = []
+  /** The write of the unfinished run that is under way or due. */
+  #saving: Promise<void> = Promise.resolve()
+  #isSaveDue = false
+  #hasEnded = false
   #families: readonly string[] = []
   #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
 
@@ -91,6 +105,7 @@ export class Recorder {
   /** Adds a line to the record's timeline. */
   addStep(step: Omit<RecordedStep, 'at'>): void {
     this.#steps.push({ at: isoTime(Date.now()), ...step })
+    if (CHANGING_STEPS.includes(step.type)) this.#saveUnfinished()
   }
 
   /** Adds a plan and its answer to the timeline. The recorder hears of a change's plan by itself. */
@@ -104,6 +119,26 @@ export class Recorder {
    * Call it once the command has set its exit code.
    */
   async finish(ends: readonly FamilyOutcome<RecordedResult>[]): Promise<DrillRecord> {
+    this.#hasEnded = true
+    await this.#saving
+    const record = await this.#recordWith(ends)
+    const { out } = this.command.flags
+    if (out === undefined) return record
+    const error = await orError(writeRecord(out, record))
+    // The command has already run. Throwing would give the exit code for "nothing has changed", so
+    // only print the error.
+    this.operator.note(...(error ? renderError(error) : [`Wrote ${out}`]))
+    if (error) process.exitCode ||= EXIT.doneWithIssues
+    return record
+  }
+
+  /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
+  async fail(error: LockstepError): Promise<void> {
+    if (this.#families.length > 0 && error.code !== 'USAGE')
+      await this.finish(this.#families.map((family) => ({ family, result: error })))
+  }
+
+  async #recordWith(ends: readonly FamilyOutcome<RecordedResult>[]): Promise<DrillRecord> {
     const { name, flags, skip } = this.command
     const facts = {
       command: name,
@@ -119,15 +154,25 @@ export class Recorder {
     const run = recordRun(facts, await this.#callers, ends)
     if (flags.out === undefined) return addRun(null, run)
     // Read the file again, because another command may have added its run in the meantime.
-    const record = addRun(await readRecord(flags.out).catch(() => this.earlier), run)
-    await this.#write(flags.out, record)
-    return record
+    return addRun(await readRecord(flags.out).catch(() => this.earlier), run)
   }
 
-  /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
-  async fail(error: LockstepError): Promise<void> {
-    if (this.#families.length > 0 && error.code !== 'USAGE')
-      await this.finish(this.#families.map((family) => ({ family, result: error })))
+  /** Writes in the background, and only once for all steps that come during a write. */
+  #saveUnfinished(): void {
+    const { out } = this.command.flags
+    if (out === undefined || this.#isSaveDue || this.#hasEnded) return
+    this.#isSaveDue = true
+    const result = { outcome: 'unfinished', error: null } as const
+    this.#saving = this.#saving.then(async () => {
+      this.#isSaveDue = false
+      // If the file can't be written, `finish` says so.
+      await orError(
+        writeRecord(
+          out,
+          await this.#recordWith(this.#families.map((family) => ({ family, result }))),
+        ),
+      )
+    })
   }
 
   #followPlans(): void {
@@ -163,20 +208,11 @@ export class Recorder {
       if (text !== null) this.addStep({ family, type, text })
     })
   }
+}
 
-  async #write(path: string, record: DrillRecord): Promise<void> {
-    const isPage = formatOfFile(path, FORMATS) === 'html'
-    const text = isPage ? renderDrillPage(record) : formatJson(record)
-    const error = await orError(writeFileAtomically(path, text))
-    if (error === undefined) {
-      this.operator.note(`Wrote ${path}`)
-      return
-    }
-    // The command has already run. Throwing would give the exit code for "nothing has changed", so
-    // only print the error.
-    this.operator.note(...renderError(error))
-    process.exitCode ||= EXIT.doneWithIssues
-  }
+function writeRecord(path: string, record: DrillRecord): Promise<void> {
+  const isPage = formatOfFile(path, FORMATS) === 'html'
+  return writeFileAtomically(path, isPage ? renderDrillPage(record) : formatJson(record))
 }
 
 /**

@@ -9,6 +9,7 @@ import { readSecret } from '../helpers/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
 import { AP, EU, US } from '../world/layout.js'
+import { Site } from './site.js'
 
 /** Each family's standby, and how many keys its applications make there. `ledger`'s is cold. */
 const FAMILIES = [
@@ -79,6 +80,19 @@ test("the runbook's first page takes three families through an outage, and its r
   expect(record.summary[2]).toMatchObject({ failback: 'done', regions: [{ wasCold: true }] })
   expect(record.auditLog).toHaveLength(6)
 }, 180_000)
+
+test('a command that is killed stays in the record, with its steps so far', async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    'after-change':
+      'if [ -n "$KILL" ]; then until grep -q published dr.json; do :; done; kill -9 $PPID; fi',
+  })
+  await site.run('rotate start --yes --pause-before eu-west-1')
+  expect((await site.run('rotate resume --yes --out dr.json', { KILL: 'yes' })).exitCode).toBeNull()
+  await site.run('rotate resume --yes --take-over --out dr.json')
+  const { earlier, outcome } = recordSchema.parse(JSON.parse(await site.read('dr.json')))
+  expect([...earlier.map((run) => run.outcome), outcome]).toEqual(['unfinished', 'done'])
+  expect(earlier[0]?.steps.filter(({ type }) => type === 'write')).toHaveLength(2)
+})
 
 /** Runs a line of the runbook on a terminal, and says yes to its question. */
 async function paste(line: string, host: Parameters<typeof lockstepOnScreen>[1]) {

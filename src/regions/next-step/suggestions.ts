@@ -47,7 +47,7 @@ export function rerunPausedCommand({ rerun, history }: StepInputs): Suggestion |
 }
 
 /** Resumes a rotation or a rollback that is unfinished. */
-export function finishChange({ regions, history }: StepInputs): Suggestion | null {
+export function finishChange({ family, regions, history }: StepInputs): Suggestion | null {
   const sets = wantedGeneration(history)
   if (!sets || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
   const advice = {
@@ -55,7 +55,8 @@ export function finishChange({ regions, history }: StepInputs): Suggestion | nul
     rollback: 'Finish the rollback, so that every Region has the previous password.',
     adopt: 'Finish the change, so that every Region has the current password.',
   }[history.decisions.at(-1)?.kind ?? 'adopt']
-  const resume = { advice, command: 'rotate resume', sets }
+  const traffic = family.isInIncident ? ' If you have moved traffic, move it back first.' : ''
+  const resume = { advice: advice + traffic, command: 'rotate resume', sets }
   const previous = rollbackToSuggest(history)
   if (previous === undefined) return { usual: resume }
   const back = 'If you want to keep the previous password, roll back.'

@@ -3,6 +3,7 @@ import { CommandLine, Message } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatJson } from '../../common/printable.js'
 import {
+  counted,
   formatDuration,
   formatList,
   formatMinute,
@@ -40,7 +41,8 @@ const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   partial: { tone: 'warning', text: "isn't complete" },
   declined: { tone: 'warning', text: "wasn't carried out" },
   planned: { tone: 'warning', text: "wasn't carried out" },
-  paused: { tone: 'failed', text: 'paused at an error' },
+  paused: { tone: 'failed', text: 'paused' },
+  unfinished: { tone: 'failed', text: 'was killed, or is still running' },
   failed: { tone: 'failed', text: 'failed' },
 }
 
@@ -84,16 +86,13 @@ export function renderDrillPage(record: DrillRecord): string {
 
 function summaryArticle(record: DrillRecord): Content {
   const runs = runsOfDrill(record)
-  function lastOf(command: string, { family }: FamilySummary): FamilyRecord | undefined {
-    return resultsOf(runs).findLast((one) => one.command === command && one.family === family)
-  }
   const recovered = record.summary.filter(({ failover, failback }) => failover ?? failback)
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
   )
   return markup`<article><header>${drillHeading(runs)}\n${factsOf(runs)}</header>
-${recovered.map((family) => summarySection(family, lastOf('failover', family), lastOf('failback', family)))}${commandsSection(record)}${auditLogSection(record)}
-${section('sign-off', 'Sign-off', factList(signatures))}${recovered.length > 0 && legend(TERMS)}</article>\n`
+${recovered.length > 0 && [failoverSection(recovered, runs), failbackSection(runs)]}${commandsSection(record)}
+${section('sign-off', 'Sign-off', factList(signatures))}${auditLogSection(record)}${recovered.length > 0 && legend(TERMS)}</article>\n`
 }
 
 /** Says that a drill has succeeded only if each family's last run of every command has. */
@@ -128,9 +127,9 @@ function commandsSection(record: DrillRecord): Content {
   )
 }
 
-/** Returns a run's remark: its confirmed plans if it succeeded, or else why it didn't. */
+/** Returns a run's remark: its confirmed plans if it succeeded or never ended, or else what went wrong. */
 function remarkOn({ outcome, error, families, steps }: RunRecord): string {
-  if (outcome === 'done') {
+  if (outcome === 'done' || outcome === 'unfinished') {
     const plans = groupBy(
       steps.filter(({ type }) => type === 'plan-confirmed'),
       ({ text }) => text,
@@ -142,6 +141,8 @@ function remarkOn({ outcome, error, families, steps }: RunRecord): string {
     )
     return shortenList(remarks, '; ')
   }
+  const declined = families.filter((family) => family.outcome === 'declined')
+  if (declined.length > 0) return `the plan for ${namesOf(declined)} was declined`
   const findings = families.flatMap((family) => family.findings)
   const causes = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
   const regions = families.flatMap((family) => family.regions)
@@ -158,42 +159,65 @@ function titleOf({ command, dryRun }: RunRecord): string {
   return dryRun ? `${command} (dry run)` : command
 }
 
-function summarySection(
-  { family, failover, failback, regions }: FamilySummary,
-  lastFailover: FamilyRecord | undefined,
-  lastFailback: FamilyRecord | undefined,
-): Content {
-  const [over, back] = [failover, failback].map((outcome) =>
-    outcome === null ? 'not in this record' : verdictLabel(OUTCOMES[outcome]),
+/** One table for all families, so that the summary fits on a page. */
+function failoverSection(families: readonly FamilySummary[], runs: readonly RunRecord[]): Content {
+  const rows = families.flatMap(({ family, regions }) =>
+    regions.map((region) => {
+      const { workedAt, secondsUntilWorking, backupAt, backupAgeSeconds, wasCold } = region
+      const backup =
+        backupAt && `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
+      return [
+        markup`<b>${family}</b>`,
+        `${region.region}${wasCold ? ', was cold' : ''}`,
+        resultOf(region),
+        workedAt === null
+          ? '-'
+          : `${formatSeconds(secondsUntilWorking)}, at ${workedAt.slice(11, 19)} UTC`,
+        wasCold && backup ? markup`<b>RPO:</b> ${backup}` : (backup ?? '-'),
+      ]
+    }),
   )
-  const rows = regions.map((region) => {
-    const { workedAt, secondsUntilWorking, backupAt, backupAgeSeconds, wasCold } = region
-    const backup =
-      backupAt && `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
-    return [
-      markup`<b>${region.region}</b>${wasCold && markup`<br>was cold`}`,
-      resultOf(region),
-      workedAt === null
-        ? '-'
-        : `${formatSeconds(secondsUntilWorking)}, at ${workedAt.slice(11, 19)} UTC`,
-      wasCold && backup ? markup`<b>RPO:</b> ${backup}` : (backup ?? '-'),
-    ]
-  })
-  return section(`summary-${family}`, `Family ${family}`, [
-    factList([
-      ['Failover', [over ?? '', caveatsOf(lastFailover)]],
-      ['Failback', [back ?? '', caveatsOf(lastFailback)]],
-    ]),
-    rows.length > 0 && table(['Region', 'Result', 'Recovery time', 'Backup'], rows),
-    regionTable('After the failback', lastFailback?.regions ?? []),
+  const failovers = lastResults(runs, 'failover')
+  return section('recovery', failovers.length > 0 ? 'Failover' : 'Recovery times', [
+    table(['Family', 'Region', 'Result', 'Recovery time', 'Backup'], rows),
+    caveatsOf(failovers, 'At the failover'),
   ])
 }
 
-/** Says what a verdict doesn't rest on. */
-function caveatsOf(result: FamilyRecord | undefined): Content {
-  const notes = result?.findings.filter(({ code }) => code === 'NOT_CHECKED') ?? []
-  const headlines = new Set(notes.map(({ message }) => Message.fromJSON(message).headline))
-  return [...headlines].map((headline) => markup`<br>Note: ${headline}`)
+function failbackSection(runs: readonly RunRecord[]): Content {
+  const failbacks = lastResults(runs, 'failback')
+  const rows = failbacks.map(({ family, outcome, regions }) => {
+    const working = regions.filter(({ works }) => works)
+    const names = working.map(({ region, keys }) =>
+      keys === null ? region : `${region} (${counted(keys, 'key')})`,
+    )
+    return [markup`<b>${family}</b>`, verdictLabel(OUTCOMES[outcome]), formatList(names) || '-']
+  })
+  return section(
+    'failback',
+    'Failback',
+    rows.length > 0
+      ? [table(['Family', 'Result', 'Works in'], rows), caveatsOf(failbacks, 'At the failback')]
+      : markup`<p>This record has no failback.</p>`,
+  )
+}
+
+/** Returns each family's last result of a command. */
+function lastResults(runs: readonly RunRecord[], command: string): FamilyRecord[] {
+  const results = resultsOf(runs).filter((result) => result.command === command)
+  return [...new Map(results.map((result) => [result.family, result])).values()]
+}
+
+/** Says what the verdicts don't rest on. */
+function caveatsOf(results: readonly FamilyRecord[], when: string): Content {
+  const notes = results.flatMap(({ family, findings }) =>
+    findings
+      .filter(({ code }) => code === 'NOT_CHECKED')
+      .map(({ message }) => ({ family, text: Message.fromJSON(message).headline })),
+  )
+  return [...groupBy(notes, ({ text }) => text)].map(
+    ([text, alike]) => markup`<p class="note">${when} of ${namesOf(alike)}: ${text}</p>`,
+  )
 }
 
 function auditLogSection({ auditLog }: DrillRecord): Content {

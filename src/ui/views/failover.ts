@@ -168,11 +168,17 @@ function verdictOnFailover(failover: Failover): Line[] {
 }
 
 function renderFailback(
-  { family, change, check, error }: Failback,
+  { family, change, check, error, findings }: Failback,
   isOneOfSeveral: boolean,
   verbose: boolean,
 ): Line[] {
-  if (check !== null) return renderFamilyCheck(check, '', verbose)
+  if (check !== null && (verbose || !isOneOfSeveral)) return renderFamilyCheck(check, '', verbose)
+  if (check !== null)
+    return renderFindings(
+      findings
+        .filter(({ severity }) => severity !== 'note')
+        .map((one) => ({ ...one, message: one.message.withPrefix(`${family}: `), next: [] })),
+    )
   const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
   if (change && error) return [...heading, ...renderPause(change, error)]
   return [...heading, 'The repair is done, but the check was interrupted.']

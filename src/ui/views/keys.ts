@@ -16,15 +16,27 @@ import { renderFindings } from './check.js'
 /** Renders the plans of all families, with every key. The sums come last, next to the question. */
 export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
   const head = ['LABEL', 'CLASS', 'REFERENCE', 'OWNER'].map((title) => paint('detail', title))
+  const copies = new Set(
+    plans
+      .flatMap(({ keys }) => keys)
+      .filter(({ shareWith }) => shareWith === null)
+      .map(({ to, reference }) => `${to} ${reference}`),
+  )
   const lists = plans.flatMap(({ family, keys }) =>
     [...groupBy(keys, (key) => `${routeOf(key)} ${key.reason}`).values()].map((alike) => {
       const [first] = alike
+      const shown = alike.filter(
+        ({ shareWith, reference, to }) => shareWith === null || !copies.has(`${to} ${reference}`),
+      )
       const action = first.shareWith === null ? 'Copy' : 'Share'
       const title = first.reason === null ? action : 'Hold back'
       return [
         paint('heading', `${family}: ${title} ${counted(alike.length, 'key')} ${routeOf(first)}`),
         ...(first.reason === null ? [] : [`That is because ${first.reason}.`]),
-        ...columns([head, ...alike.map(cellsOf)]),
+        ...(shown.length < alike.length
+          ? [`That includes ${alike.length - shown.length} of the keys above.`]
+          : []),
+        ...(shown.length > 0 ? columns([head, ...shown.map(cellsOf)]) : []),
       ]
     }),
   )
@@ -107,10 +119,11 @@ export function findingsOfSync({ outcome, keys, notChecked }: KeySync): Finding[
 /** @param what such as `2 keys from A to B` */
 function describeOpen({ result, shareWith }: SyncedKey, what: string): string {
   if (result === 'held-back') return `held back ${what}`
-  if (result === 'failed') return `couldn't ${shareWith === null ? 'copy' : 'share'} ${what}`
+  const verb = shareWith === null ? 'copy' : 'share'
+  if (result === 'failed') return `couldn't ${verb} ${what}`
   return result === 'sent'
-    ? `sent ${what}, but couldn't confirm that by a listing`
-    : `didn't get to ${what}`
+    ? `began to ${verb} ${what}, but didn't get to confirm that`
+    : `didn't get to ${verb} ${what}`
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
@@ -118,21 +131,18 @@ function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
   if (outcome === 'planned')
     return { tone: 'unknown', text: 'this was a dry run, and copied nothing' }
   if (outcome === 'declined') return { tone: 'warning', text: 'canceled, and copied nothing' }
-  if (outcome !== 'done') {
-    const count =
-      keys.length > 0 ? `: ${copied.length} of ${counted(keys.length, 'missing key')} arrived` : ''
-    return { tone: 'failed', text: `the sync isn't complete${count}` }
-  }
+  const arrived = `${describeSums(copied, 'copied', 'shared')}, as a listing confirms`
+  if (outcome !== 'done')
+    return {
+      tone: 'failed',
+      text: `the sync isn't complete${copied.length > 0 ? `, but it ${arrived}` : ''}`,
+    }
   if (from.length === 0)
     return {
       tone: 'warning',
       text: 'left alone, since it uses CMU, or has no two running clusters in these Regions',
     }
-  if (copied.length > 0)
-    return {
-      tone: 'ok',
-      text: `${describeSums(copied, 'copied', 'shared')}, as a listing confirms`,
-    }
+  if (copied.length > 0) return { tone: 'ok', text: arrived }
   return {
     tone: 'ok',
     text: `no key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,

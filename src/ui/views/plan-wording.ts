@@ -2,7 +2,7 @@
 
 import { formatCluster } from '../../clusters/cluster.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
-import { counted, formatList } from '../../common/text.js'
+import { counted, formatDay, formatList } from '../../common/text.js'
 import type { StartPlan } from '../../dr/start-plan.js'
 import type { ChangeKindName, PlanSummary } from '../../rotation/change.js'
 
@@ -81,9 +81,10 @@ export function planQuestion(plan: PlanSummary): string {
 }
 
 /** Says in one line what `--start` would do for a cluster. */
-export function startHeadline({ cluster, creates }: StartPlan): string {
+export function startHeadline({ cluster, creates, restores, backupAt }: StartPlan): string {
   const work = creates > 0 ? `create ${counted(creates, 'HSM')}, and set` : 'set'
-  return `Start ${formatCluster(cluster)}: ${work} the current password`
+  const backup = restores && backupAt ? ` from its backup of ${formatDay(backupAt)}` : ''
+  return `Start ${formatCluster(cluster)}${backup}: ${work} the current password`
 }
 
 /** Returns the one question about several plans, none of which has an obstacle. */

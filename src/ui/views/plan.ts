@@ -23,9 +23,6 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
     paint('detail', title),
   )
   const facts = plan.maySet ? consequencesOf(plan, settings) : []
-  const accounts = new Set(plan.regions.flatMap(({ account }) => account ?? []))
-  const simulator = plan.simulated ? [paint('warning', 'SIMULATOR')] : []
-  const account = [...simulator, ...accounts]
   return [
     paint('heading', `${plan.family}: ${planHeadline(plan)}`),
     ...(plan.risk ? [describeRisk(plan.risk), ''] : []),
@@ -33,7 +30,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
     ...columns([
       ...plan.regions.flatMap((region) => remarksOn(region, plan)),
       ...facts,
-      ['Account', account.length > 0 ? joinText(account) : 'not known'],
+      accountRow([plan]),
       ['Stored in', plan.storedIn],
       ...[...plan.notes, ...(plan.wait ? [plan.wait] : [])].map((note) => [
         paint('warning', 'Note'),
@@ -44,6 +41,24 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
         describeOtherRun(holder, plan, settings),
       ]),
     ]),
+  ]
+}
+
+/** Renders several plans as paragraphs. Those that expect to change nothing get only their headline. */
+export function renderPlans(
+  plans: readonly PlanSummary[],
+  settingsOf: (family: string) => Settings,
+  verbose = false,
+): Line[][] {
+  const quiet = plans.filter(
+    ({ stages, notes, wait, takesOver, obstacle }) =>
+      !verbose && !wait && !obstacle && stages.length + notes.length + takesOver.length === 0,
+  )
+  const headlines = quiet.map((plan) => paint('heading', `${plan.family}: ${planHeadline(plan)}`))
+  const others = plans.filter((plan) => !quiet.includes(plan))
+  return [
+    quiet.length > 0 ? [...headlines, ...columns([accountRow(quiet)])] : [],
+    ...others.map((plan) => renderPlan(plan, settingsOf(plan.family), verbose)),
   ]
 }
 
@@ -71,6 +86,15 @@ export function renderStartPlan(start: StartPlan, { hooks }: Settings): Line[] {
     paint('heading', `${family}: ${startHeadline(start)}`),
     ...columns(rows.filter((row) => row !== false)),
   ]
+}
+
+function accountRow(plans: readonly PlanSummary[]): Row {
+  const accounts = new Set(
+    plans.flatMap(({ regions }) => regions.flatMap(({ account }) => account ?? [])),
+  )
+  const simulator = plans.some(({ simulated }) => simulated) ? [paint('warning', 'SIMULATOR')] : []
+  const words = [...simulator, ...accounts]
+  return ['Account', words.length > 0 ? joinText(words) : 'not known']
 }
 
 function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {

@@ -1,5 +1,4 @@
 import { CommandLine, type Hint } from '../../common/errors.js'
-import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Line } from '../lines.js'
 import { paint } from '../style.js'
@@ -22,13 +21,19 @@ export function lastStep(families: readonly FamilyStep[]): Line[] {
   const sharing = families.filter(({ next }) => next.length > 0 && String(next.at(-1)) === command)
   const heading =
     sharing.length < families.length ? [paint('heading', `Next, for ${namesOf(sharing)}:`)] : []
-  const wordings = [...groupBy(sharing, ({ next }) => next.join()).values()]
-  if (wordings.length === 1) return [...heading, ...renderStep(last.next)]
-  const sentences = wordings.map((alike) => {
-    const own = alike[0].next.filter((hint) => typeof hint === 'string').join(' ')
-    return `${namesOf(alike)}: ${own.replace(/:$/, '.')}`
+  if (sharing.every(({ next }) => next.join() === last.next.join()))
+    return [...heading, ...renderStep(last.next)]
+  return [...heading, joinSentences(sharing), ...last.next.slice(-1)]
+}
+
+/** Returns what the families' steps say about their last command, and each sentence only once. */
+function joinSentences(families: readonly FamilyStep[]): string {
+  const sentences = families.flatMap(({ next }) => {
+    // A choice between two commands is for one family, so only the usual one is left.
+    const hasChoice = next.slice(0, -1).some((hint) => hint instanceof CommandLine)
+    return next.slice(hasChoice ? -2 : 0, -1).flatMap((hint) => String(hint).split(/[.:]$|\. /))
   })
-  return [...heading, ...sentences, ...last.next.filter((hint) => hint instanceof CommandLine)]
+  return `${[...new Set(sentences)].filter(Boolean).join('. ')}:`
 }
 
 function namesOf(families: readonly FamilyStep[]): string {
