@@ -13,6 +13,7 @@ import {
   findMissingKeys,
   formatKey,
   isPublic,
+  isUsable,
   type KeyListing,
   keysByCluster,
   type MissingKey,
@@ -90,8 +91,10 @@ function reportUnshared(
 ): void {
   const elsewhere = all.filter((other) => sameUser(other.user, user)).flatMap((other) => other.keys)
   const needed = new Set(elsewhere.map(({ identity }) => identity))
-  const unshared = subtract(here.own, keys).filter(
-    (key) => !isPublic(key) && (settings.alternate || needed.has(key.identity)),
+  const usable = keys.filter((key) => isUsable(key, user))
+  // A key that only some HSMs have has a finding of its own.
+  const unshared = subtract(here.own, usable).filter(
+    (key) => key.isOnEveryHsm && !isPublic(key) && (settings.alternate || needed.has(key.identity)),
   )
   if (unshared.length === 0) return
   const headline = `${counted(unshared.length, 'key')} on ${formatCluster(cluster)} must still be shared with ${formatUser(user)}`

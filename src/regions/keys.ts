@@ -53,8 +53,12 @@ export function keysByCluster(
       alike.flatMap(({ keys }) => keys),
       ({ reference }) => reference,
     )
-    // A listing may show a key's owner only to that owner.
-    const seen = [...views.values()].map((same) => same.find(({ owner }) => owner) ?? same[0])
+    // A listing may show a key's owner only to that owner, and shows a key that is shared on only some
+    // HSMs as if the others lacked it.
+    const seen = [...views.values()].map((same) => ({
+      ...(same.find(({ owner }) => owner) ?? same[0]),
+      isOnEveryHsm: same.some(({ isOnEveryHsm }) => isOnEveryHsm),
+    }))
     const own = seen.filter((key) => !isPublic(key) || includesName(settings.users, key.owner))
     return { cluster: alike[0].cluster, users: alike.map(({ user }) => user), seen, own }
   })
@@ -117,6 +121,14 @@ export function verifiedLogins(
 /** Every crypto user sees and can use a public key, so nobody has to share it. */
 export function isPublic({ keyClass }: TokenKey): boolean {
   return keyClass === 'public-key'
+}
+
+/**
+ * Tells whether a user can use a key on every HSM. A key that is shared on only some HSMs fails on
+ * the others.
+ */
+export function isUsable(key: TokenKey, { name }: HsmUserRef): boolean {
+  return key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm
 }
 
 /** Names a key for people, such as `"signing" (private-key 0x00000000000e0006)`. */

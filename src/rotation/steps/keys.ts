@@ -6,7 +6,7 @@ import { formatUser, type HsmUserRef, sameName, sameUser } from '../../common/hs
 import type { Login } from '../../common/password.js'
 import { counted } from '../../common/text.js'
 import type { TokenKey } from '../../hsm/hsm-client.js'
-import { formatKey, isPublic } from '../../regions/keys.js'
+import { formatKey, isPublic, isUsable } from '../../regions/keys.js'
 import { noKeysError } from '../../regions/logins/login.js'
 import type { ClusterLogin } from '../../regions/logins/login-guard.js'
 import { loginsOf } from '../../regions/slots.js'
@@ -120,12 +120,4 @@ function sendShares(
     }
     return [...refusals]
   })
-}
-
-/**
- * Tells whether a user can use a key on every HSM. A key that is shared on only some HSMs fails on
- * the others.
- */
-function isUsable(key: TokenKey, { name }: HsmUserRef): boolean {
-  return key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm
 }
