@@ -9,10 +9,14 @@ import { HSM_WRITES } from '../world/calls.js'
 import { STATE } from '../world/layout.js'
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
 import type { Claims, CommandLine, Run } from './commands.js'
+import { helpWithKeys } from './key-owners.js'
 import { attempt, currentLogins, isRefusalHidden } from './recovery.js'
 import { MAX_LATENCY_MS, type Trial } from './trial.js'
 
 const MAX_STEPS = 5
+
+/** A sync, and a command after a key's owner has helped, have a count of their own. */
+const MAX_KEY_STEPS = 3
 
 const MANIFEST: Record<string, { flags: object }> = JSON.parse(
   readFileSync(projectPath('oclif.manifest.json'), 'utf8'),
@@ -27,12 +31,15 @@ const COMMANDS: Record<string, CommandLine['command']> = {
   'rotate admin': 'admin',
   'dr failover': 'failover',
   'dr failback': 'failback',
+  'keys sync': 'sync',
 }
 
 /** A command that a screen has suggested. `said` is null if it repeats the person's own command. */
 interface Step {
   readonly line: CommandLine
   readonly said: string | null
+  /** Whether a key's owner has just done what the screen asked for. */
+  readonly isAfterHelp?: boolean
 }
 
 /** The end of a screen, and the step that has led to that screen. */
@@ -53,17 +60,22 @@ export async function followAdvice(trial: Trial): Promise<void> {
     .some(({ fault }) => fault?.endsWith('late'))
   if (isLate) await world.time.pass(RESPONSE_TIMEOUT_MS)
   let screen = !isLate && random.chance(0.7) ? lastScreen(trial) : null
-  for (let steps = 0; judge.verdict === null; steps++) {
+  let steps = 0
+  let keySteps = 0
+  while (judge.verdict === null) {
     const step = (screen && chooseStep(trial, screen)) ?? (await stepOfCheck(trial))
     if (step === null) return
-    if (steps === MAX_STEPS) return judge.fail(10, `${MAX_STEPS} steps don't make the family ready`)
+    if (step.isAfterHelp || step.line.command === 'sync') keySteps += 1
+    else steps += 1
+    if (steps > MAX_STEPS || keySteps > MAX_KEY_STEPS)
+      return judge.fail(10, `${steps + keySteps - 1} steps don't make the family ready`)
     screen = { next: nextOf(await takeStep(trial, step)), after: step }
   }
 }
 
 /** Returns null if the family is ready, and has been rotated. */
 async function stepOfCheck(trial: Trial): Promise<Step | null> {
-  const after = { line: { command: 'check', skip: [] }, said: null } as const
+  const after = { line: { command: 'check', skip: [], keys: trial.hasKeys }, said: null } as const
   const check = await attempt(trial, after.line)
   if (check === null || isRefusalHidden(trial)) return null
   const step = chooseStep(trial, { next: nextOf(check), after })
@@ -113,6 +125,7 @@ function nextOf(result: Claims | Error | null): readonly Hint[] {
 function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
   const { judge, random, log } = trial
   for (const hint of next) log.say(`    | ${String(hint).replace(/until .* UTC/, 'until TIME')}`)
+  const isAfterHelp = helpWithKeys(trial, next)
   const commands = next.filter((hint) => hint instanceof Command).map(String)
   if (commands.length > 2) judge.fail(10, 'a step has more than two commands')
   if (!commands.every(isValid)) judge.fail(10, 'a step has an unknown command or flag')
@@ -123,11 +136,10 @@ function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
     const said = [...common, own].join(' ')
     const line = parse(trial, command, after.line)
     const isFalse =
-      (said.includes('If you have lost') && (leavesOnlyCold(trial, line) || random.chance(0.7))) ||
-      (said.includes('After you have started') && leavesOnlyCold(trial, line)) ||
+      (said.includes('If you have lost') && random.chance(0.7)) ||
       (said.includes('If you have changed') && findByHand(trial).length === 0)
     if (line === null || isFalse) return []
-    return { line, said: command.startsWith('again') ? after.said : said }
+    return { line, said: command.startsWith('again') ? after.said : said, isAfterHelp }
   })
   return (random.chance(0.7) ? steps.at(-1) : steps[0]) ?? null
 }
@@ -138,10 +150,6 @@ function isValid(text: string): boolean {
   const id = /^lockstep (.*?)( payments| --|$)/.exec(text)?.[1]?.replace(' ', ':') ?? ''
   const flags = text.match(/(?<= --)[\w-]+/g) ?? []
   return id in MANIFEST && flags.every((flag) => flag in (MANIFEST[id]?.flags ?? {}))
-}
-
-function leavesOnlyCold({ world }: Trial, line: CommandLine | null): boolean {
-  return world.hsms.all.every(({ region }) => line?.skip.includes(region))
 }
 
 /** Returns null for a command that isn't one of `COMMANDS`, or needs a password that the person lacks. */
@@ -160,6 +168,8 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
     ...base,
     skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
     to: base.to ?? (valuesOf('to') as RegionName[]),
+    ...(text.includes('--from') && { from: valuesOf('from') as RegionName[] }),
+    start: base.start ?? (valuesOf('start') as RegionName[]),
     retry: text.includes('--retry'),
     takeOver: base.takeOver || text.includes('--take-over'),
     restart: base.restart || text.includes('--restart'),

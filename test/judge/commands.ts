@@ -5,6 +5,7 @@ import type { Login } from '../../src/common/password.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
 import { PROMPT } from '../../src/family/password-source.js'
+import { type KeySync, syncKeys } from '../../src/keys/sync-keys.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
@@ -12,19 +13,24 @@ import { noticeOf } from '../../src/ui/views/results.js'
 import { skipping } from '../helpers/skip.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import type { Process } from '../world/process.js'
-import { failBackOne, failOverOne } from '../world/recovery.js'
+import { alone, failBackOne, failOverOne } from '../world/recovery.js'
 import type { Log } from './log.js'
 import { rotateWithNeighbor, type Surroundings } from './neighbor.js'
 
 /** A command with its flags. */
 export interface CommandLine
   extends Pick<ChangeOptions, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
-  /** `job` is `rotate start --due`, and `admin` is `rotate admin`. */
-  readonly command: ChangeName | 'check' | 'job' | 'admin'
+  /** `job` is `rotate start --due`, `admin` is `rotate admin`, and `sync` is `keys sync`. */
+  readonly command: ChangeName | 'check' | 'job' | 'admin' | 'sync'
   /** For a failover, the Regions among these are the lost ones. */
   readonly skip: readonly string[]
-  /** The Regions of a failback's `--to`. */
+  /** The Regions of `--to`, for a failback or a sync. */
   readonly to?: readonly RegionName[]
+  /** The Regions of a sync's `--from`, and of a failover's `--start`. */
+  readonly from?: readonly RegionName[]
+  readonly start?: readonly RegionName[]
+  /** Whether a check compares keys. */
+  readonly keys?: boolean
   /** For a job with `--all`: whether another family comes before or after the story's. */
   readonly neighbor?: 'before' | 'after' | undefined
   /** The passwords of `--current-password`. */
@@ -60,6 +66,7 @@ export interface Claims {
   readonly ready: readonly string[]
   /** The Regions of which it has said that an alternating user sees keys there. */
   readonly withKeys: readonly string[]
+  readonly sync?: KeySync
   /** The step with which its screen ends. */
   readonly next: readonly Hint[]
   /** What `--json` prints, and what `notify` sends. */
@@ -77,7 +84,7 @@ export async function runCommand(
   plans: PlanSummary[],
 ): Promise<Claims> {
   const { world } = surroundings
-  const { command, retry, adminLogin, current = [], answersAfterMs } = line
+  const { command, retry, adminLogin, keys = false, current = [], answersAfterMs } = line
   const skip = skipping(...line.skip)
   const typed = line.isTyped ? current.map(({ password }) => password) : []
   world.typed.splice(0, Infinity, ...typed, ...typed)
@@ -102,7 +109,15 @@ export async function runCommand(
   }
   switch (command) {
     case 'check':
-      return claimsOf(null, await checkFamily(family, { skip, retry, adminLogin }))
+      return claimsOf(null, await checkFamily(family, { skip, retry, adminLogin, keys }))
+    case 'sync': {
+      const { from = [], to = [] } = line
+      const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
+      const families = await alone(family, skip)
+      const [sync] = (await syncKeys(families, { from, to, dryRun: false, confirm })) as [KeySync]
+      const { outcome: summary, error, next } = sync
+      return { ...claimsOf(null, null), summary, error, next, sync, shown: sync }
+    }
     case 'admin':
       return claimsOf(await rotateAdmins(family, request), null)
     case 'job': {
@@ -166,6 +181,9 @@ export function formatCommand(line: CommandLine, log: Log): string {
       ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
     ),
     line.next && '--new-password',
+    line.from && `--from ${line.from}`,
+    line.start?.[0] && `--start ${line.start}`,
+    line.keys && '--keys',
     line.to?.[0] && `--to ${line.to}`,
     line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,

@@ -12,11 +12,13 @@ import { MAX_READ_LAG_MS } from '../world/world.js'
 import { Admins } from './admins.js'
 import type { Claims, Run } from './commands.js'
 import { Intentions } from './intentions.js'
+import { Keys } from './keys.js'
 import type { Log } from './log.js'
 import { Refusals } from './refusals.js'
 import { Restarts } from './restarts.js'
 import { Schedule } from './schedule.js'
 import { Stages } from './stages.js'
+import { Starts } from './starts.js'
 import { Takeovers } from './takeovers.js'
 import type { Verdict } from './verdict.js'
 
@@ -30,6 +32,8 @@ export class Judge {
   readonly handMade: Secret[] = [FIRST_PASSWORD]
   /** When others last meddled with an HSM or its Region's secret, unless a repair has followed. */
   readonly #meddledAt = new Map<PlacedHsm, number>()
+  /** The HSMs of `--start` that others haven't meddled with. */
+  readonly #pristine = new Set<PlacedHsm>()
   /** When others last meddled anywhere. */
   lastMeddledAt = 0
   /** The run that has written each Region's newest revision. */
@@ -39,6 +43,8 @@ export class Judge {
   readonly admins: Admins
   readonly restarts: Restarts
   readonly intentions: Intentions
+  readonly keys: Keys
+  readonly starts: Starts
   readonly #refusals: Refusals
   readonly #takeovers: Takeovers
   readonly #schedule: Schedule
@@ -59,6 +65,13 @@ export class Judge {
     this.restarts = new Restarts(world, (reason) => this.fail(9, reason))
     this.intentions = new Intentions(world, (reason) => this.fail('of the command', reason))
     this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
+    this.starts = new Starts(world, (reason) => this.fail('of the command', reason))
+    this.keys = new Keys(
+      world,
+      (run, hsm) => this.#wasMeddledIn(run, hsm),
+      (promise, reason) => this.fail(promise, reason),
+    )
+    world.cloud.onHsmChanged = (hsm) => this.#hsmStarted(hsm)
   }
 
   /** Records a broken promise. It doesn't throw, because lockstep might catch that. */
@@ -72,7 +85,10 @@ export class Judge {
   /** Exception "until-repair": what others change, an HSM that is new, and one that is skipped, until the next repair. */
   excuse(place?: string): void {
     this.lastMeddledAt = this.world.time.now()
-    for (const hsm of this.world.hsms.in(place)) this.#meddledAt.set(hsm, this.world.time.now())
+    for (const hsm of this.world.hsms.in(place)) {
+      this.#meddledAt.set(hsm, this.world.time.now())
+      this.#pristine.delete(hsm)
+    }
   }
 
   /** Judges a call right after its effect. */
@@ -90,6 +106,8 @@ export class Judge {
     this.#stages.arrived(call, run)
     this.restarts.arrived(call, run)
     this.intentions.arrived(call, run)
+    this.keys.arrived(call, run)
+    this.starts.arrived(call, run)
   }
 
   /** Promise 3: "verified" follows a login that has come after the run's last write there. */
@@ -124,6 +142,8 @@ export class Judge {
       return
     }
     this.#schedule.ended(run, result)
+    this.keys.ended(run, result)
+    this.starts.ended(run, result)
     for (const region of result.withKeys) this.#requireKeys(region, run)
     for (const region of result.repaired) this.#requireRepaired(region, run)
     for (const region of result.working) this.#requireWorking(region, run)
@@ -140,6 +160,15 @@ export class Judge {
     return logins.every(({ user, password }) =>
       asked.some(({ hsmId }) => hsms.accept(user.name, password, hsmId)),
     )
+  }
+
+  /** An HSM of `--start` is new to every run, except to the one that has created it. */
+  #hsmStarted(hsm: PlacedHsm): void {
+    const isNew = hsm.state !== 'ACTIVE'
+    const isPristine = isNew || this.#pristine.has(hsm)
+    if (isNew) this.admins.added(hsm)
+    this.excuse(hsm.hsmId)
+    if (isPristine) this.#pristine.add(hsm)
   }
 
   #hookRan({ name, pid, region = '', outcome }: Call): void {
@@ -303,6 +332,7 @@ export class Judge {
   }
 
   #wasMeddledIn(run: Run, hsm: PlacedHsm): boolean {
+    if (this.#pristine.has(hsm) && this.starts.creatorOf(hsm) === run) return false
     return (this.#meddledAt.get(hsm) ?? 0) >= run.startedAt - MAX_READ_LAG_MS
   }
 }

@@ -28,8 +28,8 @@ export class Log {
   }
 
   /** For example `login app_crypto p2 eu-west-1 hsm-bbbbbbbbbbc`. */
-  formatCall({ name, user, password, secret, region, hsmIds }: Call): string {
-    const words = [name, user, password && this.nameOf(password), secret, region, hsmIds]
+  formatCall({ name, user, password, key, secret, region, hsmIds }: Call): string {
+    const words = [name, user, password && this.nameOf(password), key, secret, region, hsmIds]
     return words.filter((word) => word !== undefined).join(' ')
   }
 

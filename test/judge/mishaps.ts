@@ -15,6 +15,7 @@ export const MISHAPS: readonly ((trial: Trial) => void)[] = [
   startStrayClient,
   startStrayClient,
   unshareKeys,
+  makeKeys,
   loseRegion,
   loseRegion,
   loseHsm,
@@ -33,6 +34,28 @@ export function restoreRoutes(trial: Trial): void {
   for (const region of world.settings.regions) world.setLost(region, false)
   world.hsms.clusterStates.clear()
   for (const hsm of world.hsms.all) activate(trial, hsm)
+}
+
+/** Applications make keys on one cluster, and seldom one with a label that another cluster has. */
+export function makeKeys(trial: Trial): void {
+  const { world, layout, random, log, labels } = trial
+  const { region, clusterId } = random.pick(world.hsms.all)
+  const running = world.applications.running.get(region)?.map(({ user }) => user)
+  if (!trial.hasKeys || (layout.hooks && !running)) return
+  for (let left = random.upTo(2); left > 0; left--) {
+    const owner = random.pick(running?.length ? running : trial.servedUsers(region)).name
+    const others = world.settings.users.map(({ name }) => name).filter((name) => name !== owner)
+    const sharedWith = layout.alternate && random.chance(0.5) ? others : []
+    const here = world.hsms.in(clusterId).flatMap(({ hsmId }) => world.hsms.labelsIn(hsmId))
+    const seed = `key-${labels.length + 1}`
+    const label = (random.chance(0.25) && labels.find((one) => !here.includes(one))) || seed
+    const isPair = random.chance(0.3)
+    labels.push(label)
+    log.say(
+      `${owner} makes ${isPair ? 'the pair ' : ''}${label} on ${clusterId}, shared with [${sharedWith}]`,
+    )
+    world.hsms.makeKey(clusterId, label, { owner, isPair, seed, sharedWith })
+  }
 }
 
 function changeHsmByHand(trial: Trial): void {
@@ -153,6 +176,7 @@ function addHsm(trial: Trial): void {
   log.say(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
   judge.excuse(added.hsmId)
   judge.admins.added(added)
+  judge.starts.added(added)
   world.time.after(readyMs, () => activate(trial, added))
   const replaced = random.pick(world.hsms.in(clusterId))
   // The new HSM may miss a change of the admins, and then have to be deleted too.

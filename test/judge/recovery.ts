@@ -5,9 +5,11 @@ import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/l
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Claims, CommandLine } from './commands.js'
+import { helpWithKeys } from './key-owners.js'
 import { restoreRoutes } from './mishaps.js'
 import { EVERY_MS } from './schedule.js'
-import { MAX_HOOK_MS, type Trial } from './trial.js'
+import { MAX_CREATE_LAG_MS } from './starts.js'
+import { MAX_HOOK_MS, PROVISION_MS, type Trial } from './trial.js'
 
 /** Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
 export async function recover(trial: Trial): Promise<void> {
@@ -26,7 +28,7 @@ export async function recover(trial: Trial): Promise<void> {
   if (layout.secondAdmin && !adminsFirst) await finishAdmins(trial)
   if (random.chance(0.25))
     await (world.settings.everyMs ? awaitNextRotation(trial) : requireReady(trial))
-  if (layout.secondAdmin) await startColdCluster(trial)
+  await startColdCluster(trial)
 }
 
 async function requireReady(trial: Trial): Promise<void> {
@@ -61,21 +63,24 @@ async function finishAdmins(trial: Trial): Promise<void> {
 /** A cold cluster starts with the first passwords of all, and one command makes it work. */
 async function startColdCluster(trial: Trial): Promise<void> {
   const { world, random, judge, log } = trial
-  const cold = world.settings.members.find(({ clusterId }) => world.hsms.in(clusterId).length === 0)
+  const cold = trial.findStartable()
   if (cold === undefined) return
-  log.say(`${cold.clusterId} starts`)
-  judge.admins.added(world.hsms.add(cold.clusterId))
-  judge.excuse(cold.clusterId)
-  const others = world.settings.regions.filter((region) => region !== cold.region)
-  await attempt(
-    trial,
-    random.pick([
-      { command: 'repair', skip: [] },
-      { command: 'failover', skip: others },
-    ]),
-  )
-  if (!world.hsms.in(cold.region).every((hsm) => judge.accepts(hsm, world.served(cold.region))))
-    judge.fail(4, `one command doesn't make ${cold.clusterId} work`)
+  const { region, clusterId } = cold
+  const others = world.settings.regions.filter((other) => other !== region)
+  const failover = { command: 'failover', skip: others } as const
+  const isByHand = world.hsms.in(clusterId).length === 0 && random.chance(0.2)
+  if (isByHand) {
+    log.say(`${clusterId} starts`)
+    judge.admins.added(world.hsms.add(clusterId))
+    judge.excuse(clusterId)
+    await attempt(trial, random.pick([{ command: 'repair', skip: [] }, failover]))
+  } else {
+    await attempt(trial, { ...failover, start: [region] })
+  }
+  const active = world.hsms.in(clusterId).filter(({ state }) => state === 'ACTIVE')
+  const accepts = world.hsms.in(region).every((hsm) => judge.accepts(hsm, world.served(region)))
+  if (!accepts || active.length < (isByHand ? 1 : 2))
+    judge.fail(4, `one command doesn't make ${clusterId} work`)
 }
 
 /** However often jobs have failed, they go on after a repair, unless a person has rolled back. */
@@ -92,11 +97,14 @@ async function awaitNextRotation(trial: Trial): Promise<void> {
 export async function endFaults(trial: Trial): Promise<void> {
   const { world, random } = trial
   world.signingMs = () => 0
+  world.cloud.provisionMs = PROVISION_MS
   await world.time.pass(0)
   for (const process of world.processes) {
     if (random.chance(0.3)) process.kill()
     while (process.resume().state === 'running') await process.stopped()
   }
+  const askedAt = world.calls.matching({ name: 'CreateHsm' }).at(-1)?.sentAt ?? 0
+  await world.time.pass(askedAt + MAX_CREATE_LAG_MS - world.time.now())
   restoreRoutes(trial)
   world.applications.stopStrays()
   const lateHooks = world.calls.all.filter((call) => isHook(call) && call.isAnswered === null)
@@ -149,6 +157,8 @@ async function insist(trial: Trial, line: CommandLine): Promise<Claims | null> {
   const result = await attempt(trial, line)
   if (result === null) return null
   const error = result instanceof Error ? result : result.error
+  const hasHelped = !(result instanceof Error) && helpWithKeys(trial, result.next)
+  if (hasHelped) return insist(trial, line)
   if (error === null) return result as Claims
   const next = error instanceof LockstepError && followHints(trial, line, error.hints.join(' '))
   return next ? insist(trial, next) : null
@@ -162,8 +172,6 @@ export async function attempt(trial: Trial, line: CommandLine): Promise<Claims |
   // Exception "no-hook": without `before-change`, a person must stop the applications.
   if (layout.hooks !== true)
     for (const region of world.settings.regions) world.applications.stop(region)
-  // A person shares the keys, as a pause asks.
-  world.hsms.shareKeys(world.settings.users.map(({ name }) => name))
   for (const { hsmId } of judge.admins.findStranded()) world.hsms.remove(hsmId)
   const restored = world.settings.members
     .filter(({ region, clusterId }) => judge.admins.hasAdoptedWrong(region, clusterId))

@@ -1,12 +1,15 @@
+import type { RegionName } from '../../src/common/ids.js'
+import type { Member } from '../../src/family/settings.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { followAdvice } from './advice.js'
 import type { CommandLine, Run } from './commands.js'
 import { findLeak } from './leaks.js'
-import { MISHAPS } from './mishaps.js'
+import { MISHAPS, makeKeys } from './mishaps.js'
 import { endFaults, recover } from './recovery.js'
 import { EVERY_MS } from './schedule.js'
+import { MAX_CREATE_LAG_MS } from './starts.js'
 import { Trial } from './trial.js'
 import type { Verdict } from './verdict.js'
 
@@ -45,12 +48,31 @@ const ADMIN_MOMENTS: Moments = [
   [{ name: 'setPassword' }, 8],
   [{ name: 'createUser' }, 2],
 ]
+const SYNC_MOMENTS: Moments = [
+  [{}, 40],
+  [{ name: 'login' }, 6],
+  [{ name: 'listKeys' }, 5],
+  [{ name: 'replicateKey' }, 1],
+  [{ name: 'replicateKey' }, 3],
+]
+const START_MOMENTS: Moments = [
+  [{ name: 'CreateHsm' }, 2],
+  [{ name: 'CreateHsm' }, 2],
+  [{ name: 'DescribeClusters' }, 4],
+  [{ name: 'DescribeClusters' }, 25],
+]
+const SHARING_MOMENTS: Moments = [[{ name: 'shareKey' }, 2]]
 const SIGNING_MOMENTS: Moments = [
   [{ name: 'requestApproval' }, 3],
   [{ name: 'sign' }, 3],
   [{ name: 'sign' }, 8],
   [{ name: 'approve' }, 3],
 ]
+
+const OWN_MOMENTS: Partial<Record<CommandLine['command'], Moments>> = {
+  admin: ADMIN_MOMENTS,
+  sync: SYNC_MOMENTS,
+}
 
 /** A story that has been played. `verdict` is null if it has kept all promises. */
 export interface Story {
@@ -91,6 +113,9 @@ async function playScene(trial: Trial): Promise<void> {
   const { world, random } = trial
   await world.time.pass(random.pick(PAUSES_MS))
   if (random.chance(0.4)) random.pick(MISHAPS)(trial)
+  if (random.chance(0.25)) makeKeys(trial)
+  if (trial.labels.length > 0 && random.chance(0.5)) await runWithTrouble(trial, randomSync(trial))
+  if (trial.findStartable() && random.chance(0.15)) await startTwice(trial)
   if (random.chance(0.03)) await retryJob(trial)
   else if (random.chance(0.12)) await overtake(trial)
   else if (trial.layout.quorum && random.chance(0.25)) await overtakeSigning(trial)
@@ -103,7 +128,9 @@ async function playScene(trial: Trial): Promise<void> {
 async function runWithTrouble(trial: Trial, line = randomCommand(trial)): Promise<void> {
   const { world, layout, random } = trial
   const moments = [
-    ...(line.command === 'admin' ? ADMIN_MOMENTS : MOMENTS),
+    ...(OWN_MOMENTS[line.command] ?? MOMENTS),
+    ...(line.start?.length ? START_MOMENTS : []),
+    ...(layout.alternate && line.command === 'rotate' ? SHARING_MOMENTS : []),
     ...(layout.quorum || layout.mfa ? SIGNING_MOMENTS : []),
   ]
   const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
@@ -125,6 +152,21 @@ async function failOverAtOnce(trial: Trial): Promise<void> {
   if (world.settings.regions.every((region) => !world.state(region)?.changing)) return
   await world.time.pass(random.pick(PAUSES_MS))
   await runWithTrouble(trial, { command: 'failover', skip: randomSkips(trial, 'failover') })
+}
+
+/** The start of a cold Region meets a fault as it asks for an HSM, and the operator soon runs it again. */
+async function startTwice(trial: Trial): Promise<void> {
+  const { world, random } = trial
+  const { region } = trial.findStartable() as Member
+  const skip = world.settings.regions.filter((other) => other !== region)
+  const line = { command: 'failover', skip, start: [region] } as const
+  const fault = random.pick([...FAULTS, 'kill-late', 'kill-late', 'drop-late'])
+  const spoil = (call: Call) => injectFault(trial, call, fault)
+  const remove = world.calls.at({ name: 'CreateHsm' }, spoil, random.upTo(2))
+  await trial.start(line).process.stopped()
+  remove()
+  await world.time.pass(random.pick([0, 0, 1000, 30_000]))
+  await runWithTrouble(trial, line)
 }
 
 /** Half of all signatures fail or are wrong, until the returned function is called. */
@@ -234,7 +276,10 @@ function signalSoon({ world, random, log }: Trial, { pid }: Call): void {
 function startSecondHost(trial: Trial, call: Call): void {
   const { world, random } = trial
   if (random.chance(0.6)) injectFault(trial, call, 'suspend')
-  const line = randomCommand(trial, random.chance(0.4) ? call.region : undefined)
+  const syncs = trial.labels.length > 0 && random.chance(0.2)
+  const line = syncs
+    ? randomSync(trial)
+    : randomCommand(trial, random.chance(0.4) ? call.region : undefined)
   world.time.after(0, () => trial.start(line))
 }
 
@@ -243,7 +288,8 @@ function injectFault({ world, random, log }: Trial, call: Call, fault: Fault): v
   if (isHook(call) && (fault === 'drop-late' || fault === 'unsure-late')) return
   call.fault = fault
   log.say(`    run ${call.pid}: ${fault} at ${log.formatCall(call)}`)
-  world.calls.lateMs = random.pick([random.upTo(RESPONSE_TIMEOUT_MS), RESPONSE_TIMEOUT_MS - 1])
+  const limitMs = call.name === 'CreateHsm' ? MAX_CREATE_LAG_MS : RESPONSE_TIMEOUT_MS
+  world.calls.lateMs = random.pick([random.upTo(limitMs), limitMs - 1])
   if (fault !== 'suspend') return
   world.time.after(2000 + random.pick(PAUSES_MS), () => world.processes[call.pid - 1]?.resume())
 }
@@ -256,7 +302,7 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
     : randomSkips(trial, command)
   if (command === 'job') return { command, skip }
   const line = { command, skip: command === 'admin' ? [] : skip, retry: random.chance(0.1) }
-  if (command === 'check') return { ...line, adminLogin: random.chance(0.3) }
+  if (command === 'check') return { ...line, ...randomCheckFlags(trial) }
   const isStaged = command === 'rotate' || command === 'repair'
   const included = world.settings.regions.filter((region) => !line.skip.includes(region))
   const current = {
@@ -274,7 +320,31 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
       world.settings.hooks['after-change'] !== undefined &&
       random.chance(0.3),
     ...(command === 'failback' && { to: [random.pick(included) ?? US] }),
+    start: randomStart(trial, line),
     current: isStaged && random.chance(0.15) ? [current] : [],
+  }
+}
+
+function randomCheckFlags({ random, hasKeys }: Trial): Partial<CommandLine> {
+  return { adminLogin: random.chance(0.3), keys: hasKeys && random.chance(0.5) }
+}
+
+function randomStart(trial: Trial, { command, skip }: CommandLine): RegionName[] {
+  const cold = trial.findStartable()?.region
+  if (command !== 'failover' || cold === undefined || skip.includes(cold)) return []
+  return trial.random.chance(0.5) ? [cold] : []
+}
+
+function randomSync(trial: Trial): CommandLine {
+  const { world, random } = trial
+  const skip = randomSkips(trial, 'sync')
+  const included = world.settings.regions.filter((region) => !skip.includes(region))
+  return {
+    command: 'sync',
+    skip,
+    ...(random.chance(0.7) && { from: random.pick([included, [random.pick(included) ?? US]]) }),
+    to: random.chance(0.2) ? [random.pick(included) ?? US] : [],
+    answersAfterMs: random.chance(0.3) ? random.pick(PAUSES_MS) : undefined,
   }
 }
 

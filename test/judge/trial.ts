@@ -2,6 +2,7 @@ import { CommandLine as Command, LockstepError } from '../../src/common/errors.j
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { firstLine } from '../../src/common/text.js'
+import type { Member } from '../../src/family/settings.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
@@ -22,6 +23,9 @@ export const MAX_LATENCY_MS = 1500
 /** A hook can take long enough for a lease to need renewing. */
 export const MAX_HOOK_MS = 8 * 60_000
 
+/** lockstep asks AWS every two seconds, so an HSM that starts faster than a real one saves time. */
+export const PROVISION_MS = 20_000
+
 /** A random world, in which the judge and the log see every call. */
 export class Trial {
   readonly random: Random
@@ -30,6 +34,8 @@ export class Trial {
   readonly log: Log
   readonly judge: Judge
   readonly runs: Run[] = []
+  /** The labels of the keys that applications have made. */
+  readonly labels: string[] = []
 
   constructor(seed: number) {
     const random = new Random(seed)
@@ -43,6 +49,7 @@ export class Trial {
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])
     const latencyMs = random.pick([50, 300, MAX_LATENCY_MS])
     cloud.secrets.setReadLag(null, readLagMs)
+    cloud.provisionMs = random.chance(0.02) ? random.pick([6, 40]) * 60_000 : PROVISION_MS
     const hookMs = random.pick([latencyMs, latencyMs, 20_000, MAX_HOOK_MS])
     calls.latencyMs = (call) => random.upTo(isHook(call) ? hookMs : latencyMs)
     calls.onArrived = (call) => {
@@ -83,6 +90,7 @@ export class Trial {
     const run: Run = { ...line, line, process, startedAt: world.time.now(), plans }
     process.onEvent = (event) => judge.reported(event, run)
     this.runs.push(run)
+    judge.keys.started(run)
     log.say(`run ${process.pid}: lockstep ${formatCommand(line, log)}`)
     return run
   }
@@ -91,6 +99,19 @@ export class Trial {
   servedUsers(region: string = US): readonly HsmUserRef[] {
     const { users, alternate } = this.world.settings
     return alternate ? [this.world.served(region)[0]?.user ?? users[0]] : users
+  }
+
+  /** Whether the family's utility can list, copy and share keys. */
+  get hasKeys(): boolean {
+    return this.layout.utility === 'cloudhsm-cli'
+  }
+
+  /** Returns a cold cluster that `--start` would give another HSM, if there is one. */
+  findStartable(): Member | undefined {
+    const { settings, hsms } = this.world
+    return settings.members.find(
+      ({ role, clusterId }) => role === 'cold' && hsms.in(clusterId).length < 2,
+    )
   }
 
   /** Returns a new password that a person has chosen. */

@@ -13,6 +13,8 @@ export interface Subject {
   /** The user's name, without its type. */
   readonly user?: string
   readonly password?: Secret
+  /** The reference of the key that it copies. */
+  readonly key?: string
   /** The name of the user who is logged in. */
   readonly actor?: string | undefined
 }

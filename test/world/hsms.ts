@@ -94,10 +94,19 @@ export class Hsms implements CloudHsmState {
   }
 
   /** Makes an AES key, or both halves of a pair, on every HSM of a place, as an application does. */
-  makeKey(place: string, label: string, { owner = USER, isPair = false, seed = label } = {}): void {
+  makeKey(
+    place: string,
+    label: string,
+    { owner = USER, isPair = false, seed = label, sharedWith = [] as string[] } = {},
+  ): void {
     const classes = isPair ? (['private-key', 'public-key'] as const) : (['secret-key'] as const)
     const keys = classes.map((keyClass) =>
-      createKey(keyClass, { label, seed, owner, sharedWith: [] }),
+      createKey(keyClass, {
+        label,
+        seed,
+        owner,
+        sharedWith: keyClass === 'public-key' ? [] : sharedWith,
+      }),
     )
     for (const { hsm } of this.in(place)) for (const key of keys) hsm.keys.set(key.reference, key)
   }
@@ -130,10 +139,10 @@ export class Hsms implements CloudHsmState {
     if (cluster === undefined) throw new Error(`the world has no ${clusterId}`)
     const [sibling] = this.in(clusterId)
     const added = this.#create(cluster, { ...cluster, hsmId: '', eniIp: null, state })
-    if (sibling !== undefined && this.fleet.switches.addedHsmUsers === 'sibling') {
-      added.hsm.replaceUsers(sibling.hsm.users)
-      added.hsm.keys = new Map(sibling.hsm.keys)
-    }
+    if (sibling === undefined) return added
+    if (this.fleet.switches.addedHsmUsers === 'sibling') added.hsm.replaceUsers(sibling.hsm.users)
+    // AWS synchronizes the keys of a cluster, whichever users the new HSM has.
+    added.hsm.keys = new Map(sibling.hsm.keys)
     return added
   }
 

@@ -259,7 +259,8 @@ export class MemorySession implements UtilitySession {
       const filter = [`key-reference=${key.reference}`]
       if (source.to.isReachable) extracted = send(source, { op: 'extract-keys', filter })
     }
-    return this.#run(to, { name: 'replicateKey', beforeSend }, (connections, call) => {
+    const subject = { name: 'replicateKey', key: key.reference, beforeSend }
+    return this.#run(to, subject, (connections, call) => {
       if (extracted === null) return null
       const [found] = extracted.ok ? extracted.keys : []
       if (found) return this.#deliver(connections, { op: 'insert-key', key: found }, call)

@@ -1,0 +1,44 @@
+// What lockstep leaves to the owners of keys. They do it only when a screen asks for it.
+
+import type { Hint } from '../../src/common/errors.js'
+import { isTwin, keysSeenBy, namesWithPassword } from './keys.js'
+import type { Trial } from './trial.js'
+
+/** Does what a step asks of a key's owner, and tells whether that has changed a key. */
+export function helpWithKeys(trial: Trial, step: readonly Hint[]): boolean {
+  const text = step.join(' ')
+  const said = trial.log.lines.length
+  if (/share/i.test(text)) shareByHand(trial)
+  if (text.includes('copy those that you need')) copyByHand(trial)
+  return trial.log.lines.length > said
+}
+
+/** lockstep shares only the served user's keys, so a person shares those that this user can't see. */
+function shareByHand({ world, log }: Trial): void {
+  for (const placed of world.hsms.all) {
+    const names = world.served(placed.region).map(({ user }) => user.name)
+    const seen = keysSeenBy(names, placed)
+    for (const key of placed.hsm.keys.values()) {
+      if (seen.includes(key)) continue
+      log.say(`a person shares ${key.reference} with ${names} on ${placed.hsmId}`)
+      placed.hsm.keys.set(key.reference, { ...key, sharedWith: names })
+    }
+  }
+}
+
+/** A person keeps one of two keys with the same label, and copies those whose owner lockstep can't be. */
+function copyByHand({ world, log }: Trial): void {
+  const { all } = world.hsms
+  const keys = all.flatMap(({ hsm }) => [...hsm.keys.values()])
+  for (const key of keys) {
+    const twins = keys.filter((other) => isTwin(key, other))
+    const hasOwner = all.every((hsm) => namesWithPassword(world, hsm).includes(key.owner ?? ''))
+    if (twins.length === 0 && hasOwner) continue
+    for (const { hsm, hsmId } of all) {
+      for (const { reference } of twins) hsm.keys.delete(reference)
+      if (hsm.keys.has(key.reference)) continue
+      log.say(`a person copies ${key.reference} to ${hsmId}`)
+      hsm.keys.set(key.reference, key)
+    }
+  }
+}
