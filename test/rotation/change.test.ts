@@ -774,6 +774,13 @@ describe('with alternate', () => {
     expect(check.regions.map(({ works }) => works)).toEqual([true, false, true])
   })
 
+  test('a pause names a command, even if all that is left is to share keys', async () => {
+    const world = new World({ alternate: true, hooks: true })
+    world.calls.at({ name: 'after-change' }, 'hangup', 3)
+    const { outcome, status } = await world.change('rotate')
+    expect([outcome, String(status.next.at(-1))]).toEqual(['paused', 'lockstep check payments'])
+  })
+
   test("a password that is refused for a listing of keys isn't tried again, and blocks no resume", async () => {
     const world = new World({ alternate: true, keys })
     const listing = { name: 'login', user: USER, region: EU }

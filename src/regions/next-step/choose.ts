@@ -53,7 +53,7 @@ export function nextStep(inputs: StepInputs): readonly Hint[] {
     stepForObstacle(inputs) ??
     stepForKeys(inputs) ??
     worded(inputs, neededChange(inputs)) ??
-    inputs.notReadyAdvice ??
+    stepForNotReady(inputs) ??
     stepAfterChange(inputs) ??
     worded(inputs, rotateIfNeeded(inputs)) ??
     []
@@ -134,6 +134,12 @@ function stepForKeys({
     'Copy the missing keys, unless they were deleted on purpose. lockstep lists them all, and asks:',
     new KeySyncCommand(family, keySources, skip),
   ]
+}
+
+/** A run that hasn't ended must name a command, even if its advice is only for a person. */
+function stepForNotReady(inputs: StepInputs): readonly Hint[] | undefined {
+  const { notReadyAdvice, change = 'ended' } = inputs
+  return notReadyAdvice && followedBy(notReadyAdvice, change === 'ended' ? [] : checkStep(inputs))
 }
 
 /** Returns what is left to do if the states show nothing: to look again, or at what was skipped. */
