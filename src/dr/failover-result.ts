@@ -102,7 +102,10 @@ function stepFacts(
 ): RunFacts {
   const { family, skip, request, checked } = facts
   const broken = checked.filter(needsRepair)
-  const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
+  // A repair that has ended leaves a Region broken if its state has no password to set.
+  const wasLeftAlone =
+    change?.outcome === 'partial' &&
+    broken.some((one) => isStopped(one) || one.region?.state.document.generations.length === 0)
   const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]
   if (error !== null && broken.length > 1)
     advice.unshift(
@@ -128,7 +131,7 @@ function stepFacts(
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
-        (isStillStopped || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+        (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
       lost,
       startable: needsCluster ? [] : added,
       again,

@@ -229,6 +229,13 @@ describe('dr failover', () => {
     expect((await loseSource(world)).outcome).toBe('done')
   })
 
+  test('a failover asks for the password if a Region refuses its secret, and its state has none', async () => {
+    const world = new World(COLD)
+    world.overwriteSecret(EU, OTHER)
+    const { next } = await loseSource(world, { start: [EU] })
+    expect(String(next.at(-1))).toContain('repair payments --current-password')
+  })
+
   test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
     const world = await rotated(COLD)
     world.overwriteSecret(EU, OTHER)
