@@ -342,6 +342,14 @@ describe('readiness', () => {
     ])
   })
 
+  test('--keys asks to share a key that is shared on only some HSMs, and not to copy it', async () => {
+    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    world.hsms.shareKeys([], world.hsms.in(US)[1]?.hsmId)
+    const result = await check(world, { keys: true })
+    expect(summary(result)).toEqual(['not-ready', `error KEYS_MISSING ${US}`])
+    expect(result.next.join()).not.toContain('keys sync')
+  })
+
   test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
     const keys = [{ label: 'signing', owner: USER }]
     const world = await rotated({
