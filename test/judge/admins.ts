@@ -81,6 +81,11 @@ export class Admins {
     )
   }
 
+  /** Whether any HSM has missed a change of the admins, even if it has been replaced since. */
+  get hasHadStray(): boolean {
+    return this.#strays.size > 0
+  }
+
   /** Exception "cold-admin": a cold cluster can't be asked, so a wrong `admin-password` is adopted for it. */
   hasAdoptedWrong(region: string, clusterId: ClusterId): boolean {
     const wasCold = this.world.hsms.in(clusterId).every((hsm) => this.#addedAt.has(hsm))

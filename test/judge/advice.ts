@@ -177,7 +177,8 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
     // The admin's password has been corrected with the other faults.
     wrongAdmin: false,
   }
-  const known = [...findByHand(trial), ...currentLogins(trial, line)]
+  const served = trial.world.settings.regions.flatMap((region) => trial.world.served(region))
+  const known = [...findByHand(trial), ...currentLogins(trial, line), ...served]
   function typedFor(flag: string): (Login | undefined)[] {
     const names = valuesOf(flag).map((source) => /^(\w+)=/.exec(source)?.[1])
     return names.map((name) => known.find(({ user }) => name === undefined || user.name === name))

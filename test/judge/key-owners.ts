@@ -8,9 +8,19 @@ import type { Trial } from './trial.js'
 export function helpWithKeys(trial: Trial, step: readonly Hint[]): boolean {
   const text = step.join(' ')
   const said = trial.log.lines.length
-  if (/share/i.test(text)) shareByHand(trial)
-  if (text.includes('copy those that you need')) copyByHand(trial)
+  const asksToCompare = text.includes('Compare the keys')
+  if (asksToCompare) copyByHand(trial)
+  // A key that only its owner sees looks like a missing one, if lockstep can't log in as that owner.
+  if (asksToCompare || /share (them|the keys) in/i.test(text)) shareByHand(trial)
   return trial.log.lines.length > said
+}
+
+/** Exception "partial-key": a key that only some HSMs of a cluster have is left to AWS, which copies it. */
+export function synchronizeClusters({ world }: Trial): void {
+  for (const { hsm, clusterId } of world.hsms.all) {
+    const keys = world.hsms.in(clusterId).flatMap((sibling) => [...sibling.hsm.keys.values()])
+    for (const key of keys) if (!hsm.keys.has(key.reference)) hsm.keys.set(key.reference, key)
+  }
 }
 
 /** lockstep shares only the served user's keys, so a person shares those that this user can't see. */

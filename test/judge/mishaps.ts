@@ -48,7 +48,7 @@ export function makeKeys(trial: Trial): void {
     const sharedWith = layout.alternate && random.chance(0.5) ? others : []
     const here = world.hsms.in(clusterId).flatMap(({ hsmId }) => world.hsms.labelsIn(hsmId))
     const seed = `key-${labels.length + 1}`
-    const label = (random.chance(0.25) && labels.find((one) => !here.includes(one))) || seed
+    const label = (random.chance(0.4) && labels.find((one) => !here.includes(one))) || seed
     const isPair = random.chance(0.3)
     labels.push(label)
     log.say(

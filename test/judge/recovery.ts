@@ -5,7 +5,7 @@ import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/l
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Claims, CommandLine } from './commands.js'
-import { helpWithKeys } from './key-owners.js'
+import { helpWithKeys, synchronizeClusters } from './key-owners.js'
 import { restoreRoutes } from './mishaps.js'
 import { EVERY_MS } from './schedule.js'
 import { MAX_CREATE_LAG_MS } from './starts.js'
@@ -66,8 +66,7 @@ async function startColdCluster(trial: Trial): Promise<void> {
   const cold = trial.findStartable()
   if (cold === undefined) return
   const { region, clusterId } = cold
-  const others = world.settings.regions.filter((other) => other !== region)
-  const failover = { command: 'failover', skip: others } as const
+  const failover = trial.failoverTo(region)
   const isByHand = world.hsms.in(clusterId).length === 0 && random.chance(0.2)
   if (isByHand) {
     log.say(`${clusterId} starts`)
@@ -77,6 +76,8 @@ async function startColdCluster(trial: Trial): Promise<void> {
   } else {
     await attempt(trial, { ...failover, start: [region] })
   }
+  // Exception "stranded-hsm": a cluster's second HSM may start with older passwords than its first.
+  if (judge.admins.findStranded().length > 0) return
   const active = world.hsms.in(clusterId).filter(({ state }) => state === 'ACTIVE')
   const accepts = world.hsms.in(region).every((hsm) => judge.accepts(hsm, world.served(region)))
   if (!accepts || active.length < (isByHand ? 1 : 2))
@@ -172,6 +173,7 @@ export async function attempt(trial: Trial, line: CommandLine): Promise<Claims |
   // Exception "no-hook": without `before-change`, a person must stop the applications.
   if (layout.hooks !== true)
     for (const region of world.settings.regions) world.applications.stop(region)
+  synchronizeClusters(trial)
   for (const { hsmId } of judge.admins.findStranded()) world.hsms.remove(hsmId)
   const restored = world.settings.members
     .filter(({ region, clusterId }) => judge.admins.hasAdoptedWrong(region, clusterId))
@@ -182,7 +184,9 @@ export async function attempt(trial: Trial, line: CommandLine): Promise<Claims |
 
 function followHints(trial: Trial, line: CommandLine, hints: string): CommandLine | null {
   if (hints.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
-  if (hints.includes('--retry') && !line.retry) return { ...line, retry: true }
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
+  const wasStranded = trial.judge.admins.hasHadStray && hints.includes('started from a backup')
+  if ((hints.includes('--retry') || wasStranded) && !line.retry) return { ...line, retry: true }
   if (hints.includes('--current-password') && !line.current)
     return { ...line, current: currentLogins(trial, line) }
   // Exception "unknown-password": if a user's password is neither stored, served nor accepted, only a rotation helps.

@@ -53,6 +53,7 @@ const SYNC_MOMENTS: Moments = [
   [{ name: 'login' }, 6],
   [{ name: 'listKeys' }, 5],
   [{ name: 'replicateKey' }, 1],
+  [{ name: 'replicateKey' }, 2],
   [{ name: 'replicateKey' }, 3],
 ]
 const START_MOMENTS: Moments = [
@@ -113,8 +114,7 @@ async function playScene(trial: Trial): Promise<void> {
   const { world, random } = trial
   await world.time.pass(random.pick(PAUSES_MS))
   if (random.chance(0.4)) random.pick(MISHAPS)(trial)
-  if (random.chance(0.25)) makeKeys(trial)
-  if (trial.labels.length > 0 && random.chance(0.5)) await runWithTrouble(trial, randomSync(trial))
+  if (random.chance(0.25)) await makeAndSyncKeys(trial)
   if (trial.findStartable() && random.chance(0.15)) await startTwice(trial)
   if (random.chance(0.03)) await retryJob(trial)
   else if (random.chance(0.12)) await overtake(trial)
@@ -122,6 +122,7 @@ async function playScene(trial: Trial): Promise<void> {
   else await runWithTrouble(trial)
   if (random.chance(0.25)) await failOverAtOnce(trial)
   if (world.settings.everyMs) await runJobs(trial)
+  else if (random.chance(0.15)) await failOverToCold(trial)
 }
 
 /** Runs a command until it ends, is killed or is suspended. */
@@ -142,6 +143,12 @@ async function runWithTrouble(trial: Trial, line = randomCommand(trial)): Promis
     trial.start({ command: random.pick(['rotate', 'repair']), skip: [], takeOver: true })
     await world.time.pass(random.upTo(3000))
   }
+  if (line.command === 'sync' && random.chance(0.3))
+    removals.push(
+      world.calls.at({ name: 'replicateKey' }, (call) =>
+        injectFault(trial, call, random.pick(['deny', 'partial'])),
+      ),
+    )
   await trial.start(line).process.stopped()
   for (const remove of removals) remove()
 }
@@ -154,12 +161,18 @@ async function failOverAtOnce(trial: Trial): Promise<void> {
   await runWithTrouble(trial, { command: 'failover', skip: randomSkips(trial, 'failover') })
 }
 
+/** Applications make keys, perhaps in two Regions, and a person mostly copies them. */
+async function makeAndSyncKeys(trial: Trial): Promise<void> {
+  const { random } = trial
+  for (let left = random.upTo(2); left > 0; left--) makeKeys(trial)
+  if (trial.labels.length > 0 && random.chance(0.7)) await runWithTrouble(trial, randomSync(trial))
+}
+
 /** The start of a cold Region meets a fault as it asks for an HSM, and the operator soon runs it again. */
 async function startTwice(trial: Trial): Promise<void> {
   const { world, random } = trial
   const { region } = trial.findStartable() as Member
-  const skip = world.settings.regions.filter((other) => other !== region)
-  const line = { command: 'failover', skip, start: [region] } as const
+  const line = { ...trial.failoverTo(region), start: [region] }
   const fault = random.pick([...FAULTS, 'kill-late', 'kill-late', 'drop-late'])
   const spoil = (call: Call) => injectFault(trial, call, fault)
   const remove = world.calls.at({ name: 'CreateHsm' }, spoil, random.upTo(2))
@@ -167,6 +180,14 @@ async function startTwice(trial: Trial): Promise<void> {
   remove()
   await world.time.pass(random.pick([0, 0, 1000, 30_000]))
   await runWithTrouble(trial, line)
+}
+
+/** Without `--start`, such a failover creates no HSM, and its next step has that flag. */
+async function failOverToCold(trial: Trial): Promise<void> {
+  const cold = trial.findStartable()
+  if (cold === undefined) return
+  await trial.world.time.pass(30_000)
+  await trial.start(trial.failoverTo(cold.region)).process.stopped()
 }
 
 /** Half of all signatures fail or are wrong, until the returned function is called. */
@@ -342,8 +363,10 @@ function randomSync(trial: Trial): CommandLine {
   return {
     command: 'sync',
     skip,
-    ...(random.chance(0.7) && { from: random.pick([included, [random.pick(included) ?? US]]) }),
-    to: random.chance(0.2) ? [random.pick(included) ?? US] : [],
+    ...(random.chance(0.8) && {
+      from: random.pick([included, included, [random.pick(included) ?? US]]),
+    }),
+    to: random.chance(0.3) ? [random.pick(included) ?? US] : [],
     answersAfterMs: random.chance(0.3) ? random.pick(PAUSES_MS) : undefined,
   }
 }

@@ -114,6 +114,14 @@ export class Trial {
     )
   }
 
+  /** Returns the failover that has lost all other Regions. */
+  failoverTo(region: string): CommandLine {
+    return {
+      command: 'failover',
+      skip: this.world.settings.regions.filter((one) => one !== region),
+    }
+  }
+
   /** Returns a new password that a person has chosen. */
   inventPassword(): Secret {
     const password = new Secret(`chosen-by-hand-${this.judge.handMade.length}`)
