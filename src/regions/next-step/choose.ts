@@ -152,7 +152,12 @@ function stepAfterChange(inputs: StepInputs): Hint[] | null {
   if (repair === null || !needsRepairLater) return null
   const advice = `When you no longer need to skip ${formatList(skip.names)}, repair the family.`
   const only = skip.regions.length > 0 ? { only: skip.regions } : {}
-  return wordStep({ ...inputs, skip: Skip.NOTHING }, { usual: { ...repair, advice, ...only } })
+  // No login has shown which password a skipped HSM has.
+  const working = skip.hsms.length > 0 ? [] : inputs.working
+  return wordStep(
+    { ...inputs, working, skip: Skip.NOTHING },
+    { usual: { ...repair, advice, ...only } },
+  )
 }
 
 /** The Regions that work have the traffic now, so only a person's own password leads to a repair. */
