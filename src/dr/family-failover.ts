@@ -132,6 +132,11 @@ export class FamilyFailover {
   async finishStart(): Promise<void> {
     const { family, request } = this
     const ends = await this.#started
+    // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
+    if (ends.some(({ hasSent }) => hasSent))
+      this.checked = this.checked.map((one) =>
+        one.works && this.#isStarting(one) ? { ...one, works: null, workedAt: null } : one,
+      )
     if (ends.length === 0 || family.operator.signal.aborted) return
     const running = ends.flatMap(({ cluster }) =>
       cluster && activeHsms(cluster).length > 0 ? cluster : [],
