@@ -103,11 +103,10 @@ function stepFacts(
 ): RunFacts {
   const { family, skip, request, checked } = facts
   const broken = checked.filter(needsRepair)
-  const isStillStopped = change?.outcome === 'partial' && broken.some(isStopped)
-  const hasNothingToSet = broken.some(
-    ({ findings, region }) =>
-      findings.has('LOGIN_REFUSED') && region?.state.document.generations.length === 0,
-  )
+  // A repair that has ended leaves a Region broken if its state has no password to set.
+  const wasLeftAlone =
+    change?.outcome === 'partial' &&
+    broken.some((one) => isStopped(one) || one.region?.state.document.generations.length === 0)
   const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]
   if (error !== null && broken.length > 1)
     advice.unshift(
@@ -134,9 +133,7 @@ function stepFacts(
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
-        (isStillStopped ||
-          hasNothingToSet ||
-          findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
+        (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
       isKeyless:
         error === null && checked.some(({ accepted, works }) => accepted && works === false),
       lost,

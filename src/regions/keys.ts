@@ -53,8 +53,12 @@ export function keysByCluster(
       alike.flatMap(({ keys }) => keys),
       ({ reference }) => reference,
     )
-    // A listing may show a key's owner only to that owner.
-    const seen = [...views.values()].map((same) => same.find(({ owner }) => owner) ?? same[0])
+    // A listing may show a key's owner only to that owner, and shows a key that is shared on only some
+    // HSMs as if the others lacked it.
+    const seen = [...views.values()].map((same) => ({
+      ...(same.find(({ owner }) => owner) ?? same[0]),
+      isOnEveryHsm: same.some(({ isOnEveryHsm }) => isOnEveryHsm),
+    }))
     const own = seen.filter((key) => !isPublic(key) || includesName(settings.users, key.owner))
     return { cluster: alike[0].cluster, users: alike.map(({ user }) => user), seen, own }
   })

@@ -364,6 +364,14 @@ describe('readiness', () => {
     expect(unshared.map((finding) => finding.severity)).toEqual([severity, severity, severity])
   })
 
+  test('--keys asks to share a key that is shared on only some HSMs, and not to copy it', async () => {
+    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    world.hsms.shareKeys([], world.hsms.in(US)[1]?.hsmId)
+    const result = await check(world, { keys: true })
+    expect(summary(result)).toEqual(['not-ready', `error KEYS_MISSING ${US}`])
+    expect(result.findings[0]?.message.headline).toContain("can't use 1 key")
+  })
+
   test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
     const world = await rotated()
     for (const region of [EU, AP]) world.hsms.makeKey(region, 'signing', { seed: region })

@@ -55,7 +55,7 @@ export function nextStep(inputs: StepInputs): readonly Hint[] {
     stepForObstacle(inputs) ??
     stepForKeys(inputs) ??
     worded(inputs, neededChange(inputs)) ??
-    inputs.notReadyAdvice ??
+    stepForNotReady(inputs) ??
     stepAfterChange(inputs) ??
     worded(inputs, rotateIfNeeded(inputs)) ??
     []
@@ -138,6 +138,12 @@ function stepForKeys({
   ]
 }
 
+/** A run that hasn't ended must name a command, even if its advice is only for a person. */
+function stepForNotReady(inputs: StepInputs): readonly Hint[] | undefined {
+  const { notReadyAdvice, change = 'ended' } = inputs
+  return notReadyAdvice && followedBy(notReadyAdvice, change === 'ended' ? [] : checkStep(inputs))
+}
+
 /** Returns what is left to do if the states show nothing: to look again, or at what was skipped. */
 function stepAfterChange(inputs: StepInputs): Hint[] | null {
   const { skip, change, status } = inputs
@@ -148,7 +154,12 @@ function stepAfterChange(inputs: StepInputs): Hint[] | null {
   if (repair === null || !needsRepairLater) return null
   const advice = `When you no longer need to skip ${formatList(skip.names)}, repair the family.`
   const only = skip.regions.length > 0 ? { only: skip.regions } : {}
-  return wordStep({ ...inputs, skip: Skip.NOTHING }, { usual: { ...repair, advice, ...only } })
+  // No login has shown which password a skipped HSM has.
+  const working = skip.hsms.length > 0 ? [] : inputs.working
+  return wordStep(
+    { ...inputs, working, skip: Skip.NOTHING },
+    { usual: { ...repair, advice, ...only } },
+  )
 }
 
 /** The Regions that work have the traffic now, so a change is suggested only if a failover can't help. */
@@ -214,7 +225,10 @@ function stepForAdmins(inputs: StepInputs): Hint[] {
 /** A failover changes only the Regions that answer, and are down. */
 function failOver(inputs: StepInputs, advice: string, command: CommandLine): SuggestedCommand {
   const only = regionsDown(inputs).filter((name) => !inputs.silent.includes(name))
-  return { advice, command, sets: 'any', only }
+  const ifRefused = inputs.regions
+    .map(({ name }) => name)
+    .filter((name) => !inputs.silent.includes(name))
+  return { advice, command, sets: 'any', only, ifRefused }
 }
 
 function regionsDown({ status, refusing }: StepInputs): RegionName[] {

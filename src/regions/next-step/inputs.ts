@@ -76,6 +76,8 @@ export interface SuggestedCommand {
   readonly sets: Generation | 'new' | 'typed' | 'any'
   /** The Regions that it changes, if not all of them. */
   readonly only?: readonly RegionName[]
+  /** The Regions in which it sets a password only if a login fails there. */
+  readonly ifRefused?: readonly RegionName[]
 }
 
 /** How to run a paused command again. By default, it sets the password of the last decision. */

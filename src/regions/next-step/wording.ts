@@ -95,6 +95,9 @@ function describeStop(inputs: StepInputs, suggested: SuggestedCommand): string |
 function mayReplaceUnseen(inputs: StepInputs, suggested: SuggestedCommand): boolean {
   const { family, history, working } = inputs
   if (suggested.sets === 'new' || suggested.sets === 'typed') return false
+  const isUntried = ({ name }: Region) =>
+    suggested.ifRefused?.includes(name) && !working.includes(name)
+  if (inputs.regions.filter(hasHsms).some(isUntried)) return true
   return regionsToChange(inputs, suggested).some((name) => {
     const region = findRegion(inputs, name)
     if (!region || (hasHsms(region) && !working.includes(name))) return true
