@@ -134,8 +134,9 @@ function stepFacts(
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
-      isKeyless:
-        error === null && checked.some(({ accepted, works }) => accepted && works === false),
+      keyless: checked.flatMap(({ name, accepted, works }) =>
+        error === null && accepted && works === false ? name : [],
+      ),
       lost,
       startable: needsCluster ? [] : [...added, ...(isUnstarted ? facts.toStart : [])],
       again,

@@ -141,6 +141,13 @@ describe('dr failover --start', () => {
     expect((await begin(world).result()).outcome).toBe('done')
   })
 
+  test("if lockstep has both alternating users' passwords there, it names the sync that shares the keys", async () => {
+    const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
+    world.hsms.shareKeys([], B)
+    const [step] = commandsIn((await begin(world, { start: [] }).result()).next)
+    expect(step).toBe(`lockstep keys sync payments --from ${EU} --to ${EU} --skip ${US}`)
+  })
+
   test('a signal ends the wait, and the run pauses', async () => {
     const world = await rotated(COLD)
     const process = begin(world)

@@ -124,7 +124,9 @@ export async function runCommand(
       const result: ChangeResult | IdleResult = line.neighbor
         ? await rotateWithNeighbor(surroundings, family, request)
         : await rotateIfDue(family, request)
-      if (!('reason' in result)) return claimsOf(result, null)
+      // While a Region is skipped, a job only starts the stopped ones, and says that others are pending.
+      const left = skip.regions.length > 0 ? ['skipped', 'pending'] : undefined
+      if (!('reason' in result)) return claimsOf(result, null, left)
       return {
         ...claimsOf(null, null),
         summary: `${result.outcome}, ${result.reason}`,

@@ -137,6 +137,11 @@ async function surviveAlone(trial: Trial, region: string): Promise<void> {
   // Exception "hidden-refusal": if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
   const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'
   const command = canFailOver && random.chance(0.7) ? 'failover' : 'repair'
+  // This promise is about passwords. Whether the steps also bring lost shares back is promise 10.
+  world.hsms.shareKeys(
+    world.settings.users.map(({ name }) => name),
+    region,
+  )
   const claims = await insist(trial, { command, skip })
   if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
     judge.fail(1, `a ${command} doesn't make ${region} work alone`)

@@ -33,7 +33,12 @@ export class Refusals {
   }
 
   /** Exception "forgotten-refusal": a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
-  ended({ process: { pid } }: Run): void {
+  ended(run: Run): void {
+    const { pid } = run.process
+    // Exception "typo": a typed password that no HSM accepts is taken out of the state again.
+    this.#open = this.#open.filter(
+      ({ call }) => call.pid !== pid || !wasTyped(call, run) || this.#isInState(call),
+    )
     const wasHindered = this.world.calls.all.some(
       (call) =>
         call.pid === pid &&
@@ -56,9 +61,7 @@ export class Refusals {
 
   #refused(call: Call, run: Run): void {
     this.#open.push({ call, knownAt: Infinity })
-    const isTyped =
-      run.isTyped && run.current?.some(({ password }) => call.password?.equals(password))
-    if (run.retry || isTyped) return
+    if (run.retry || wasTyped(call, run)) return
     // Exception "simultaneous-logins": runs at the same moment each cost a refused login.
     const known = this.#open
       .filter((one) => isSameUser(one.call, call))
@@ -101,6 +104,10 @@ export class Refusals {
   #isUnstored(user: string | undefined): boolean {
     return isAdmin(user) && !this.world.settings.adminState
   }
+}
+
+function wasTyped({ password }: Call, { isTyped, current = [] }: Run): boolean {
+  return isTyped === true && current.some((login) => password?.equals(login.password))
 }
 
 function isSameUser(a: Call, b: Call): boolean {

@@ -8,6 +8,7 @@ import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import { unlessExpired } from '../../state/document.js'
 import { wantedGeneration } from '../../state/history.js'
+import { verifiedLogins } from '../keys.js'
 import type { EndedFailover, StepInputs, SuggestedCommand, Suggestion } from './inputs.js'
 import {
   canRotate,
@@ -180,17 +181,35 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
     const lead = 'Give lockstep the password that your applications use.'
     return wordStep(inputs, { usual: typedPassword(inputs, family.settings.users[0], lead) })
   }
-  if (failover.isKeyless && canRotate(inputs)) {
-    const lead =
-      'The other user probably owns the keys. Rotate, which replaces its password and gives it to the applications.'
-    return wordStep(inputs, { usual: newPassword(inputs, lead) })
-  }
+  const keysStep = stepForKeyless(inputs, failover.keyless)
+  if (keysStep) return keysStep
   const advice =
     'After you have done what is needed, fail over again before the applications start.'
   return followedBy(
     obstacleAdvice,
     wordStep(inputs, { usual: failOver(inputs, advice, failover.again()) }),
   )
+}
+
+/** The other alternating user probably owns the keys. With its password, lockstep can share them. */
+function stepForKeyless(inputs: StepInputs, keyless: readonly RegionName[]): Hint[] | null {
+  const { family, regions, skip } = inputs
+  if (keyless.length === 0) return null
+  const hasBothPasswords = regions
+    .filter(({ name }) => keyless.includes(name))
+    .every(({ clusters, state }) =>
+      clusters.every(
+        ({ clusterId }) => verifiedLogins(family.settings, state.document, clusterId).length > 1,
+      ),
+    )
+  if (hasBothPasswords)
+    return [
+      "Share the other user's keys, and then fail over again. lockstep lists the keys, and asks:",
+      family.commandLine('keys sync', `--from ${keyless}`, `--to ${keyless}`, ...skip.flags),
+    ]
+  const advice =
+    'The other user probably owns the keys. Rotate, which replaces its password and gives it to the applications.'
+  return canRotate(inputs) ? wordStep(inputs, { usual: newPassword(inputs, advice) }) : null
 }
 
 function startStep(inputs: StepInputs, { startable, again }: EndedFailover): Hint[] {

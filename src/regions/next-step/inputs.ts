@@ -50,8 +50,8 @@ export interface EndedFailover {
   readonly isDone: boolean
   /** Whether a Region can't be repaired, because its state has no password to set. */
   readonly lacksPassword: boolean
-  /** Whether an alternating user can log in somewhere, but sees no key there. */
-  readonly isKeyless: boolean
+  /** The Regions in which an alternating user can log in, but sees no key. */
+  readonly keyless: readonly RegionName[]
   readonly lost: readonly RegionName[]
   /** The cold Regions that `again` would start, if the family has no other Region left. */
   readonly startable: readonly RegionName[]
