@@ -134,6 +134,9 @@ export class FamilyFailover {
   async finishStart(): Promise<void> {
     const { family, request } = this
     const ends = await this.#started
+    const mayStopWorking = this.checked.some(
+      (one) => one.works && this.#isStarting(one) && one.clusters?.length !== 1,
+    )
     // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
     if (ends.some(({ hasSent }) => hasSent))
       this.checked = this.checked.map((one) =>
@@ -153,8 +156,11 @@ export class FamilyFailover {
     if (ready.length > 0) {
       const kind = failoverKind(ready.map(({ name }) => name))
       const skip = Skip.combine([this.#allBut(ready), withoutLate])
+      // The plan of the start has said that it sets the password. Ask again if that takes more: creating
+      // a user, which a note says, taking over from a run, or stopping a Region whose other cluster works.
       const confirm = async (plan: PlanSummary) =>
-        isAsAnnounced(plan, ready) || request.confirm(plan)
+        (plan.notes.length === 0 && plan.takesOver.length === 0 && !mayStopWorking) ||
+        request.confirm(plan)
       this.#repairs.push(await orError(runChange(family, kind, { ...request, skip, confirm })))
     }
     await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]))
@@ -217,13 +223,4 @@ export class FamilyFailover {
   #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
     return cached(this.#backups, health.name, () => checkBackups(health))
   }
-}
-
-/**
- * The plan of a start says that it sets the password. A person is asked again if that turns out to take
- * more: creating a user, which a note says, taking over from a run, or stopping a Region whose other cluster works.
- */
-function isAsAnnounced({ notes, takesOver }: PlanSummary, before: readonly TimedHealth[]): boolean {
-  const mayStopWorking = before.some(({ works, clusters }) => works && clusters?.length !== 1)
-  return notes.length === 0 && takesOver.length === 0 && !mayStopWorking
 }

@@ -217,13 +217,17 @@ type FamilyResult = FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>
 
 /**
  * Lists the results of all families, in the order of the runs. A plan that was declined before anything
- * was checked says nothing about its family, and is left out.
+ * was checked doesn't replace an earlier result of the same command.
  */
 export function resultsOf(runs: readonly RunRecord[]): FamilyResult[] {
-  return runs.flatMap(({ command, startedAt, families }) =>
-    families
-      .filter(({ outcome, regions }) => outcome !== 'declined' || regions.length > 0)
-      .map((one) => ({ ...one, command, startedAt })),
+  const all = runs.flatMap(({ command, startedAt, families }) =>
+    families.map((one) => ({ ...one, command, startedAt })),
+  )
+  return all.filter(
+    ({ family, command, outcome, regions }, at) =>
+      outcome !== 'declined' ||
+      regions.length > 0 ||
+      !all.slice(0, at).some((one) => one.family === family && one.command === command),
   )
 }
 

@@ -29,7 +29,7 @@ export interface Route {
 export interface Comparison extends Route {
   readonly missing: readonly MissingKey[]
   readonly unshared: readonly UnsharedKey[]
-  /** A sentence for each user whose keys couldn't be listed on a cluster. */
+  /** A sentence for each user whose keys couldn't be listed on a cluster, or one about CMU. */
   readonly unlisted: readonly string[]
 }
 
@@ -40,7 +40,14 @@ export async function compareKeys(
   { from, to }: Route,
 ): Promise<Comparison> {
   const { settings } = family
-  const sources = open.clusters.filter(({ region }) => open.hasKeyCommands && from.includes(region))
+  if (!open.hasKeyCommands) {
+    const unlisted =
+      open.clusters.length > 1
+        ? ['CMU has no commands for keys, so you must compare them yourself']
+        : []
+    return { from: [], to: [], missing: [], unshared: [], unlisted }
+  }
+  const sources = open.clusters.filter(({ region }) => from.includes(region))
   const destinations = open.clusters.filter((cluster) => {
     const mayShare = settings.alternate && cluster.logins.length > 1
     return to.includes(cluster.region) && sources.some((source) => source !== cluster || mayShare)
@@ -64,7 +71,7 @@ export async function compareKeys(
 /** Leaves out the keys that a confirmed comparison didn't have, since no person has seen those. */
 export function narrowTo(confirmed: Comparison, latest: Comparison): Comparison {
   function subjectOf({ key, to }: MissingKey | UnsharedKey): string {
-    return `${to.clusterId} ${key.identity}`
+    return `${to.clusterId} ${key.reference} ${key.identity}`
   }
   const copies = new Map(confirmed.missing.map((one) => [subjectOf(one), one]))
   const shares = new Set(confirmed.unshared.map(subjectOf))

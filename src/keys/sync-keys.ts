@@ -212,7 +212,10 @@ function stepAfter(plan: Plan, { error, keys }: KeySync): readonly Hint[] {
   const { family, allRegions, skip } = plan
   const open = keys.filter((key) => !hasArrived(key))
   // If lockstep lacks a working password, the family's own next step says how it gets one.
-  if (hasCode(error, 'LOGIN_REFUSED') || (error === null && plan.unlisted.length > 0))
+  if (
+    hasCode(error, 'LOGIN_REFUSED') ||
+    (error === null && plan.unlisted.length > 0 && plan.from.length > 0)
+  )
     return statusOf(family, allRegions, skip).next
   if (error !== null || open.some(({ result }) => result !== 'held-back'))
     return [...(error?.hints ?? []), ...rerunHints(family.operator, describeRerun(error))]

@@ -408,7 +408,11 @@ function keysLast<End extends FamilyStep>(endings: readonly End[]): End[] {
 function recordedResultOf(end: FamilyResult): FamilyOutcome<RecordedResult> {
   const { family } = end
   if (end.outcome === 'failed') return { family, result: end.error }
-  if (!('working' in end)) return { family, result: { outcome: 'done', error: null } }
+  if (!('working' in end))
+    return {
+      family,
+      result: { outcome: end.outcome === 'blocked' ? 'partial' : 'done', error: null },
+    }
   return { family, result: { ...end, change: end, changed: hasRun(end) } }
 }
 

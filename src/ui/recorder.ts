@@ -45,14 +45,8 @@ interface RecordedCommand {
 const FORMATS = ['html', 'json'] as const
 
 /** The steps after which the file is written at once, so that it has them even if the run is killed. */
-const CHANGING_STEPS = [
-  'plan-confirmed',
-  'step-started',
-  'write',
-  'published',
-  'hsm-created',
-  'key',
-]
+const CHANGING_STEPS = ['plan-confirmed', 'write', 'published', 'hsm-created']
+const KEYS_SAVED_MS = 1000
 
 /**
  * Records a command's run for auditors, and adds it to the file of `--out`. A command opens a recorder
@@ -63,6 +57,7 @@ export class Recorder {
   /** The write of the unfinished run that is under way or due. */
   #saving: Promise<void> = Promise.resolve()
   #isSaveDue = false
+  #savedAt = 0
   #hasEnded = false
   #families: readonly string[] = []
   #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
@@ -105,7 +100,12 @@ export class Recorder {
   /** Adds a line to the record's timeline. */
   addStep(step: Omit<RecordedStep, 'at'>): void {
     this.#steps.push({ at: isoTime(Date.now()), ...step })
-    if (CHANGING_STEPS.includes(step.type)) this.#saveUnfinished()
+    // Each write may undo that of another command, so a long series of keys is saved only now and then.
+    const isDue =
+      step.type === 'key'
+        ? Date.now() - this.#savedAt >= KEYS_SAVED_MS
+        : CHANGING_STEPS.includes(step.type)
+    if (isDue) this.#saveUnfinished()
   }
 
   /** Adds a plan and its answer to the timeline. The recorder hears of a change's plan by itself. */
@@ -162,6 +162,7 @@ export class Recorder {
     const { out } = this.command.flags
     if (out === undefined || this.#isSaveDue || this.#hasEnded) return
     this.#isSaveDue = true
+    this.#savedAt = Date.now()
     const result = { outcome: 'unfinished', error: null } as const
     this.#saving = this.#saving.then(async () => {
       this.#isSaveDue = false

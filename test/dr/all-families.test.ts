@@ -1,11 +1,12 @@
 import { expect, test } from '@jest/globals'
-import { withoutErrors } from '../../src/common/errors.js'
+import { CommandLine, withoutErrors } from '../../src/common/errors.js'
 import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
 import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
 import { resumeAll } from '../../src/rotation/rotate-all.js'
 import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
+import { lastStep } from '../../src/ui/views/step.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { AP, EU, US } from '../world/layout.js'
@@ -99,4 +100,21 @@ test('a resume of all families leaves out those that are up to date', async () =
   const ends = await world.run(async (whole) => resumeAll(await open(whole, NAMES), request))
   expect(ends.map(({ outcome }) => outcome)).toEqual(['done', 'done', 'up-to-date'])
   expect(questions).toEqual([['a', 'b']])
+})
+
+test("a step for several families keeps each one's warnings", () => {
+  const command = new CommandLine('lockstep rotate resume --all')
+  const other = ['Or roll back:', new CommandLine('lockstep rotate rollback a')]
+  const steps = [
+    {
+      family: 'a',
+      next: ['Wait for the other run.', ...other, 'Resume. It stops eu-west-1:', command],
+    },
+    { family: 'b', next: ['Resume. It stops us-east-1:', command] },
+  ]
+  expect(lastStep(steps)).toEqual([
+    'For a: Wait for the other run. It stops eu-west-1.',
+    'Resume. It stops us-east-1:',
+    command,
+  ])
 })

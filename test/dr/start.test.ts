@@ -122,6 +122,15 @@ describe('dr failover --start', () => {
     expect([outcome, world.calls.hsmWrites]).toEqual(['partial', []])
   })
 
+  test('asks again before it stops a Region whose other cluster works', async () => {
+    const world = await rotated({
+      clusters: [...(COLD.clusters ?? []), { region: EU, hsms: 1 }],
+      hooks: true,
+    })
+    await begin(world, { confirmAll: async () => true, confirm: async () => false }).result()
+    expect([world.hsms.in(B).length, world.hooks]).toEqual([2, []])
+  })
+
   test('names the repair if lockstep has no password to set', async () => {
     const world = new World(COLD)
     world.overwriteSecret(EU, new Secret('newer-than-backup'))

@@ -62,7 +62,10 @@ test('a failover warns of scheduled jobs, also if it is not complete', async () 
   const { outcome, next } = await world.run((family) =>
     failOverOne(family, { lost: [US], confirm: world.confirm }),
   )
-  expect([outcome, next[0]]).toEqual(['partial', expect.stringContaining('If a job')])
+  expect([outcome, next[0]]).toEqual([
+    'partial',
+    expect.stringContaining('Turn scheduled rotations off'),
+  ])
 })
 
 test("a mistyped user gets no command that would empty the applications' secret", async () => {

@@ -134,7 +134,7 @@ function stepForKeys({
   const isChanging = regions.some(({ state }) => state.document.changing)
   if (keySources.length === 0 || isChanging || refusing.length > 0) return null
   return [
-    `${family.settings.alternate ? 'Copy or share' : 'Copy'} the missing keys, unless they were deleted on purpose. lockstep lists them all, and asks:`,
+    'Sync the missing keys, unless they were deleted on purpose. lockstep lists them all, and asks:',
     new KeySyncCommand(family, keySources, skip),
   ]
 }
@@ -183,8 +183,7 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
   }
   const keysStep = stepForKeyless(inputs, failover.keyless)
   if (keysStep) return keysStep
-  const advice =
-    'After you have done what is needed, fail over again before the applications start.'
+  const advice = "To go on, fail over again. Start a Region's applications only once it works."
   return followedBy(
     obstacleAdvice,
     wordStep(inputs, { usual: failOver(inputs, advice, failover.again()) }),
@@ -204,7 +203,7 @@ function stepForKeyless(inputs: StepInputs, keyless: readonly RegionName[]): Hin
     )
   if (hasBothPasswords)
     return [
-      "Share the other user's keys, and then fail over again. lockstep lists the keys, and asks:",
+      "Share the other user's keys, and then fail over again. If it has none either, their owner must share them in CloudHSM CLI, or you must copy them from another Region:",
       family.commandLine('keys sync', `--from ${keyless}`, `--to ${keyless}`, ...skip.flags),
     ]
   const advice =
@@ -228,7 +227,7 @@ function failbackStep(inputs: StepInputs, { lost }: EndedFailover): Hint[] {
 /** Once the lost Region answers, a job that is due would stop the Regions that have the traffic. */
 function warnOfJobs({ family, failover }: StepInputs): string[] {
   if (family.settings.everyMs === undefined || !failover?.lost.length) return []
-  return ['If a job rotates this family, turn it off until you have failed back.']
+  return ['Turn scheduled rotations off until you have failed back.']
 }
 
 function stepForAdmins(inputs: StepInputs): Hint[] {

@@ -140,7 +140,7 @@ function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
   if (from.length === 0)
     return {
       tone: 'warning',
-      text: 'left alone, since it uses CMU, or has no two running clusters in these Regions',
+      text: 'left alone, since it has no two running clusters in these Regions',
     }
   if (copied.length > 0) return { tone: 'ok', text: arrived }
   return {

@@ -1,4 +1,5 @@
 import { CommandLine, type Hint } from '../../common/errors.js'
+import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Line } from '../lines.js'
 import { paint } from '../style.js'
@@ -11,8 +12,8 @@ export interface FamilyStep {
 
 /**
  * Returns the one step with which a screen ends: that of the last family that has a step. If its
- * command is for other families too, it comes with the sentences of them all, since those name what it
- * stops. A heading names the families, unless the step is for every one.
+ * command is for other families too, whatever else their steps say comes first, since that names
+ * what it stops. A heading names the families, unless the step is for every one.
  */
 export function lastStep(families: readonly FamilyStep[]): Line[] {
   const last = families.findLast(({ next }) => next.length > 0)
@@ -21,19 +22,26 @@ export function lastStep(families: readonly FamilyStep[]): Line[] {
   const sharing = families.filter(({ next }) => next.length > 0 && String(next.at(-1)) === command)
   const heading =
     sharing.length < families.length ? [paint('heading', `Next, for ${namesOf(sharing)}:`)] : []
-  if (sharing.every(({ next }) => next.join() === last.next.join()))
-    return [...heading, ...renderStep(last.next)]
-  return [...heading, joinSentences(sharing), ...last.next.slice(-1)]
+  const said = sentencesOf(last)
+  const others = sharing.flatMap((step) => {
+    const added = sentencesOf(step).filter((sentence) => !said.includes(sentence))
+    return added.length > 0 ? { ...step, text: added.join('. ') } : []
+  })
+  const additions = [...groupBy(others, ({ text }) => text)].map(
+    ([text, alike]) => `For ${namesOf(alike)}: ${text}.`,
+  )
+  return [...heading, ...additions, ...renderStep(last.next)]
 }
 
-/** Returns what the families' steps say about their last command, and each sentence only once. */
-function joinSentences(families: readonly FamilyStep[]): string {
-  const sentences = families.flatMap(({ next }) => {
-    // A choice between two commands is for one family, so only the usual one is left.
-    const hasChoice = next.slice(0, -1).some((hint) => hint instanceof CommandLine)
-    return next.slice(hasChoice ? -2 : 0, -1).flatMap((hint) => String(hint).split(/[.:]$|\. /))
-  })
-  return `${[...new Set(sentences)].filter(Boolean).join('. ')}:`
+/** Returns a step's sentences, except those that lead to another command than its last. */
+function sentencesOf({ next }: FamilyStep): string[] {
+  return next
+    .filter(
+      (hint, at) =>
+        typeof hint === 'string' &&
+        (at === next.length - 2 || !(next[at + 1] instanceof CommandLine)),
+    )
+    .flatMap((hint) => String(hint).replace(/[.:]$/, '').split('. '))
 }
 
 function namesOf(families: readonly FamilyStep[]): string {
