@@ -23,8 +23,8 @@ export interface UnsharedKey {
 /** What has become of a key whose command was sent. */
 export interface KeyOutcome {
   /**
-   * `copied` or `shared` if a listing shows that on every HSM, `failed` if not, and `sent` if the run
-   * ended before that listing.
+   * `copied` or `shared` if a listing confirms that, `failed` if not, and `sent` if the run ended
+   * before that listing.
    */
   readonly result: 'copied' | 'shared' | 'failed' | 'sent'
   /** The utility's own message, if it reported a failure. */
@@ -102,7 +102,10 @@ export class KeyCopier {
     })
   }
 
-  /** The listing decides, whatever the utility has answered. It must show each key with its users. */
+  /**
+   * The listing must show each key with its users. It can't overrule a failure that the utility has
+   * reported, since it may leave out an HSM that has refused the login.
+   */
   async #confirm(commands: KeyCommands, { cluster }: ClusterLogin, batch: Batch): Promise<void> {
     const listed = await commands.list(cluster.targets[0])
     const whole = listed.filter(({ isOnEveryHsm }) => isOnEveryHsm)
@@ -110,12 +113,12 @@ export class KeyCopier {
     const shares = new Set(whole.flatMap(sharesOf))
     for (const missing of batch) {
       const { words = null } = this.outcomes.get(missing) ?? {}
-      const hasArrived =
+      const isListed =
         !lacking.has(missing.key) && sharesOf(missing.key).every((share) => shares.has(share))
-      this.outcomes.set(
-        missing,
-        hasArrived ? { result: 'copied', words: null } : { result: 'failed', words },
-      )
+      this.outcomes.set(missing, {
+        result: isListed && words === null ? 'copied' : 'failed',
+        words,
+      })
     }
   }
 

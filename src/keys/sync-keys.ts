@@ -211,14 +211,20 @@ function outcomeOf(result: KeySync): KeySync['outcome'] {
 function stepAfter(plan: Plan, { error, keys }: KeySync): readonly Hint[] {
   const { family, allRegions, skip } = plan
   const open = keys.filter((key) => !hasArrived(key))
-  // If lockstep lacks a working password, the family's own next step says how it gets one.
-  if (
+  const lacksPassword =
     hasCode(error, 'LOGIN_REFUSED') ||
     (error === null && plan.unlisted.length > 0 && plan.from.length > 0)
-  )
-    return statusOf(family, allRegions, skip).next
-  if (error !== null || open.some(({ result }) => result !== 'held-back'))
-    return [...(error?.hints ?? []), ...rerunHints(family.operator, describeRerun(error))]
+  // The family's own next step says how lockstep gets a password, unless it's the idle user's.
+  const ofFamily = lacksPassword ? statusOf(family, allRegions, skip).next : []
+  if (ofFamily.length > 0) return ofFamily
+  if (error !== null) return [...error.hints, ...rerunHints(family.operator, describeRerun(error))]
+  if (open.some(({ result }) => result !== 'held-back'))
+    return [
+      'Every HSM that gets a key must have its owner, and the users that it is shared with. "users list" shows who is missing.',
+      ...rerunHints(family.operator, describeRerun(error)),
+    ]
+  if (lacksPassword)
+    return ['The next rotation gives that user a new password. Sync again after that.']
   if (open.length > 0)
     return [
       'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.',

@@ -15,8 +15,8 @@ import { MAX_LATENCY_MS, type Trial } from './trial.js'
 
 const MAX_STEPS = 5
 
-/** A sync, and a command after a key's owner has helped, have a count of their own. */
-const MAX_KEY_STEPS = 3
+/** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
+const MAX_EXTRA_STEPS = 3
 
 const MANIFEST: Record<string, { flags: object }> = JSON.parse(
   readFileSync(projectPath('oclif.manifest.json'), 'utf8'),
@@ -61,14 +61,14 @@ export async function followAdvice(trial: Trial): Promise<void> {
   if (isLate) await world.time.pass(RESPONSE_TIMEOUT_MS)
   let screen = !isLate && random.chance(0.7) ? lastScreen(trial) : null
   let steps = 0
-  let keySteps = 0
+  let extraSteps = 0
   while (judge.verdict === null) {
     const step = (screen && chooseStep(trial, screen)) ?? (await stepOfCheck(trial))
     if (step === null) return
-    if (step.isAfterHelp || step.line.command === 'sync') keySteps += 1
+    if (step.isAfterHelp || step.line.command === 'sync' || step.line.start?.length) extraSteps += 1
     else steps += 1
-    if (steps > MAX_STEPS || keySteps > MAX_KEY_STEPS)
-      return judge.fail(10, `${steps + keySteps - 1} steps don't make the family ready`)
+    if (steps > MAX_STEPS || extraSteps > MAX_EXTRA_STEPS)
+      return judge.fail(10, `${steps + extraSteps - 1} steps don't make the family ready`)
     screen = { next: nextOf(await takeStep(trial, step)), after: step }
   }
 }
@@ -137,7 +137,9 @@ function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
     const line = parse(trial, command, after.line)
     const isFalse =
       (said.includes('If you have lost') && random.chance(0.7)) ||
-      (said.includes('If you have changed') && findByHand(trial).length === 0)
+      (said.includes('If you have changed') &&
+        findByHand(trial).length === 0 &&
+        commands.length > 1)
     if (line === null || isFalse) return []
     return { line, said: command.startsWith('again') ? after.said : said, isAfterHelp }
   })
@@ -163,28 +165,40 @@ function parse(trial: Trial, text: string, last: CommandLine): CommandLine | nul
   const base: CommandLine | undefined = text.startsWith('again')
     ? last
     : command && { command, skip: [] }
-  if (base === undefined || text.includes('--admin-password')) return null
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
+  const wasStranded = trial.judge.admins.hasHadStray && text.includes('--admin-password cluster-')
+  if (base === undefined || (text.includes('--admin-password') && !wasStranded)) return null
   const line: CommandLine = {
     ...base,
     skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
     to: base.to ?? (valuesOf('to') as RegionName[]),
     ...(text.includes('--from') && { from: valuesOf('from') as RegionName[] }),
     start: base.start ?? (valuesOf('start') as RegionName[]),
-    retry: text.includes('--retry'),
+    retry: text.includes('--retry') || wasStranded,
     takeOver: base.takeOver || text.includes('--take-over'),
     restart: base.restart || text.includes('--restart'),
     adminLogin: base.adminLogin || text.includes('--admin-login'),
     // The admin's password has been corrected with the other faults.
     wrongAdmin: false,
   }
+  return withTyped(trial, line, valuesOf('current-password'), valuesOf('new-password'))
+}
+
+/** Adds the passwords that a person types for two flags' values. Returns null if the person lacks one. */
+function withTyped(
+  trial: Trial,
+  line: CommandLine,
+  currentSources: readonly string[],
+  newSources: readonly string[],
+): CommandLine | null {
   const served = trial.world.settings.regions.flatMap((region) => trial.world.served(region))
   const known = [...findByHand(trial), ...currentLogins(trial, line), ...served]
-  function typedFor(flag: string): (Login | undefined)[] {
-    const names = valuesOf(flag).map((source) => /^(\w+)=/.exec(source)?.[1])
-    return names.map((name) => known.find(({ user }) => name === undefined || user.name === name))
+  function typedFor(source: string): Login | undefined {
+    const name = /^(\w+)=/.exec(source)?.[1]
+    return known.find(({ user }) => name === undefined || user.name === name)
   }
 
-  const [current, next] = [typedFor('current-password'), typedFor('new-password')]
+  const [current, next] = [currentSources.map(typedFor), newSources.map(typedFor)]
   if (!current.every((login) => login !== undefined) || !next.every((login) => login !== undefined))
     return null
   return {

@@ -2,6 +2,7 @@ import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { Hint, LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
+import type { Failback } from '../../src/dr/failback.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
 import { PROMPT } from '../../src/family/password-source.js'
@@ -147,6 +148,7 @@ export async function runCommand(
       const repaired = claims.repaired.filter((region) => staged.includes(region))
       return {
         ...claims,
+        working: workingAfter(result, claims),
         next: result.next,
         repaired,
         withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
@@ -225,6 +227,11 @@ function claimsOf(
     next: check?.next ?? change?.status.next ?? [],
     shown: [check, change, change && noticeOf(change)],
   }
+}
+
+/** If a signal has prevented a failback's check, its screen names no Region that works. */
+function workingAfter({ check, error }: Failback, { working }: Claims): readonly string[] {
+  return check === null && error === null ? [] : working
 }
 
 function stagedRegions({ events }: Process): string[] {

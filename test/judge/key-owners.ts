@@ -12,6 +12,7 @@ export function helpWithKeys(trial: Trial, step: readonly Hint[]): boolean {
   if (asksToCompare) copyByHand(trial)
   // A key that only its owner sees looks like a missing one, if lockstep can't log in as that owner.
   if (asksToCompare || /share (them|the keys) in/i.test(text)) shareByHand(trial)
+  if (text.includes('shows who is missing')) restoreUsers(trial)
   return trial.log.lines.length > said
 }
 
@@ -20,6 +21,19 @@ export function synchronizeClusters({ world }: Trial): void {
   for (const { hsm, clusterId } of world.hsms.all) {
     const keys = world.hsms.in(clusterId).flatMap((sibling) => [...sibling.hsm.keys.values()])
     for (const key of keys) if (!hsm.keys.has(key.reference)) hsm.keys.set(key.reference, key)
+  }
+}
+
+/** A person copies a user to the HSMs that lack it, from another HSM. */
+function restoreUsers({ world, judge, log }: Trial): void {
+  for (const { name } of world.settings.users) {
+    const user = world.hsms.all.map(({ hsm }) => hsm.findByName(name)).find(Boolean)
+    for (const { hsm, hsmId } of world.hsms.all) {
+      if (user === undefined || hsm.findByName(name)) continue
+      log.say(`a person copies ${name} to ${hsmId}`)
+      hsm.put({ ...user, id: hsm.nextId() })
+      judge.excuse(hsmId)
+    }
   }
 }
 

@@ -18,7 +18,12 @@ export async function recover(trial: Trial): Promise<void> {
   const adminsFirst = random.chance(0.5)
   if (layout.secondAdmin && adminsFirst) await finishAdmins(trial)
 
-  const repair = await insist(trial, { command: 'repair', skip: [] })
+  let repair = await insist(trial, { command: 'repair', skip: [] })
+  // Exception "hidden-owner": a key can't be shared on an HSM whose refusal of its owner is hidden.
+  if (!repair?.repaired.length && isRefusalHidden(trial) && hasFailedToShare(trial)) {
+    await insist(trial, { command: 'rollback', skip: [] })
+    repair = await insist(trial, { command: 'repair', skip: [] })
+  }
   if (!repair?.repaired.length) return judge.fail(4, "the last repair doesn't succeed")
   await world.time.pass(RESPONSE_TIMEOUT_MS)
   const served = world.served(world.settings.members[0].region)
@@ -47,6 +52,11 @@ export function isRefusalHidden({ world, judge }: Trial): boolean {
       .served(region)
       .some(({ user, password }) => !world.hsms.accept(user.name, password, hsmId)),
   )
+}
+
+function hasFailedToShare({ world, runs }: Trial): boolean {
+  const pid = runs.at(-1)?.process.pid ?? 0
+  return world.calls.matching({ pid, name: 'shareKey', outcome: 'failed' }).length > 0
 }
 
 /** `rotate admin` doubles a story's time, so it's mostly left out if there is nothing to finish. */

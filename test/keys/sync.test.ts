@@ -103,6 +103,16 @@ describe('keys sync', () => {
     expect((await sync(world)).outcome).toBe('partial')
   })
 
+  test("a failure counts even if the listing leaves out the HSM that lacks the key's owner", async () => {
+    const world = await withNewKeys(US, {
+      clusters: [US, EU].map((region) => ({ region, hsms: 2 })),
+      switches: { cliLoginRefusedByOne: 'success' },
+    })
+    world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
+    const { outcome, next } = await sync(world)
+    expect([outcome, next[0]]).toEqual(['partial', expect.stringContaining('must have its owner')])
+  })
+
   test("a cluster that drops its connection doesn't stop the other", async () => {
     const world = await withNewKeys()
     world.calls.at({ name: 'replicateKey', region: EU }, 'drop-before')
@@ -233,7 +243,8 @@ describe('keys sync', () => {
   test("isn't done if the idle user is locked, whose keys it then can't see", async () => {
     const world = await withNewKeys(EU, { alternate: true })
     world.hsms.lock(USER, EU)
-    expect((await sync(world, { from: [EU] })).outcome).toBe('partial')
+    const { outcome, next } = await sync(world, { from: [EU] })
+    expect([outcome, next]).toEqual(['partial', [expect.stringContaining('The next rotation')]])
   })
 
   test("doesn't log in while a Region is changing", async () => {

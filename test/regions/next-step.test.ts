@@ -15,7 +15,7 @@ import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { commandsIn, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { AP, EU, US, USER } from '../world/layout.js'
+import { AP, EU, STATE, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -54,6 +54,25 @@ test("no rotation is offered that would refuse the secret's other alternating us
   expect(commandsIn(await screenOfCheck(world))).toEqual([
     `${REPAIR} --current-password ${USER}=prompt`,
   ])
+})
+
+test('a step names a Region that it may stop, even if AWS has denied reading it', async () => {
+  const world = await rotated()
+  world.overwriteSecret(EU, BY_HAND)
+  world.hsms.setPassword(USER, BY_HAND, EU)
+  world.calls.at({ region: AP, secret: STATE }, 'deny')
+  expect(textOf(await screenOfCheck(world))).toContain(`applications in ${US}, ${EU} and ${AP}`)
+})
+
+test("a failover that is interrupted after its repair doesn't go by what it saw before", async () => {
+  const world = await rotated()
+  world.overwriteSecret(AP, BY_HAND)
+  world.hsms.lock(USER, EU)
+  world.calls.at({ name: 'login', region: EU, user: USER }, 'signal', 2)
+  const { next } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm }),
+  )
+  expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
 })
 
 test('a failover warns of scheduled jobs, also if it is not complete', async () => {

@@ -175,19 +175,17 @@ function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): readonl
     return wordStep(inputs, { usual: failOver(inputs, advice, command) })
   }
   if (failover.startable.length > 0) return startStep(inputs, failover)
+  const advice = "To go on, fail over again. Start a Region's applications only once it works."
+  const again = wordStep(inputs, { usual: failOver(inputs, advice, failover.again()) })
+  // After a signal, the Regions weren't read again, so a repair may have cured what they showed.
+  if (family.operator.signal.aborted) return again
   const byHand = keepPasswordSetByHand(inputs)
   if (byHand) return wordStep(inputs, byHand)
   if (failover.lacksPassword) {
     const lead = 'Give lockstep the password that your applications use.'
     return wordStep(inputs, { usual: typedPassword(inputs, family.settings.users[0], lead) })
   }
-  const keysStep = stepForKeyless(inputs, failover.keyless)
-  if (keysStep) return keysStep
-  const advice = "To go on, fail over again. Start a Region's applications only once it works."
-  return followedBy(
-    obstacleAdvice,
-    wordStep(inputs, { usual: failOver(inputs, advice, failover.again()) }),
-  )
+  return stepForKeyless(inputs, failover.keyless) ?? followedBy(obstacleAdvice, again)
 }
 
 /** The other alternating user probably owns the keys. With its password, lockstep can share them. */

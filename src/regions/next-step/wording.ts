@@ -108,10 +108,8 @@ function mayReplaceUnseen(inputs: StepInputs, suggested: SuggestedCommand): bool
 /** Returns the Regions that a command works on, including those that it waits for. */
 function regionsToChange(inputs: StepInputs, suggested: SuggestedCommand): readonly RegionName[] {
   const awaited = awaitedRegions(inputs, suggested)
-  const { regions } = inputs.family.settings
-  return (
-    suggested.only ?? regions.filter((name) => findRegion(inputs, name) || awaited.includes(name))
-  )
+  const skipped = inputs.skip.withoutRegions(awaited).regions
+  return suggested.only ?? inputs.family.settings.regions.filter((name) => !skipped.includes(name))
 }
 
 /** Returns those Regions that were read whose applications may be running, and would have to stop. */
