@@ -220,7 +220,7 @@ function stepAfter(plan: Plan, { error, keys }: KeySync): readonly Hint[] {
   if (error !== null) return [...error.hints, ...rerunHints(family.operator, describeRerun(error))]
   if (open.some(({ result }) => result !== 'held-back'))
     return [
-      'Every HSM that gets a key must have its owner, and the users that it is shared with. "users list" shows who is missing.',
+      `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`,
       ...rerunHints(family.operator, describeRerun(error)),
     ]
   if (lacksPassword)

@@ -40,7 +40,7 @@ interface OwnRequest {
   troubleElsewhere(): string | null
 }
 
-const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'skipped']
+const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty']
 
 /**
  * Rotates several families. An error in one family doesn't stop the others, unless its applications
@@ -65,22 +65,17 @@ export async function resumeAll(
 ): Promise<FamilyResult[]> {
   const kind = resumeKind()
   const joint = new JointChange(families, request)
-  const upToDate = new Map<OpenFamily, Status>()
+  const upToDate = new Set<OpenFamily>()
   await joint.preview(async (family, skip) => {
-    const status = await readStatus(family, skip)
-    if (status.regions.every(({ state }) => NEEDS_NO_RESUME.includes(state)))
-      upToDate.set(family, status)
+    const { regions } = await readStatus(family, skip)
+    if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) upToDate.add(family)
     return upToDate.has(family) ? null : { kind, skip }
   })
   await joint.confirm()
   return changeAll(families, onEnd, async (family, own) => {
     const { name } = family.settings
-    const status = upToDate.get(family)
-    if (status && own.skip.names.length > 0) {
-      const reason = `you skipped ${formatList(own.skip.names)}, and the rest is up to date`
-      return { family: name, outcome: 'blocked', reason, error: null, status }
-    }
-    if (status) return { family: name, outcome: 'up-to-date', error: null, status: null }
+    if (upToDate.has(family))
+      return { family: name, outcome: 'up-to-date', error: null, status: null }
     const end = await orError(joint.run(family, { kind, ...own }))
     return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
   })

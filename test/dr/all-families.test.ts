@@ -102,6 +102,15 @@ test('a resume of all families leaves out those that are up to date', async () =
   expect(questions).toEqual([['a', 'b']])
 })
 
+test("a resume of all families doesn't call a skipped Region up to date", async () => {
+  const { world, open, request } = await rotatedFamilies()
+  const ends = await world.run(async (whole) =>
+    resumeAll(await open(whole, NAMES, skipping(EU)), request),
+  )
+  expect(ends.map(({ outcome }) => outcome)).toEqual(['partial', 'partial', 'up-to-date'])
+  expect(commandsIn(ends[0]?.status?.next ?? [])).toEqual(['lockstep repair a'])
+})
+
 test("a step for several families keeps each one's warnings", () => {
   const command = new CommandLine('lockstep rotate resume --all')
   const other = ['Or roll back:', new CommandLine('lockstep rotate rollback a')]

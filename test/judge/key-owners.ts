@@ -12,7 +12,7 @@ export function helpWithKeys(trial: Trial, step: readonly Hint[]): boolean {
   if (asksToCompare) copyByHand(trial)
   // A key that only its owner sees looks like a missing one, if lockstep can't log in as that owner.
   if (asksToCompare || /share (them|the keys) in/i.test(text)) shareByHand(trial)
-  if (text.includes('shows who is missing')) restoreUsers(trial)
+  if (text.includes('"users list"')) restoreUsers(trial)
   return trial.log.lines.length > said
 }
 

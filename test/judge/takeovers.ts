@@ -43,9 +43,8 @@ export class Takeovers {
     const last = this.#leases.get(key)
     const holder = this.world.state(region, secret)?.lease?.holder
     if (holder === undefined || holder === last?.holder) return
-    if (last) this.#lostAt.set(`${last.pid} ${region}`, this.world.time.now())
     // A failover takes a second lease for the clusters that it has started.
-    this.#lostAt.delete(`${pid} ${region}`)
+    if (last && last.pid !== pid) this.#lostAt.set(`${last.pid} ${region}`, this.world.time.now())
     this.#leases.set(key, { holder, pid })
   }
 }

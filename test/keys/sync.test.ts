@@ -110,7 +110,7 @@ describe('keys sync', () => {
     })
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     const { outcome, next } = await sync(world)
-    expect([outcome, next[0]]).toEqual(['partial', expect.stringContaining('must have its owner')])
+    expect([outcome, next[0]]).toEqual(['partial', expect.stringContaining('users list')])
   })
 
   test("a cluster that drops its connection doesn't stop the other", async () => {

@@ -201,7 +201,7 @@ function stepForKeyless(inputs: StepInputs, keyless: readonly RegionName[]): Hin
     )
   if (hasBothPasswords)
     return [
-      "Share the other user's keys, and then fail over again. If it has none either, their owner must share them in CloudHSM CLI, or you must copy them from another Region:",
+      "Share the other user's keys, and then fail over again. lockstep lists the keys, and asks:",
       family.commandLine('keys sync', `--from ${keyless}`, `--to ${keyless}`, ...skip.flags),
     ]
   const advice =
