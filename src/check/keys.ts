@@ -67,7 +67,7 @@ function reportUnproved(
   if (partial.length > 0) {
     const headline = `only some HSMs of ${formatCluster(cluster)} have ${counted(partial.length, 'key')}`
     findings.add('error', 'KEYS_MISSING', new Message(headline, listed(partial)), [
-      'AWS synchronizes the keys of a cluster, so check again later.',
+      'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner.',
     ])
   }
   const unproved = own.filter(({ hasCheckValue }) => !hasCheckValue)

@@ -121,9 +121,11 @@ export class Admins {
         known.push({ name: ADMIN, password: isSpoiled ? ADMIN_PASSWORD : password })
       }
       const hsms = this.#hsmsIn(clusterId)
-      // A cold cluster will start with the first password.
+      // A cold cluster will start with the first password. All its HSMs may also have joined during a run.
       const wrong = known.find(({ name, password }) =>
-        hsms.length > 0 ? !this.#accept(hsms, name, password) : !password.equals(ADMIN_PASSWORD),
+        hsms.length > 0
+          ? !this.#accept(hsms, name, password)
+          : !password.equals(ADMIN_PASSWORD) && !this.world.hsms.accept(name, password, clusterId),
       )
       if (wrong && !this.hasAdoptedWrong(region, clusterId))
         this.fail(1, `${clusterId} refuses the password of ${wrong.name} that ${region} knows`)
