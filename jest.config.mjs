@@ -1,8 +1,12 @@
+// Only `npm run test:all`, which sets TEST_ALL, runs these. They need more than Node, or take long.
+const ONLY_IN_TEST_ALL = ['/dist/test/deploy/', '/dist/test/recipes/', '\\.all\\.test\\.js$']
+
 export default {
   testSequencer: '<rootDir>/test/support/sequencer.cjs',
   // With dist/src here, coverage also lists the files that no test loads.
   roots: ['<rootDir>/dist/src', '<rootDir>/dist/test'],
   testMatch: ['**/*.test.js'],
+  testPathIgnorePatterns: process.env.TEST_ALL ? [] : ONLY_IN_TEST_ALL,
   transform: {},
   setupFiles: ['<rootDir>/test/support/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],

@@ -35,7 +35,7 @@ jobs:
           init-shell: none
       - run: .ci/run
       # Only root can give files to other accounts, so .ci/run has skipped some of these tests.
-      - run: sudo env "PATH=$PATH" npm test -- password-file
+      - run: sudo env "PATH=$PATH" npm run test:all -- password-file
 
   # This isn't part of .ci/run, because not every registry has advisories.
   audit:

@@ -17,8 +17,7 @@ import { renderDrillPage } from '../../src/ui/views/drill-page.js'
 import { failbackView, failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
 import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
-import { testWith } from '../helpers/installed.js'
-import { lockstep, startProgram } from '../helpers/lockstep.js'
+import { lockstep } from '../helpers/lockstep.js'
 import { commandsIn, expectScreen, textOf } from '../helpers/screens.js'
 import { simulate } from '../helpers/simulator.js'
 import { skipping } from '../helpers/skip.js'
@@ -560,25 +559,6 @@ describe('dr runbook', () => {
       /<main>.*?<hr>/s.exec(renderRunbookPage(['payments'], markdown))?.[0] ?? '',
     )
   })
-
-  testWith(
-    'jq',
-    "the runbook's edit of a secret changes only the HSM's password and PIN",
-    async () => {
-      const [, filter = ''] = /PASSWORD jq -c '(.*?)'/s.exec(await new World().run(runbookOf)) ?? []
-      function secretWith(password: string): string {
-        const others = { username: 'postgres', password: 'other', path: '/etc/TEST-old' }
-        return JSON.stringify({
-          ...others,
-          HSM_PASSWORD: password,
-          uri: `?pin-value=app:${password}`,
-        })
-      }
-      const options = { stdin: secretWith('TEST-old'), env: { PASSWORD: 'TEST-new' } }
-      const { stdout } = await startProgram('jq', ['-c', filter], options).ended
-      expect(stdout.trim()).toBe(secretWith('TEST-new'))
-    },
-  )
 
   test('the first page says how to start a cold Region that is not the last one left', async () => {
     const clusters = [US, EU, AP].map((region) => ({ region, hsms: region === AP ? 0 : 1 }))

@@ -12,7 +12,6 @@ import { Secret } from '../../src/common/secret.js'
 import { runShell, terminalDescriptors } from '../../src/common/shell.js'
 import { formatDuration, shellWord } from '../../src/common/text.js'
 import { errorOf } from '../helpers/errors.js'
-import { testWith } from '../helpers/installed.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -148,10 +147,6 @@ describe('shell', () => {
     const input = Buffer.from([0, 255, 10, 10])
     expect(await runShell(command, { input })).toEqual({ error: null, output: input })
     expect(String((await runShell(command, { input, output: 'stderr' })).output)).toBe('problem\n')
-  })
-
-  testWith('perl', 'a command can wait for all its children', async () => {
-    expect((await runShell("exec perl -e '1 while wait != -1'", {})).error).toBeNull()
   })
 
   test.each([

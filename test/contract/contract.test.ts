@@ -1,13 +1,11 @@
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import { afterAll, describe, expect, test } from '@jest/globals'
 import { UTILITIES } from '../../src/common/utility.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { isInstalled } from '../helpers/installed.js'
 import { OLD } from '../hsm/fleet.js'
 import { testState } from '../state/in-secrets-manager.js'
 import type { Belief } from './belief.js'
 import { HSM_BELIEFS } from './hsm-beliefs.js'
 import type { HsmLab } from './hsm-lab.js'
-import { type Moto, startMoto } from './moto.js'
 import { SECRET_BELIEFS } from './secret-beliefs.js'
 import { type StandIns, startStandIns } from './stand-ins.js'
 
@@ -38,28 +36,6 @@ describe("the simulator's Secrets Manager", () => {
     for (const secret of made) await expect(secret.describe()).rejects.toThrow('has no secret')
   })
   testState(startStandIns)
-})
-
-const describeWithMoto = isInstalled('moto_server', 'the state and the beliefs, on moto')
-  ? describe
-  : describe.skip
-
-describeWithMoto("moto's Secrets Manager", () => {
-  let moto: Moto | undefined
-  beforeAll(async () => {
-    moto = await startMoto()
-  })
-  afterAll(() => moto?.stop())
-
-  for (const { fact, check, motoLacks } of SECRET_BELIEFS) {
-    const checkOnMoto = async () => check((await startStandIns({ moto })).secrets)
-    if (motoLacks === undefined) test(fact, checkOnMoto)
-    // This fails once moto has what it lacks. Then remove `motoLacks` from the belief.
-    else
-      test(`moto can't tell whether ${fact}, because ${motoLacks.reason}`, () =>
-        expect(checkOnMoto()).rejects.toThrow(motoLacks.error))
-  }
-  testState(() => startStandIns({ moto }))
 })
 
 function testBeliefs<Lab>(

@@ -1,6 +1,11 @@
+// Skips the tests whose program, or root, is missing. Only those of `npm run test:all` may need one.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from '@jest/globals'
+import { TEST_ALL } from './test-all.js'
+
+if (!TEST_ALL)
+  throw new Error('`npm test` needs only Node. Move this test to a *.all.test.ts file.')
 
 /** Declares a test that needs these programs. `isInstalled` says what happens without one. */
 export function testWith(

@@ -2,9 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/project.js'
+import { TEST_ALL } from '../helpers/test-all.js'
 import { playStory } from './story.js'
 
-const STORIES = 200
+const STORIES = TEST_ALL ? 200 : 20
 
 test(`${STORIES} random stories keep the promises`, async () => {
   for (let seed = 1; seed <= STORIES; seed++) {

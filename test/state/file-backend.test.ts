@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, expect, jest, test } from '@jest/globals'
-import { spawn } from '@lydell/node-pty'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { errnoOf, writeFileAtomically } from '../../src/common/files.js'
 import type { RegionName } from '../../src/common/ids.js'
@@ -13,9 +12,7 @@ import { FileBackend } from '../../src/state/file-backend.js'
 import { FileKey } from '../../src/state/file-key.js'
 import { StoredState } from '../../src/state/stored-state.js'
 import { errorOf } from '../helpers/errors.js'
-import { testWith } from '../helpers/installed.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { blockOf } from '../recipes/page.js'
 import { VirtualTime } from '../world/virtual-time.js'
 
 const REGION = 'us-east-1' as RegionName
@@ -134,25 +131,6 @@ test.each([
 ])("%s doesn't become a passphrase", async (_, key) => {
   expect((await errorOf(append('first', openState(key)))).code).toBe('STATE_UNUSABLE')
 })
-
-testWith(
-  'age',
-  "the page's commands open a state with the real age, by a passphrase or an identity",
-  async () => {
-    const block = blockOf('Keep the state in files', 'sh', { page: 'docs/secrets.md' })
-    const commands = block.replaceAll('DIR', '.').trim().split('\n')
-    for (const [index, key] of ['TEST-passphrase', IDENTITY].entries()) {
-      folder = await newFolder()
-      await append('TEST-text', openState(key))
-      await writeFile(join(folder, 'identity.txt'), IDENTITY)
-      // age reads a passphrase only from a terminal.
-      const shell = spawn('sh', ['-c', `{ ${commands[index]}\n} > opened`], { cwd: folder })
-      shell.onData((text) => text.includes('passphrase') && shell.write(`${key}\r`))
-      await new Promise((resolve) => shell.onExit(resolve))
-      expect(await readFile(join(folder, 'opened'), 'utf8')).toBe('TEST-text')
-    }
-  },
-)
 
 /** Opens the state as a new process would. */
 function openState(stateKey = `# created: 2026\n${IDENTITY}\n`, region = REGION): FileBackend {

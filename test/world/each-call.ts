@@ -1,3 +1,4 @@
+import { TEST_ALL } from '../helpers/test-all.js'
 import { EU, type Layout, US } from './layout.js'
 import { rotated, type World } from './world.js'
 
@@ -9,9 +10,12 @@ export const TWO_REGIONS: Layout = {
   ],
 }
 
+/** The short run takes every seventh call, so that it still reaches each part of a rotation. */
+const STRIDE = TEST_ALL ? 1 : 7
+
 /**
  * Plays a scene once for each call that a calm rotation makes, each time in a new world that has
- * been rotated once.
+ * been rotated once. `npm test` plays only some of them.
  * @param scene gets the number of the call, counted from 1
  */
 export async function atEachCall(
@@ -20,5 +24,6 @@ export async function atEachCall(
 ): Promise<void> {
   const calm = await rotated(layout)
   await calm.change('rotate')
-  for (let nth = 1; nth <= calm.calls.all.length; nth++) await scene(await rotated(layout), nth)
+  for (let nth = 1; nth <= calm.calls.all.length; nth += STRIDE)
+    await scene(await rotated(layout), nth)
 }
