@@ -6,6 +6,7 @@ import { renderStartPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { callNumbers } from '../world/each-call.js'
 import { AP, B, EU, type Layout, US, USER } from '../world/layout.js'
 import { type FailoverFlags, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
@@ -62,7 +63,7 @@ describe('dr failover --start', () => {
     }
     const calm = await prepare()
     await begin(calm).result()
-    for (let nth = 1; nth <= calm.calls.all.length; nth++) {
+    for (const nth of callNumbers(calm)) {
       const world = await prepare()
       world.calls.at({}, fault, nth)
       await begin(world).stopped()

@@ -7,6 +7,7 @@ import { type CommandResult, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
 import { Transcript } from '../../src/hsm/transcript.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
+import { TEST_ALL } from '../helpers/test-all.js'
 import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
 import { recording, replaying, type Turn } from './replaying.js'
 
@@ -101,7 +102,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
       )
       expect([kinds[0], kinds[2]]).not.toContain('done')
     })
-    await fc.assert(property, { seed: 29, numRuns: 60 })
+    await fc.assert(property, { seed: 29, numRuns: TEST_ALL ? 60 : 15 })
   })
 
   test('a password that the utility echoes is in no answer, failure or transcript', async () => {

@@ -15,7 +15,8 @@ test(`${STORIES} random stories keep the promises`, async () => {
 })
 
 test('a seed gives the same story each time', async () => {
-  for (const seed of [1, 2, 3]) expect(await playStory(seed)).toEqual(await playStory(seed))
+  for (const seed of TEST_ALL ? [1, 2, 3] : [1])
+    expect(await playStory(seed)).toEqual(await playStory(seed))
 })
 
 test('docs/limits.md has a line for each exception that the judge makes, and for no other', () => {

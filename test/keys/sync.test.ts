@@ -6,6 +6,7 @@ import { renderKeyPlan, renderKeySyncs } from '../../src/ui/views/keys.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { callNumbers } from '../world/each-call.js'
 import { ADMIN_SECRET, AP, EU, type Layout, STANDBY, US, USER } from '../world/layout.js'
 import { alone } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
@@ -70,7 +71,7 @@ describe('keys sync', () => {
   test('is finished by running it again, wherever it was killed', async () => {
     const calm = await withNewKeys(EU)
     await sync(calm, { from: [EU] })
-    for (let nth = 1; nth <= calm.calls.all.length; nth++) {
+    for (const nth of callNumbers(calm)) {
       const world = await withNewKeys(EU)
       world.calls.at({}, 'kill-after', nth)
       await startSync(world, { from: [EU] }).stopped()

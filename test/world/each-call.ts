@@ -15,7 +15,7 @@ const STRIDE = TEST_ALL ? 1 : 7
 
 /**
  * Plays a scene once for each call that a calm rotation makes, each time in a new world that has
- * been rotated once. `npm test` plays only some of them.
+ * been rotated once.
  * @param scene gets the number of the call, counted from 1
  */
 export async function atEachCall(
@@ -24,6 +24,10 @@ export async function atEachCall(
 ): Promise<void> {
   const calm = await rotated(layout)
   await calm.change('rotate')
-  for (let nth = 1; nth <= calm.calls.all.length; nth += STRIDE)
-    await scene(await rotated(layout), nth)
+  for (const nth of callNumbers(calm)) await scene(await rotated(layout), nth)
+}
+
+/** Numbers the calls that were made in a world, from 1. `npm test` gets only some of the numbers. */
+export function callNumbers(world: World): number[] {
+  return world.calls.all.flatMap((_, index) => (index % STRIDE === 0 ? [index + 1] : []))
 }
