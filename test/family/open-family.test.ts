@@ -16,6 +16,7 @@ import {
   parsePasswordSink,
 } from '../../src/users/get-password.js'
 import { secretFinder } from '../e2e/secret-search.js'
+import { useCheapPassphrases } from '../helpers/cheap-passphrases.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { skipping } from '../helpers/skip.js'
@@ -41,6 +42,7 @@ const newFolder = tempFolders()
 let folder: string
 let operator: RecordingOperator
 
+useCheapPassphrases()
 beforeEach(async () => {
   folder = await newFolder()
   operator = new RecordingOperator(['TEST-one', 'TEST-two'])

@@ -1,10 +1,12 @@
 import { type Command, Config, settings } from '@oclif/core'
 import { captureOutput } from '@oclif/test'
+import { useCheapPassphrases } from './cheap-passphrases.js'
 import { projectPath } from './project.js'
 
 // Otherwise oclif looks for the TypeScript sources in a test.
 settings.enableAutoTranspile = false
 const config = await Config.load(projectPath())
+useCheapPassphrases()
 
 /** Runs a command in this process. The line begins with its ID, such as `rotate:start`. */
 export function run(line: string, ...more: string[]) {
