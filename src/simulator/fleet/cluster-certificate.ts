@@ -17,12 +17,21 @@ const ED25519 = der(TAG.sequence, der(TAG.objectId, [0x2b, 0x65, 0x70]))
 const COMMON_NAME = der(TAG.objectId, [0x55, 0x04, 0x03])
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
+/** Signing takes longer than building the rest of a fleet. */
+const certificates = new Map<string, string>()
+
 /**
  * Returns the self-signed certificate of a family's clusters, in PEM. It depends only on the
  * family's name, because Ed25519 signatures need no random numbers. Node can't write certificates,
  * and a library for this one would be installed on every host that runs lockstep.
  */
 export function clusterCertificate(family: string): string {
+  const certificate = certificates.get(family) ?? createCertificate(family)
+  certificates.set(family, certificate)
+  return certificate
+}
+
+function createCertificate(family: string): string {
   const seed = hash('sha256', `cluster certificate of ${family}`, 'buffer')
   const key = createPrivateKey({
     key: Buffer.concat([PKCS8_ED25519, seed]),
