@@ -98,7 +98,11 @@ describe('with CMU', () => {
   ])('%s blames a CMU without -hpswd, and costs no user a failed login', async (command, expected) => {
     const { source } = await setUp('hsm1.medium')
     await writeCmuConfig({ hostname: source.eniIp })
-    const script = `#!/bin/sh\nsed -u -e s/-hpswd/not-a-flag/ -e /^quit/q | '${fleet.env['LOCKSTEP_CMU']}' "$@"\n`
+    const script = `#!/bin/bash
+      while read -r line; do
+        echo "\${line/-hpswd/not-a-flag}"
+        [[ $line != quit* ]] || break
+      done | '${fleet.env['LOCKSTEP_CMU']}' "$@"`
     await writeFile(path('older-cmu'), script, { mode: 0o755 })
     process.env['LOCKSTEP_CMU'] = path('older-cmu')
     const before = await fleet.state()

@@ -1,9 +1,13 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from '@jest/globals'
-import { PASSWORDS, ROTATE, Site } from './site.js'
+import { afterAll, expect, test } from '@jest/globals'
+import { runOn } from '../helpers/in-process-command.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { PASSWORDS, ROTATE, Site, TO_NEW } from './site.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
+
+afterAll(runUtilitiesInProcess())
 
 test("a job's hook calls the lockstep that runs it, and the PATH's own version of any other program", async () => {
   await using site = await Site.open('cloudhsm-cli', {
@@ -28,7 +32,7 @@ test('a hook that fails in its middle pauses the rotation before the next Region
   // `password get` can't replace a folder.
   await mkdir(join(site.folder, 'us-east-1.password'))
 
-  expect((await site.run(ROTATE)).exitCode).toBe(4)
+  expect((await runOn(site.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
   expect(await read(site, 'hooks.txt')).toBe('stop us-east-1\n')
   expect((await site.passwords()).hsms).toEqual(['new', 'old'])
 })

@@ -1,13 +1,12 @@
 import { spawnSync } from 'node:child_process'
-import { expect, test } from '@jest/globals'
+import { afterAll, expect, test } from '@jest/globals'
+import { runOn } from '../helpers/in-process-command.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import type { Ended } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { descendantsOf } from './descendants.js'
-import { FILE_STATE, ROTATE, Site } from './site.js'
-
-const SKIP_LONG_WAITS = {
-  NODE_OPTIONS: `--import=${new URL('skip-long-waits.js', import.meta.url)}`,
-}
+import { FILE_STATE, ROTATE, Site, TO_NEW } from './site.js'
+import { skipLongWaits } from './skip-long-waits.js'
 
 /** However slow the machine is, lockstep then sees no time pass between two signals. */
 const STOPPED_TIMER = { NODE_OPTIONS: '--import=data:text/javascript,performance.now=()=>0' }
@@ -22,12 +21,14 @@ const STOP = 'echo "stop $LOCKSTEP_REGION" >> timeline'
 const START = 'echo "start $LOCKSTEP_REGION" >> timeline'
 const SOURCE_RESTARTED = 'stop us-east-1\nstart us-east-1\n'
 
+afterAll(runUtilitiesInProcess())
+
 test('after SIGKILL during a write, a resume from a file state finishes by syncUser', async () => {
   await using site = await Site.open('cmu', FILE_STATE)
   await killDuringFirstWrite(site)
 
-  expect(await site.run('rotate resume --yes')).toMatchObject({ exitCode: 5 })
-  expect(await site.run('rotate resume --yes --take-over')).toMatchObject({ exitCode: 0 })
+  expect(await runOn(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 5 })
+  expect(await runOn(site.host(), 'rotate:resume --yes --take-over')).toMatchObject({ exitCode: 0 })
   expect(await site.passwords()).toEqual(ALL_NEW)
   const [, clone] = (await site.fleet.state({ counters: true })).hsms
   expect(clone?.operations).toHaveProperty('insert', 1)
@@ -38,8 +39,9 @@ test('after SIGKILL during a write, a rollback waits, and restores the old passw
   await using site = await Site.open('cloudhsm-cli')
   await killDuringFirstWrite(site)
 
-  const rollback = 'rotate rollback --yes --take-over --events events.jsonl'
-  expect(await site.run(rollback, SKIP_LONG_WAITS)).toMatchObject({ exitCode: 0 })
+  const rollback = 'rotate:rollback --yes --take-over --events events.jsonl'
+  using _ = skipLongWaits()
+  expect(await runOn(site.host(), rollback)).toMatchObject({ exitCode: 0 })
   expect(await site.passwords()).toEqual(ALL_OLD)
   const types = (await site.events()).map(({ type }) => type)
   expect(types.slice(0, types.indexOf('write'))).toContain('wait-ended')
@@ -107,8 +109,10 @@ test.each([
   const dropOnce = `if [ ! -e dropped ]; then touch dropped; ${fault}; ${fault} --off; fi`
   await using site = await Site.open(utility, { 'before-change': dropOnce, 'after-change': START })
 
-  const env = { SIMULATOR: projectPath('bin/lockstep-sim.js') }
-  expect(await site.run(`${ROTATE} --events events.jsonl`, env)).toMatchObject({ exitCode: 0 })
+  const host = site.host({ SIMULATOR: projectPath('bin/lockstep-sim.js') })
+  expect(await runOn(host, `rotate:start ${TO_NEW} --events events.jsonl`)).toMatchObject({
+    exitCode: 0,
+  })
   expect(await site.passwords()).toEqual(ALL_NEW)
   // A write on the broken session would be repeated too, but with a warning.
   expect((await site.events()).filter(({ type }) => type === 'warning')).toEqual([])

@@ -1,13 +1,15 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from '@jest/globals'
+import { afterAll, expect, jest, test } from '@jest/globals'
 import { split } from 'shlex'
 import { recordSchema } from '../../src/dr/record-schema.js'
 import { recordIn } from '../../src/ui/output-files.js'
-import { lockstep, startLockstep, startProgram } from '../helpers/lockstep.js'
+import { TerminalOperator } from '../../src/ui/terminal-operator.js'
+import { runOn } from '../helpers/in-process-command.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { startLockstep, startProgram } from '../helpers/lockstep.js'
 import { readSecret } from '../helpers/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
-import { lockstepOnScreen } from '../helpers/terminal.js'
 import { AP, EU, US } from '../world/layout.js'
 import { Site } from './site.js'
 
@@ -21,12 +23,14 @@ const FAMILIES = [
   return { ...family, source, clone }
 })
 
+afterAll(runUtilitiesInProcess())
+
 test("the runbook's first page takes three families through an outage, and its record has every change", async () => {
   await using fleet = await simulate(describeFleet())
-  const host = { env: { ...fleet.env, ADMIN: 'TEST-officer-1' }, cwd: fleet.dir }
+  const host = { env: { ...fleet.env, TERM: 'dumb', ADMIN: 'TEST-officer-1' }, cwd: fleet.dir }
   await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(describeSettings()))
-  expect((await lockstep(split('rotate start --all --yes'), host)).exitCode).toBe(0)
-  const { stdout: runbook } = await lockstep(split('dr runbook'), host)
+  expect((await runOn(host, 'rotate:start --all --yes')).exitCode).toBe(0)
+  const { stdout: runbook } = await runOn(host, 'dr:runbook')
   const blocks = runbook.split('\n---\n')[0]?.matchAll(/```sh\n(.*?)\n```/gs) ?? []
   const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'))
   expect(commands.length).toBeLessThanOrEqual(6)
@@ -39,7 +43,7 @@ test("the runbook's first page takes three families through an outage, and its r
   await fleet.fault('region-lost', '--region', US)
   const [failover = '', ...afterOutage] = commands
   const ends = [await paste(failover, host)]
-  expect(ends[0]?.screen).toMatch(
+  expect(ends[0]?.stdout).toMatch(
     /^payments +complete +eu-west-1\n^cards .*\n^ledger +complete +ap-s/m,
   )
   for (const { name, clone, newKeys } of FAMILIES) {
@@ -51,9 +55,8 @@ test("the runbook's first page takes three families through an outage, and its r
   for (const command of afterOutage) ends.push(await paste(command, host))
 
   expect(ends.map(({ exitCode }) => exitCode)).toEqual([0, 6, 0, 0, 0])
-  expect(ends.map(({ screen }) => screen.match(/ for .*\? |Copy .*\? /g)?.length)).toEqual([
-    1, 1, 1, 1, 1,
-  ])
+  for (const { questions } of ends)
+    expect(questions).toEqual([expect.stringMatching(/ for .*\?$|Copy .*\?$/)])
   for (const { name, source, clone, newKeys } of FAMILIES) {
     for (const clusterId of [source, clone]) {
       const answer = await asApplication(fleet, name, clusterId, ['key list'])
@@ -79,29 +82,43 @@ test("the runbook's first page takes three families through an outage, and its r
   ])
   expect(record.summary[2]).toMatchObject({ failback: 'done', regions: [{ wasCold: true }] })
   expect(record.auditLog).toHaveLength(6)
-}, 180_000)
+})
 
 test('a command that is killed stays in the record, with its steps so far', async () => {
   await using site = await Site.open('cloudhsm-cli', {
     'after-change':
-      'if [ -n "$KILL" ]; then until grep -q published dr.json; do :; done; kill -9 $PPID; fi',
+      'if [ -n "$KILL" ]; then until [[ $(< dr.json) == *published* ]]; do :; done; kill -9 $PPID; fi',
   })
-  await site.run('rotate start --yes --pause-before eu-west-1')
+  await runOn(site.host(), 'rotate:start --yes --pause-before eu-west-1')
   expect((await site.run('rotate resume --yes --out dr.json', { KILL: 'yes' })).exitCode).toBeNull()
-  await site.run('rotate resume --yes --take-over --out dr.json')
+  await runOn(site.host(), 'rotate:resume --yes --take-over --out dr.json')
   const { earlier, outcome } = recordSchema.parse(JSON.parse(await site.read('dr.json')))
   expect([...earlier.map((run) => run.outcome), outcome]).toEqual(['unfinished', 'done'])
   expect(earlier[0]?.steps.filter(({ type }) => type === 'write')).toHaveLength(2)
 })
 
-/** Runs a line of the runbook on a terminal, and says yes to its question. */
-async function paste(line: string, host: Parameters<typeof lockstepOnScreen>[1]) {
-  const [program, ...args] = split(line)
+/** Runs a line of the runbook, and says yes to its questions. */
+async function paste(line: string, host: Parameters<typeof runOn>[0]) {
+  const [program, topic, command, ...args] = split(line)
   expect(program).toBe('lockstep')
-  const terminal = lockstepOnScreen(args, host)
-  await terminal.until(/\(y\/N\)/)
-  terminal.type('y\r')
-  return { exitCode: await terminal.ended, screen: terminal.text() }
+  using _ = poseAsTerminal()
+  using ask = jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
+  const ended = await runOn(host, `${topic}:${command}`, ...args)
+  return { ...ended, questions: ask.mock.calls.flat() }
+}
+
+/** Only a person at a terminal is asked whether to take over from the killed rotation. */
+function poseAsTerminal(): Disposable {
+  const { stdin, stderr } = process
+  const before = [stdin.isTTY, stderr.isTTY] as const
+  stdin.isTTY = true
+  stderr.isTTY = true
+  return {
+    [Symbol.dispose]() {
+      stdin.isTTY = before[0]
+      stderr.isTTY = before[1]
+    },
+  }
 }
 
 /** Runs commands in CloudHSM CLI as a Region's applications would, with the password in its secret. */

@@ -23,8 +23,9 @@ export const PASSWORDS = {
 /** These settings keep the state in files. An identity opens them faster than a passphrase. */
 export const FILE_STATE = { state: 'file:state', 'state-key': 'file:../state-key.input' }
 
-/** This command line rotates to `PASSWORDS.new`. */
-export const ROTATE = 'rotate start --yes --new-password file:../new.input'
+/** These flags rotate to `PASSWORDS.new`. */
+export const TO_NEW = '--yes --new-password file:../new.input'
+export const ROTATE = `rotate start ${TO_NEW}`
 
 const REGIONS = ['us-east-1', 'eu-west-1']
 const SECRET = 'hsm/payments'
@@ -68,17 +69,19 @@ export class Site implements AsyncDisposable {
     return site
   }
 
+  /** Returns the folder and the variables that a command has here, with `env` added. */
+  host(env: Readonly<Record<string, string>> = {}) {
+    const { fleet, folder } = this
+    const usual = { ...fleet.env, HOME: folder, TMPDIR: folder, ADMIN: PASSWORDS.admin }
+    return { cwd: folder, env: { ...usual, ...env } }
+  }
+
   /** Starts the real program with the words of a line. */
   start(
     line: string,
     { env, detached = false }: Pick<ProgramOptions, 'env' | 'detached'> = {},
   ): Started {
-    const { fleet, folder } = this
-    const run = startLockstep(line.split(' '), {
-      cwd: folder,
-      detached,
-      env: { ...fleet.env, HOME: folder, TMPDIR: folder, ADMIN: PASSWORDS.admin, ...env },
-    })
+    const run = startLockstep(line.split(' '), { ...this.host(env), detached })
     this.#runs.push(run)
     return run
   }

@@ -1,4 +1,3 @@
-// With `node --import`, this moves the program's clock past each long wait instead of waiting.
 import { systemClock } from '../../src/common/clock.js'
 
 /**
@@ -7,11 +6,14 @@ import { systemClock } from '../../src/common/clock.js'
  */
 const LONGEST_REAL_WAIT_MS = 60_000
 
-const { now, wait } = systemClock
-let skippedMs = 0
-
-systemClock.now = () => now() + skippedMs
-systemClock.wait = async (ms, signal) => {
-  if (ms > LONGEST_REAL_WAIT_MS) skippedMs += ms
-  else await wait(ms, signal)
+/** Moves lockstep's clock in this process past each long wait. Dispose of the result to stop. */
+export function skipLongWaits(): Disposable {
+  const { now, wait } = systemClock
+  let skippedMs = 0
+  systemClock.now = () => now() + skippedMs
+  systemClock.wait = async (ms, signal) => {
+    if (ms > LONGEST_REAL_WAIT_MS) skippedMs += ms
+    else await wait(ms, signal)
+  }
+  return { [Symbol.dispose]: () => Object.assign(systemClock, { now, wait }) }
 }

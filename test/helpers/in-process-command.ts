@@ -1,6 +1,8 @@
+import { jest } from '@jest/globals'
 import { type Command, Config, settings } from '@oclif/core'
 import { captureOutput } from '@oclif/test'
 import { useCheapPassphrases } from './cheap-passphrases.js'
+import type { ProgramOptions } from './lockstep.js'
 import { projectPath } from './project.js'
 
 // Otherwise oclif looks for the TypeScript sources in a test.
@@ -12,6 +14,23 @@ useCheapPassphrases()
 export function run(line: string, ...more: string[]) {
   const [id = '', ...args] = line.split(/ +/)
   return capture(() => config.runCommand(id, [...args, ...more]))
+}
+
+/** Runs a command as `run` does, in a folder, and with only these variables and `PATH`. */
+export async function runOn(
+  { cwd, env }: Required<Pick<ProgramOptions, 'cwd' | 'env'>>,
+  line: string,
+  ...more: string[]
+) {
+  const before = process.cwd()
+  const variables = jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], ...env })
+  process.chdir(cwd)
+  try {
+    return await run(line, ...more)
+  } finally {
+    process.chdir(before)
+    variables.restore()
+  }
 }
 
 /** Runs a command that a test has defined. */

@@ -303,15 +303,16 @@ test("a CloudHSM CLI without --config works only if the host's config has AWS's 
   }
 })
 
+/** This shell command succeeds for a session, since only its config has an address. */
+const IN_SESSION = 'case $(cat session.cfg 2> /dev/null) in *hostname*) ;; *) false ;; esac'
+
 test.each([
   ['cloudhsm-cli', ['SIGTERM', 'SIGINT', 'SIGHUP']],
   ['cmu', ['SIGTERM', 'SIGINT']],
 ] as const)('%s finishes a write although all of its processes get %j', async (utility, signals) => {
   const { a, utilityPath, changed } = await startFleet(utility)
-  // The wrapper's parent leads the process group. Only a session's config has an address.
-  const path = await script(
-    `grep -qs hostname session.cfg && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`,
-  )
+  // The wrapper's parent leads the process group.
+  const path = await script(`${IN_SESSION} && echo $PPID > "$0.pid"; exec '${utilityPath}' "$@"`)
   const session = await (await clientWith(utility, path)).open([a], new AbortController().signal)
   // CMU's first login starts a trial session, which overwrites the file.
   const group = Number.parseInt(await readFile(`${path}.pid`, 'utf8'), 10)
@@ -328,7 +329,7 @@ test.each([
 test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by itself', async () => {
   const { sim, a, utilityPath, changed } = await startFleet('cloudhsm-cli')
   // The pipe closes when the session's wrapper and utility are gone. A hangup would leave it empty.
-  const path = await script(`grep -qs hostname session.cfg || exec '${utilityPath}' "$@"
+  const path = await script(`${IN_SESSION} || exec '${utilityPath}' "$@"
     exec 3> "$0.pipe"; '${utilityPath}' "$@"; echo ended >&3`)
   execFileSync('mkfifo', [`${path}.pipe`])
   const source = new URL('../../src', import.meta.url)
