@@ -17,6 +17,7 @@ import { recordIn } from '../src/ui/output-files.js'
 import { renderDrillPage } from '../src/ui/views/drill-page.js'
 import { errorOf } from './helpers/errors.js'
 import { projectPath } from './helpers/project.js'
+import { stepText } from './helpers/screens.js'
 import { ADMIN_STATE, AP, EU, STATE, US, USER } from './world/layout.js'
 import { failOverOne } from './world/recovery.js'
 import { rotated, World } from './world/world.js'
@@ -54,10 +55,10 @@ describe('a state', () => {
   ] as const)('of a newer format says to upgrade, and "%s --take-over" leaves it alone', async (name) => {
     const world = await rotated()
     const newer = writeNewer(world, STATE)
-    const { code, hints } = await errorOf(world.change(name, { takeOver: true }))
-    expect([code, hints[0]]).toEqual(['STATE_UNUSABLE', expect.stringContaining('Upgrade')])
-    expect(hints.join()).toMatch(/put-secret-value .*'\{\}'/)
-    expect(hints.join()).not.toContain('--take-over')
+    const { code, remedy } = await errorOf(world.change(name, { takeOver: true }))
+    expect([code, stepText(remedy)]).toEqual(['STATE_UNUSABLE', expect.stringContaining('Upgrade')])
+    expect(stepText(remedy)).toMatch(/put-secret-value .*'\{\}'/)
+    expect(stepText(remedy)).not.toContain('--take-over')
     expect([world.cloud.read(EU, STATE), world.calls.hsmWrites]).toEqual([newer, []])
   })
 
@@ -70,8 +71,8 @@ describe('a state', () => {
     await errorOf(world.change('rotate'))
     writeNewer(world, ADMIN_STATE)
     const request = { confirm: world.confirm, takeOver: true }
-    const { hints } = await errorOf(world.run((family) => rotateAdmins(family, request)))
-    expect(hints.join()).not.toContain('put-secret-value')
+    const { remedy } = await errorOf(world.run((family) => rotateAdmins(family, request)))
+    expect(stepText(remedy)).not.toContain('put-secret-value')
     expect([STATE, ADMIN_STATE].map((name) => world.cloud.read(EU, name))).toEqual([newer, newer])
   })
 

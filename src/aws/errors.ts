@@ -1,12 +1,7 @@
 import type { MetadataBearer } from '@smithy/types'
-import {
-  CommandLine,
-  type ErrorCode,
-  type Hint,
-  LockstepError,
-  Message,
-  Quotation,
-} from '../common/errors.js'
+import { ExternalCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
+import { type ErrorCode, LockstepError, Message, Quotation } from '../common/errors.js'
 import { formatDuration, shellWord } from '../common/text.js'
 import type { AwsScope, Identity } from './aws.js'
 import { ProxyError } from './proxy.js'
@@ -47,18 +42,18 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
   const { name, code = '' } = error as SdkError
   const { region } = scope
 
-  function failure(errorCode: ErrorCode, headline: string, ...hints: Hint[]): LockstepError {
+  function failure(errorCode: ErrorCode, headline: string, remedy?: string): LockstepError {
     return new LockstepError(
       errorCode,
       new Message(headline, new Quotation(messageOf(error))),
-      hints,
+      remedy,
       error,
     )
   }
 
   if (isDenial(error)) {
-    const hint = 'docs/aws-access.md lists the permissions that each command needs.'
-    return failure('AWS_DENIED', `AWS denied ${action} in ${region}`, hint)
+    const remedy = 'docs/aws-access.md lists the permissions that each command needs.'
+    return failure('AWS_DENIED', `AWS denied ${action} in ${region}`, remedy)
   }
   if (BAD_CREDENTIALS.test(name) || UNKNOWN_KEYS.test(name)) {
     const message = new Message(
@@ -66,17 +61,17 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
       new Quotation(messageOf(error)),
       describeOrigin(scope),
     )
-    return new LockstepError('AWS_SIGN_IN_FAILED', message, signInHints(scope), error)
+    return new LockstepError('AWS_SIGN_IN_FAILED', message, signInRemedy(scope), error)
   }
   if (UNTRUSTED.test(code)) {
-    const hint = OUT_OF_DATE.test(code)
+    const remedy = OUT_OF_DATE.test(code)
       ? "Check this host's clock, and whether the certificate of your proxy or a CA in AWS_CA_BUNDLE has expired."
       : 'Set AWS_CA_BUNDLE to a PEM file with the CA of your proxy or endpoint.'
-    return failure('AWS_FAILED', "this host can't verify the TLS certificate of AWS", hint)
+    return failure('AWS_FAILED', "this host can't verify the TLS certificate of AWS", remedy)
   }
   if (error instanceof ProxyError) {
-    const hint = 'Check the address and the login in HTTPS_PROXY.'
-    return failure('AWS_FAILED', "this host can't use its proxy", hint)
+    const remedy = 'Check the address and the login in HTTPS_PROXY.'
+    return failure('AWS_FAILED', "this host can't use its proxy", remedy)
   }
   if (isOutage(error)) return failure('AWS_UNREACHABLE', `${region} doesn't answer ${action}`)
   return failure('AWS_FAILED', `${action} failed in ${region}`)
@@ -117,10 +112,13 @@ export function describeOrigin({ profile, profileFile }: Identity): string {
   return `These are this host's default credentials. ${other}`
 }
 
-/** Returns the hints for credentials that are missing or rejected. */
-export function signInHints({ profile }: Identity): Hint[] {
+/** Returns the remedy for credentials that are missing or rejected. */
+export function signInRemedy({ profile }: Identity): Step {
   const flag = profile === undefined ? '' : ` --profile ${shellWord(profile)}`
-  return ['To test your credentials:', new CommandLine(`aws sts get-caller-identity${flag}`)]
+  return {
+    instruction: 'To test your credentials:',
+    command: ExternalCommand.of(`aws sts get-caller-identity${flag}`),
+  }
 }
 
 /**

@@ -94,7 +94,9 @@ async function readCaBundle(identity: Identity): Promise<ConnectionOptions> {
   if (!path) return {}
   const ca = await readFile(resolvePath(path), 'utf8').catch(() => '')
   if (ca.includes('CERTIFICATE-----')) return { secureContext: createSecureContext({ ca }) }
-  throw new LockstepError('FILE_UNUSABLE', `can't read certificates from the CA bundle ${path}`, [
+  throw new LockstepError(
+    'FILE_UNUSABLE',
+    `can't read certificates from the CA bundle ${path}`,
     "Correct AWS_CA_BUNDLE or the profile's ca_bundle.",
-  ])
+  )
 }

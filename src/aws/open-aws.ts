@@ -117,7 +117,7 @@ class SdkAws implements Aws {
       throw new LockstepError(
         'AWS_UNREACHABLE',
         `the endpoint ${origin} doesn't answer`,
-        ['Start lockstep-sim, or unset AWS_ENDPOINT_URL.'],
+        'Start lockstep-sim, or unset AWS_ENDPOINT_URL.',
         cause,
       )
     }

@@ -49,7 +49,9 @@ export async function findEndpoint(
     profile['endpoint_url']
   if (!endpoint) return undefined
   if (/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)) return endpoint
-  throw new LockstepError('USAGE', "the AWS endpoint isn't an http or https URL", [
+  throw new LockstepError(
+    'USAGE',
+    "the AWS endpoint isn't an http or https URL",
     "Check the AWS_ENDPOINT_URL variables, and the profile's endpoint_url.",
-  ])
+  )
 }

@@ -31,9 +31,11 @@ export function proxyFor(hostname: string, port = 443): URL | null {
 
   const url = proxy.includes('://') ? proxy : `http://${proxy}`
   if (/^https?:/i.test(url) && URL.canParse(url)) return new URL(url)
-  throw new LockstepError('USAGE', "HTTPS_PROXY isn't the URL of an HTTP proxy", [
+  throw new LockstepError(
+    'USAGE',
+    "HTTPS_PROXY isn't the URL of an HTTP proxy",
     'Use http://HOST:PORT, or http://USER:PASSWORD@HOST:PORT with a URL-encoded password.',
-  ])
+  )
 }
 
 /**

@@ -5,7 +5,9 @@ import {
   PutSecretValueCommand,
   type SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
-import { CommandLine, LockstepError } from '../common/errors.js'
+import type { LockstepCommand } from '../advice/command.js'
+import { ExternalCommand } from '../advice/command.js'
+import { LockstepError } from '../common/errors.js'
 import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
 import { shellWord } from '../common/text.js'
@@ -44,7 +46,7 @@ export class AwsSecret {
     private readonly aws: Aws,
     readonly scope: AwsScope,
     readonly name: string,
-    private readonly init?: CommandLine,
+    private readonly init?: LockstepCommand,
   ) {}
 
   /** Names the secret in a sentence, for example `the secret hsm/app in eu-west-1`. */
@@ -59,18 +61,21 @@ export class AwsSecret {
       client.send(new DescribeSecretCommand({ SecretId: this.name })),
     )
     if (found === null) {
-      const hints = this.init ? ['To create the missing secrets:', this.init] : []
+      const remedy = this.init && {
+        instruction: 'To create the missing secrets:',
+        command: this.init,
+      }
       throw new MissingSecret(
         'SECRET_UNUSABLE',
         `${region} has no secret named ${this.name}`,
-        hints,
+        remedy,
       )
     }
     if (found.DeletedDate) {
-      throw new LockstepError('SECRET_UNUSABLE', `${this.label} is scheduled for deletion`, [
-        'To restore the secret:',
-        this.commandLine('restore-secret'),
-      ])
+      throw new LockstepError('SECRET_UNUSABLE', `${this.label} is scheduled for deletion`, {
+        instruction: 'To restore the secret:',
+        command: this.awsCommand('restore-secret'),
+      })
     }
     const { ARN = '', PrimaryRegion = region, ReplicationStatus = [] } = found
     return {
@@ -109,9 +114,11 @@ export class AwsSecret {
     )
     if (found === null) return null
     if (found.SecretString === undefined) {
-      throw new LockstepError('SECRET_UNUSABLE', `${this.label} is binary`, [
+      throw new LockstepError(
+        'SECRET_UNUSABLE',
+        `${this.label} is binary`,
         'lockstep reads only secrets that have a SecretString.',
-      ])
+      )
     }
     return { id: found.VersionId ?? '', text: new Secret(found.SecretString) }
   }
@@ -158,29 +165,36 @@ export class AwsSecret {
    */
   requireNoAwsRotation({ rotationEnabled }: SecretDescription): void {
     if (!rotationEnabled) return
-    throw new LockstepError('SECRET_UNUSABLE', `${this.label} has AWS's rotation turned on`, [
-      this.commandLine('cancel-rotate-secret'),
-    ])
+    throw new LockstepError('SECRET_UNUSABLE', `${this.label} has AWS's rotation turned on`, {
+      instruction: 'To turn it off:',
+      command: this.awsCommand('cancel-rotate-secret'),
+    })
   }
 
   /**
-   * Returns an AWS CLI command for this secret, such as `restore-secret`, for use in a hint.
+   * Returns an AWS CLI command for this secret, such as `restore-secret`, for use in a remedy.
    * @param options.region a Region to use instead of the secret's own, for a replica
    * @param options.value the `--secret-string`
    */
-  commandLine(
+  awsCommand(
     command: string,
     { region = this.scope.region as string, value = '' } = {},
-  ): CommandLine {
+  ): ExternalCommand {
     // The AWS CLI doesn't assume the role, so a name would mean a secret of the person's own account.
     const role = parseArn(this.name) ? null : parseArn(this.scope.roleArn)
     const id = role
       ? `arn:${role.partition}:secretsmanager:${region}:${role.account}:secret:${this.name}`
       : this.name
-    const words = ['aws', 'secretsmanager', command, '--region', region, '--secret-id', id]
+    const words = [command, '--region', region, '--secret-id', id]
     if (this.scope.profile) words.push('--profile', this.scope.profile)
     if (value) words.push('--secret-string', value)
-    return new CommandLine(...words.map(shellWord))
+    return ExternalCommand.of('aws secretsmanager', ...words.map(shellWord))
+  }
+
+  /** Returns the command that makes this secret's replicas in these Regions secrets of their own. */
+  promoteReplicasCommand(regions: readonly string[]): ExternalCommand {
+    const each = regions.map((region) => this.awsCommand('stop-replication-to-replica', { region }))
+    return ExternalCommand.of(each.map(({ text }) => text).join(' && '))
   }
 
   /**

@@ -7,14 +7,8 @@ import {
 } from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import pLimit from 'p-limit'
-import {
-  CommandLine,
-  hasCode,
-  LockstepError,
-  Message,
-  orError,
-  Quotation,
-} from '../common/errors.js'
+import { ExternalCommand } from '../advice/command.js'
+import { hasCode, LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import type { Operator } from '../common/operator.js'
 import { nearest } from '../common/text.js'
 import { parseArn } from './arn.js'
@@ -26,7 +20,7 @@ import {
   isNetworkError,
   mayBeDisabled,
   messageOf,
-  signInHints,
+  signInRemedy,
 } from './errors.js'
 import { profileName, readProfile, readProfiles } from './profiles.js'
 
@@ -179,11 +173,10 @@ export class SignIn {
         `the AWS profile "${profile}" doesn't exist`,
         describeOrigin(scope),
       )
-      throw new LockstepError('AWS_SIGN_IN_FAILED', message, [
-        ...guesses,
-        'To see your profiles:',
-        new CommandLine('aws configure list-profiles'),
-      ])
+      throw new LockstepError('AWS_SIGN_IN_FAILED', message, {
+        instruction: [...guesses, 'To see your profiles:'].join(' '),
+        command: ExternalCommand.of('aws configure list-profiles'),
+      })
     }
     // As in the AWS CLI, keys in the environment override AWS_PROFILE, but not a named profile.
     if (scope.profile === undefined && process.env['AWS_ACCESS_KEY_ID']) return fromEnv()()
@@ -270,6 +263,6 @@ function signInError(error: unknown, scope: AwsScope): LockstepError {
   return new LockstepError(
     'AWS_SIGN_IN_FAILED',
     new Message(headline, new Quotation(words), optIn, describeOrigin(scope)),
-    signInHints(scope),
+    signInRemedy(scope),
   )
 }

@@ -49,15 +49,20 @@ async function findRestorePoint(
   const backup = newestBackup(listed, cluster ? [cluster] : members)
   const where = cluster ? formatCluster(cluster) : name
   if (isCold && backup === undefined) {
-    findings.add('error', 'NO_BACKUP', `${where} has no backup to start from`, [
+    findings.add(
+      'error',
+      'NO_BACKUP',
+      `${where} has no backup to start from`,
       "If the backup was deleted less than seven days ago, AWS's restore-backup brings it back. Otherwise use copy-backup-to-region, and create a new cluster from the copy.",
-    ])
+    )
   }
   const warning = isCold && backup?.createdAt && describeIfOutdated(health, backup.createdAt)
   if (warning) {
-    findings.add('note', 'OLD_BACKUP', `${where} ${warning}`, [
+    findings.note(
+      'OLD_BACKUP',
+      `${where} ${warning}`,
       'docs/disaster-recovery.md says how to keep a cold Region up to date.',
-    ])
+    )
   }
   return backup ? { scope, cluster, backup } : null
 }

@@ -1,10 +1,12 @@
 // The `check` command: checks each Region, then compares the Regions, and sums up the findings.
 
+import { nextStep, rotateAdminsStep } from '../advice/next-step.js'
+import type { Step } from '../advice/step.js'
+import { followedBy } from '../advice/step.js'
 import { requireClones } from '../clusters/clones.js'
 import { formatCluster, requireDistinctAddresses } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
 import {
-  type Hint,
   hasCode,
   Listing,
   LockstepError,
@@ -23,8 +25,7 @@ import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
 import { keysByCluster } from '../regions/keys.js'
-import { followedBy } from '../regions/next-step/choose.js'
-import { statusOf } from '../regions/read-status.js'
+import type { DecisionStatus } from '../regions/status.js'
 import { describeFamily, type Status } from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
@@ -34,7 +35,7 @@ import {
   findUncured,
   type Readiness,
   readinessOf,
-  withStep,
+  withNextStep,
   worstFirst,
 } from './findings.js'
 import { checkKeys } from './keys.js'
@@ -53,8 +54,8 @@ export interface FamilyCheck {
   readonly regions: readonly RegionCheck[]
   /** Sorted by severity, worst first. */
   readonly findings: readonly Finding[]
-  /** The one next step, in the form of an error's hints. Empty if there is nothing to do. */
-  readonly next: readonly Hint[]
+  /** The one next step, or null if there is nothing to do. */
+  readonly next: Step | null
   /** The family's users, such as `CU:app_crypto`. */
   readonly users: readonly string[]
   /**
@@ -62,6 +63,8 @@ export interface FamilyCheck {
    * Null while no state has a password. `dueAt` is null without the `every` setting.
    */
   readonly password: { readonly createdAt: string; readonly dueAt: string | null } | null
+  /** The decisions about the password, oldest first. */
+  readonly history: readonly DecisionStatus[]
   /** What the check didn't cover, as phrases for the report, such as `keys (add --keys)`. */
   readonly notChecked: readonly string[]
   readonly simulated: boolean
@@ -159,13 +162,13 @@ export async function checkFamily(
     shared.tryOrAdd(() => searchClones(family, answering, shared)),
   ])
   throwIfInterrupted(operator.signal)
-  const keySources = checkKeys(family, checked)
+  checkKeys(family, checked)
   checkState(family, status, shared)
   compareOtherUsers(family, checked, shared)
   checkCoverage(family, checked, skip, shared)
 
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
-  const next = stepAfterCheck(family, checked, findings, skip, keySources)
+  const next = stepAfterCheck(family, checked, shared, findings, skip)
   const hasListedKeys = checked.some(({ keys }) => keys.length > 0)
   return {
     family: settings.name,
@@ -174,13 +177,14 @@ export async function checkFamily(
     regions: settings.regions.map((name) =>
       summarizeRegion(name, checked, shared, restorePoints.flat()),
     ),
-    findings: withStep(findings, next),
+    findings: withNextStep(findings, next),
     next,
     users: settings.users.map(formatUser),
     password:
       status.passwordSince === null
         ? null
         : { createdAt: status.passwordSince, dueAt: status.dueAt },
+    history: status.history,
     notChecked: [
       ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
       ...(hasListedKeys ? [] : [options.keys ? 'keys' : 'keys (add --keys)']),
@@ -191,7 +195,7 @@ export async function checkFamily(
 }
 
 /** Tells whether a finding says only that a run is at work in a Region, or hasn't reached it yet. */
-function isPartOfChange({ code, region }: Finding, { regions }: Omit<Status, 'next'>): boolean {
+function isPartOfChange({ code, region }: Finding, { regions }: Status): boolean {
   if (code === 'IN_USE') return true
   const status = regions.find((one) => one.region === region)
   return code === 'UNFINISHED_CHANGE' && (status?.state === 'pending' || Boolean(status?.inUse))
@@ -200,21 +204,21 @@ function isPartOfChange({ code, region }: Finding, { regions }: Omit<Status, 'ne
 function stepAfterCheck(
   family: OpenFamily,
   checked: readonly RegionHealth[],
+  shared: Findings,
   findings: readonly Finding[],
   skip: Skip,
-  keySources: readonly RegionName[],
-): readonly Hint[] {
+): Step | null {
   const { obstacle, first } = findUncured(findings)
-  const again = [
-    'When you have fixed that, check again:',
-    family.operator.rerun?.() ?? family.commandLine('check', ...skip.flags),
-  ]
-  return statusOf(family, regionsOf(checked), skip, {
+  const again = {
+    instruction: 'When you have fixed that, check again:',
+    command: family.operator.rerun?.() ?? family.command('check', { skip: skip.names }),
+  }
+  return nextStep(family, regionsOf(checked), skip, {
     ...factsOf(checked),
-    keySources,
-    obstacleAdvice: obstacle && followedBy(obstacle.next, again),
-    notReadyAdvice: first && followedBy(first.next, again),
-  }).next
+    needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
+    blocker: obstacle ? followedBy(obstacle.remedy, again) : null,
+    remedy: first ? followedBy(first.remedy, again) : null,
+  })
 }
 
 /**
@@ -242,46 +246,47 @@ async function searchClones(
       'error',
       'CLONE_NOT_LISTED',
       `${formatCluster(clone)} is a clone that lockstep.yaml doesn't list, so rotations miss it`,
-      ['Add it to "destinations" or "cold" in lockstep.yaml.'],
+      'Add it to "destinations" or "cold" in lockstep.yaml.',
     )
   }
   for (const { clusterId, originId, message } of unseenOrigins) {
-    if (listed.has(clusterId) && !listed.has(originId)) findings.add('note', 'NOT_CHECKED', message)
+    if (listed.has(clusterId) && !listed.has(originId)) findings.note('NOT_CHECKED', message)
   }
   for (const failure of formatFailures(failures)) {
-    findings.add(
-      'note',
+    findings.note(
       'NOT_CHECKED',
       failure.withPrefix('the search for clones is incomplete: '),
-      ['To search only some Regions, set "search-regions" in lockstep.yaml.'],
+      'To search only some Regions, set "search-regions" in lockstep.yaml.',
     )
   }
 }
 
-function checkState(family: OpenFamily, status: Omit<Status, 'next'>, findings: Findings): void {
+function checkState(family: OpenFamily, status: Status, findings: Findings): void {
   const { state, dueAt, isOverdue, regions } = status
-  const flags = regions.some(({ serves }) => serves) ? [] : ['--current-password', 'prompt']
+  const source = regions.some(({ serves }) => serves) ? undefined : 'prompt'
   if (state === 'empty')
-    findings.add(
-      'note',
+    findings.note(
       'PASSWORD_UNKNOWN',
       "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
-      ['To store the password without changing it:', family.commandLine('repair', ...flags)],
+      {
+        instruction: 'To store the password without changing it:',
+        command: family.command('repair', { 'current-password': source }),
+      },
     )
   if (regions.length === 1)
-    findings.add(
-      'note',
+    findings.note(
       'ONE_REGION',
       `${status.family} has only one Region, so there is none to fail over to`,
     )
   if (family.settings.state.kind === 'file')
-    findings.add(
-      'note',
+    findings.note(
       'NOT_IN_REGION',
       'lockstep keeps its passwords in a folder, so a failover needs this host or a current copy of that folder',
     )
   if (dueAt !== null && isOverdue)
-    findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`)
+    findings.add('error', 'OVERDUE', `a new password was due on ${formatDay(dueAt)}`, {
+      needs: 'rotation',
+    })
 }
 
 /**
@@ -305,14 +310,18 @@ function compareOtherUsers(
   if (differing.length === 0) return
   const { secondAdmin } = family.settings
   const hasSecondAdmin = differing.some((user) => secondAdmin && sameUser(user, secondAdmin))
-  findings.add(
-    'note',
+  findings.note(
     'USERS_DIFFER',
     new Message(
       'other users are missing or locked on some HSMs',
       new Listing('They are', differing.map(formatUser)),
     ),
-    [family.commandLine(hasSecondAdmin ? 'rotate admin' : 'users list')],
+    hasSecondAdmin
+      ? rotateAdminsStep(family)
+      : {
+          instruction: 'To see where:',
+          command: family.command('users list'),
+        },
   )
 }
 
@@ -323,16 +332,18 @@ function checkCoverage(
   skip: Skip,
   findings: Findings,
 ): void {
-  if (skip.names.length > 0)
-    findings.add('note', 'NOT_CHECKED', `you skipped ${formatList(skip.names)}`)
+  if (skip.names.length > 0) findings.note('NOT_CHECKED', `you skipped ${formatList(skip.names)}`)
   if (checked.every(({ hsmCount }) => hsmCount === 0))
     findings.add(
       'unknown',
       'NOT_CHECKED',
       'no login was tried, because only cold Regions are left',
       skip.regions.length > 0
-        ? ['To check the other Regions too:', family.commandLine('check')]
-        : ['Start a cluster.'],
+        ? {
+            instruction: 'To check the other Regions too:',
+            command: family.command('check'),
+          }
+        : { instruction: 'Start a cluster.' },
     )
 }
 
@@ -360,17 +371,18 @@ function countKeys({ family, keys }: RegionHealth): number {
   return keysByCluster(family.settings, keys).flatMap(({ own }) => own).length
 }
 
-function uncheckedFamily(family: string, { code, text, hints }: LockstepError): FamilyCheck {
-  const finding: Finding = { code, severity: 'unknown', region: null, message: text, next: hints }
+function uncheckedFamily(family: string, { code, text, remedy }: LockstepError): FamilyCheck {
+  const finding: Finding = { code, severity: 'unknown', region: null, message: text, remedy }
   return {
     family,
     state: 'unknown',
     needsAttention: true,
     regions: [],
     findings: [finding],
-    next: hints,
+    next: remedy,
     users: [],
     password: null,
+    history: [],
     notChecked: [],
     simulated: false,
   }

@@ -51,7 +51,7 @@ export async function checkRegion(
   }
 
   for (const message of listed.flatMap((cluster) => describeSingleHsm(cluster) ?? []))
-    findings.add('note', 'ONE_HSM', message)
+    findings.note('ONE_HSM', message)
 
   // Read the state before the secrets. A rotation may begin in between, so that the HSMs refuse the
   // password that was just read. But that rotation has also written a newer state, so this check's
@@ -74,7 +74,7 @@ export async function checkRegion(
 function reportUnfinished({ name, findings }: RegionHealth, isStopped: boolean): void {
   const detail = isStopped && 'Its applications may be stopped, or have the wrong password.'
   const message = new Message(`a password change is unfinished in ${name}`, detail)
-  findings.add('error', 'UNFINISHED_CHANGE', message)
+  findings.add('error', 'UNFINISHED_CHANGE', message, { needs: 'repair' })
 }
 
 /** Tells whether the check may log in, and adds a finding if another run is at work. */
@@ -87,8 +87,7 @@ function mayLogIn(
   if (request.isFailover) {
     const lease = unlessExpired(state.document.lease, now)
     if (lease)
-      findings.add(
-        'note',
+      findings.note(
         'IN_USE',
         `another run is changing ${name}, or was interrupted (${lease.holder})`,
       )
@@ -98,7 +97,9 @@ function mayLogIn(
   }
   const otherRun = describeOtherRun(state, now)
   if (otherRun)
-    findings.add('unknown', 'IN_USE', new Message(`no login was tried in ${name}`, otherRun))
+    findings.add('unknown', 'IN_USE', new Message(`no login was tried in ${name}`, otherRun), {
+      needs: 'repair',
+    })
   return otherRun === null
 }
 
@@ -155,7 +156,6 @@ function emptyHealth(
     listings: [],
     keys: [],
     skip,
-    commandLine: (command, ...flags) => family.commandLine(command, ...flags, ...skip.flags),
   }
 }
 
@@ -189,12 +189,14 @@ function reportMissingPasswords(health: RegionHealth, served: readonly Login[]):
         'unknown',
         'PASSWORD_UNKNOWN',
         `lockstep has no password of ${user} to try in ${name}`,
+        { needs: 'repair' },
       )
     else
       findings.add(
         'error',
         'PASSWORD_UNKNOWN',
         `the secret of ${user} in ${name} has no password yet`,
+        { needs: 'repair' },
       )
   }
 }

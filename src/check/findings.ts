@@ -1,11 +1,5 @@
-import {
-  ERROR_CODES,
-  type ErrorCode,
-  type Hint,
-  LockstepError,
-  Message,
-  orError,
-} from '../common/errors.js'
+import type { Need, Remedy, Step } from '../advice/step.js'
+import { ERROR_CODES, type ErrorCode, LockstepError, Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
 /**
@@ -42,8 +36,13 @@ export interface Finding {
   /** Null if the finding concerns the whole family. */
   readonly region: RegionName | null
   readonly message: Message
-  /** The finding's own advice, or else the family's next step. A note may have none. */
-  readonly next: readonly Hint[]
+  /**
+   * What a person can do. For a finding that `needs` a change, that is the family's next step, once
+   * `withNextStep` has added it. A note may have none.
+   */
+  readonly remedy: Step | null
+  /** The change that cures the finding, if one does. */
+  readonly needs?: Need['needs']
 }
 
 /** Whether a Region or a family is ready for the loss of other Regions. */
@@ -65,36 +64,45 @@ const NOT_READY_CODES: readonly ErrorCode[] = [
   'STATE_UNUSABLE',
 ]
 
-/** The codes of what the family's next steps cure, unless the finding has advice of its own. */
-const CURABLE: readonly Finding['code'][] = [
-  'LOGIN_REFUSED',
-  'UNFINISHED_CHANGE',
-  'BEHIND',
-  'SECRET_CHANGED',
-  'PASSWORD_UNKNOWN',
-  'OVERDUE',
-  'IN_USE',
-  'KEYS_MISSING',
-]
-
 /** Collects the findings of one Region, or those of the whole family. */
 export class Findings {
   readonly all: Finding[] = []
+  /** The changes that these findings call for. */
+  readonly needs: Need[] = []
 
   constructor(private readonly region: RegionName | null) {}
 
+  /** Adds a finding that keeps the family from being ready. It must have a way out. */
   add(
-    severity: Finding['severity'],
+    severity: 'error' | 'unknown',
     code: Finding['code'],
     message: string | Message,
-    next: readonly Hint[] = [],
+    remedy: Remedy,
   ): void {
-    this.all.push({ code, severity, region: this.region, message: Message.from(message), next })
+    if (typeof remedy === 'string')
+      this.#push(severity, code, message, { remedy: { instruction: remedy } })
+    else if ('needs' in remedy) {
+      this.needs.push(remedy)
+      this.#push(severity, code, message, { remedy: null, needs: remedy.needs })
+    } else this.#push(severity, code, message, { remedy })
+  }
+
+  /** Adds a finding that leaves the family ready. Its remedy never becomes the next step. */
+  note(
+    code: Finding['code'],
+    message: string | Message,
+    remedy: string | Step | null = null,
+  ): void {
+    const step = typeof remedy === 'string' ? { instruction: remedy } : remedy
+    this.#push('note', code, message, { remedy: step })
   }
 
   /** Adds an error as a finding. By default, its code decides the severity. */
-  addError({ code, text, hints }: LockstepError, severity?: Finding['severity']): void {
-    this.add(severity ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown'), code, text, hints)
+  addError({ code, text, remedy }: LockstepError, given?: Finding['severity']): void {
+    const severity = given ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown')
+    if (code === 'LOGIN_REFUSED' && severity !== 'note')
+      this.add(severity, code, text, { needs: 'repair' })
+    else this.#push(severity, code, text, { remedy })
   }
 
   /** Runs `work`. If that throws a `LockstepError`, adds it as a finding and returns null. */
@@ -108,6 +116,21 @@ export class Findings {
   /** Tells whether any finding so far has one of these codes. */
   has(...codes: readonly Finding['code'][]): boolean {
     return this.all.some(({ code }) => codes.includes(code))
+  }
+
+  #push(
+    severity: Finding['severity'],
+    code: Finding['code'],
+    message: string | Message,
+    wayOut: Pick<Finding, 'remedy' | 'needs'>,
+  ): void {
+    this.all.push({
+      code,
+      severity,
+      region: this.region,
+      message: Message.from(message),
+      ...wayOut,
+    })
   }
 }
 
@@ -133,18 +156,14 @@ export function findUncured(findings: readonly Finding[]): {
   first: Finding | undefined
   obstacle: Finding | undefined
 } {
-  const open = findings.filter((finding) => finding.severity !== 'note' && !isCurable(finding))
+  const open = findings.filter((finding) => finding.severity !== 'note' && !finding.needs)
   const obstacle = open.find(({ code }) => code in ERROR_CODES && code !== 'KEYS_MISSING')
   return { first: open[0], obstacle }
 }
 
-/** Gives the family's next step to the findings that have no advice of their own, except notes. */
-export function withStep(findings: readonly Finding[], step: readonly Hint[]): Finding[] {
+/** Gives the family's next step to the findings that have no remedy of their own, except notes. */
+export function withNextStep(findings: readonly Finding[], step: Step | null): Finding[] {
   return findings.map((one) =>
-    one.severity === 'note' || one.next.length > 0 ? one : { ...one, next: step },
+    one.severity === 'note' || one.remedy ? one : { ...one, remedy: step },
   )
-}
-
-function isCurable({ code, next }: Finding): boolean {
-  return CURABLE.includes(code) && next.length === 0
 }

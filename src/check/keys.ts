@@ -3,7 +3,6 @@
 import { formatCluster } from '../clusters/cluster.js'
 import { Listing, Message } from '../common/errors.js'
 import { formatUser, sameUser } from '../common/hsm-user.js'
-import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { counted } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -24,25 +23,20 @@ import type { RegionHealth } from './region-health.js'
 /**
  * Adds findings for keys that a cluster lacks, that only some of its HSMs have, or that aren't shared
  * with a user who needs them.
- * @returns the Regions from which `keys sync` could copy a missing key, or in which it could share one
  */
-export function checkKeys(family: OpenFamily, checked: readonly RegionHealth[]): RegionName[] {
+export function checkKeys(family: OpenFamily, checked: readonly RegionHealth[]): void {
   const listings = checked.flatMap((health) => health.keys)
   const clusters = keysByCluster(family.settings, listings)
-  const sources = new Set<RegionName>()
   for (const health of checked) {
     for (const here of clusters.filter(({ cluster }) => cluster.region === health.name)) {
       const missing = findMissingKeys(clusters, here).filter(({ isCertain }) => isCertain)
       reportMissing(health, missing)
-      for (const { from, obstacle } of missing) if (obstacle === null) sources.add(from.region)
       reportUnproved(health, here, missing)
-      if (reportUnshared(health, here, listings)) sources.add(health.name)
+      reportUnshared(health, here, listings)
     }
   }
-  return [...sources]
 }
 
-/** A key that can be copied gets no advice of its own, since `keys sync` is a next step. */
 function reportMissing({ findings }: RegionHealth, missing: readonly MissingKey[]): void {
   const groups = groupBy(missing, ({ from, obstacle }) => `${from.clusterId} ${obstacle}`)
   for (const alike of groups.values()) {
@@ -52,8 +46,14 @@ function reportMissing({ findings }: RegionHealth, missing: readonly MissingKey[
       listed(alike.map(({ key }) => key)),
       obstacle !== null && `lockstep won't copy them: ${obstacle}.`,
     )
-    const advice = 'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
-    findings.add('error', 'KEYS_MISSING', message, obstacle === null ? [] : [advice])
+    const instruction =
+      'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
+    findings.add(
+      'error',
+      'KEYS_MISSING',
+      message,
+      obstacle === null ? { needs: 'keys', from: from.region } : { instruction },
+    )
   }
 }
 
@@ -66,34 +66,31 @@ function reportUnproved(
   const partial = own.filter((key) => !key.isOnEveryHsm && !reported.has(key.identity))
   if (partial.length > 0) {
     const headline = `only some HSMs of ${formatCluster(cluster)} have ${counted(partial.length, 'key')}`
-    findings.add('error', 'KEYS_MISSING', new Message(headline, listed(partial)), [
+    findings.add(
+      'error',
+      'KEYS_MISSING',
+      new Message(headline, listed(partial)),
       'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner.',
-    ])
+    )
   }
   const unproved = own.filter(({ hasCheckValue }) => !hasCheckValue)
   if (unproved.length > 0) {
     const headline = 'keys without a check value were compared only by name'
-    findings.add('note', 'NOT_CHECKED', new Message(headline, listed(unproved)))
+    findings.note('NOT_CHECKED', new Message(headline, listed(unproved)))
   }
 }
 
 /**
  * Reports the keys of a cluster that a user doesn't see. An alternating user needs all of them, and
  * any other user needs those that it sees on another cluster.
- * @returns whether `keys sync` could share some of them with the applications' user
  */
-function reportUnshared(
-  health: RegionHealth,
-  here: ClusterKeys,
-  all: readonly KeyListing[],
-): boolean {
+function reportUnshared(health: RegionHealth, here: ClusterKeys, all: readonly KeyListing[]): void {
   const {
     family: { settings },
     region,
     findings,
   } = health
   const served = region ? servedLogins(settings, region) : []
-  let canShare = false
   for (const { user, cluster, keys } of all.filter((listing) => listing.cluster === here.cluster)) {
     const elsewhere = all
       .filter((other) => sameUser(other.user, user))
@@ -108,19 +105,15 @@ function reportUnshared(
     const message = new Message(headline, listed(unshared))
     if (!loginFor([user], served)) {
       const detail = "The next rotation shares them, but a rollback doesn't."
-      findings.add('note', 'KEYS_MISSING', message.withDetails(detail))
+      findings.note('KEYS_MISSING', message.withDetails(detail))
     } else if (
       settings.alternate &&
       unshared.some((key) => here.users.some((one) => isOwnedBy(key, one)))
     ) {
-      findings.add('error', 'KEYS_MISSING', message)
-      canShare = true
+      findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: health.name })
     } else
-      findings.add('error', 'KEYS_MISSING', message, [
-        'Share them in CloudHSM CLI, as their owner.',
-      ])
+      findings.add('error', 'KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
   }
-  return canShare
 }
 
 function listed(keys: readonly TokenKey[]): Listing {

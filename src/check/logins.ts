@@ -1,9 +1,10 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
+import { rotateAdminsStep } from '../advice/next-step.js'
 import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
 import { hasCode, LockstepError, Message, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
@@ -128,7 +129,7 @@ function withWayPast(health: RegionHealth, { targets }: GuardedCluster, error: u
     return error
   }
   const purpose = "To see whether the cluster's other HSMs work"
-  return error.withHints(...rerunHints(health.family.operator, purpose, `--skip ${hsmIds}`))
+  return error.withRemedy(rerunStep(health.family.operator, purpose, { skip: hsmIds }))
 }
 
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {
@@ -152,7 +153,7 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
       : describeRefusal(cluster, user, result)
     if (fault === null) continue
     works = false
-    health.findings.add('error', 'LOGIN_REFUSED', fault)
+    health.findings.add('error', 'LOGIN_REFUSED', fault, { needs: 'repair' })
   }
   return works
 }
@@ -174,12 +175,7 @@ async function listKeys(
     const keys = await orError(guard.listKeys(cluster, login))
     if (!(keys instanceof LockstepError)) health.keys.push({ user: login.user, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED') throw keys
-    else
-      findings.add(
-        'note',
-        'NOT_CHECKED',
-        keys.text.withPrefix("the idle user's keys weren't listed: "),
-      )
+    else findings.note('NOT_CHECKED', keys.text.withPrefix("the idle user's keys weren't listed: "))
   }
 }
 
@@ -200,10 +196,14 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
     const login = await guard.logIn(await sessions.get('admin', cluster.targets), cluster)
     await checkRotatedAdmin(health, cluster, login)
   } else if (isAdminRefused(cluster)) {
-    throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), [
-      "After you have corrected the admin's password, try it once more:",
-      health.commandLine('check', '--admin-login', '--retry'),
-    ])
+    throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), {
+      instruction: "After you have corrected the admin's password, try it once more:",
+      command: family.command('check', {
+        'admin-login': true,
+        retry: true,
+        skip: health.skip.names,
+      }),
+    })
   }
 }
 
@@ -221,18 +221,22 @@ async function checkRotatedAdmin(
   const { document } = await readValidState(family.admins, cluster.region)
   const wanted = wantedGeneration(document)
   const where = formatCluster(cluster)
-  const next = ['To set both admins on every HSM:', family.commandLine('rotate admin')]
+  const remedy = { needs: 'admin-rotation' } as const
   if (document.changing)
     findings.add(
       'error',
       'UNFINISHED_CHANGE',
       "a change of the admins' passwords is unfinished",
-      next,
+      remedy,
     )
   else if (!sameUser(login.user, cluster.admin))
-    findings.add('error', 'ADMIN_REFUSED', `only the second admin can log in on ${where}`, next)
+    findings.add('error', 'ADMIN_REFUSED', `only the second admin can log in on ${where}`, remedy)
   else if (wanted && !hasLogin(wanted, login))
-    findings.add('note', 'BEHIND', `the admin's current password wasn't set on ${where}`, next)
+    findings.note(
+      'BEHIND',
+      `the admin's current password wasn't set on ${where}`,
+      rotateAdminsStep(family),
+    )
 }
 
 function describeRefusal(

@@ -1,5 +1,5 @@
+import type { RunFacts } from '../advice/facts.js'
 import type { Cluster } from '../clusters/cluster.js'
-import type { CommandLine } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
@@ -7,7 +7,6 @@ import type { OpenFamily } from '../family/family.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { mayBeLocked } from '../hsm/listed-users.js'
 import type { KeyListing } from '../regions/keys.js'
-import type { RunFacts } from '../regions/next-step/inputs.js'
 import { type Region, refusedLogins } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
@@ -41,8 +40,6 @@ export interface RegionHealth {
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
   readonly skip: Skip
-  /** Builds a command for a hint, with the same `--skip` flags as this run. */
-  commandLine(command: string, ...flags: string[]): CommandLine
 }
 
 /** Options for checking a Region. */

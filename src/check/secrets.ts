@@ -23,17 +23,16 @@ export async function checkSecrets(
   for (const served of health.region?.secrets ?? []) {
     const { secret, description, isInconsistent } = served
     if (isInconsistent) {
-      findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, [
-        'A repair brings its PIN and its other keys up to date. It restarts the applications there, and replaces any password that was set by hand:',
-        health.commandLine('repair'),
-      ])
+      findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, {
+        needs: 'repair',
+      })
     }
     checkReplicas(health, secret, description)
     await findings.tryOrAdd(() => secret.requireNoAwsRotation(description))
     await findings.tryOrAdd(() => served.requireNotShared(family.settings.regions, regions))
     await findings.tryOrAdd(() => served.requireNoLeftovers(), 'note')
     const outside = served.describeOutsideReplicas(family.settings)
-    if (outside) findings.add('note', 'NOT_CHECKED', outside)
+    if (outside) findings.note('NOT_CHECKED', outside)
   }
 
   for (const scope of settingsIn(family.settings, name))
@@ -55,12 +54,17 @@ function checkWantedPassword(health: RegionHealth, regions: readonly Region[]): 
         `the secret in ${name} has a password that lockstep didn't set`,
         'If a tool such as CloudFormation has overwritten it, "A secret was overwritten" in docs/when-it-stops.md shows how to put the current password back.',
       ),
+      { needs: 'repair' },
     )
   } else if (state === 'pending') {
-    findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`)
+    findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, {
+      needs: 'repair',
+    })
   } else if (!isUpToDate(family, region, history) && !findings.has('LOGIN_REFUSED')) {
     const password = `${nameOfWanted(regions)} password`
-    findings.add('error', 'BEHIND', `lockstep hasn't set and verified the ${password} in ${name}`)
+    findings.add('error', 'BEHIND', `lockstep hasn't set and verified the ${password} in ${name}`, {
+      needs: 'repair',
+    })
   }
 }
 
@@ -75,8 +79,7 @@ async function checkAdminSecret(
 ): Promise<void> {
   const { family, name, findings } = health
   if (source.kind !== 'secretsmanager') {
-    findings.add(
-      'note',
+    findings.note(
       'NOT_IN_REGION',
       "the admin's password isn't in Secrets Manager, so keep it at hand for an outage",
     )
@@ -84,9 +87,12 @@ async function checkAdminSecret(
   }
   const { id, region } = parseSecretSource(source.value)
   if (region !== undefined && region !== name) {
-    findings.add('error', 'NOT_IN_REGION', `${name} needs ${region} for the admin's password`, [
+    findings.add(
+      'error',
+      'NOT_IN_REGION',
+      `${name} needs ${region} for the admin's password`,
       'Create a secret of that name in each Region, and put the name into admin-password instead of the ARN.',
-    ])
+    )
     return
   }
   // `init` neither creates nor fills a secret that is given by ARN.
@@ -94,18 +100,20 @@ async function checkAdminSecret(
   const description = await secret.describe()
   checkReplicas(health, secret, description)
   if (!description.isEmpty) return
-  const hints = region
-    ? ["Put the admin's password into it. A repair needs that."]
-    : ["To store the admin's password, which a repair needs:", family.initCommand()]
-  findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, hints)
+  const remedy = region
+    ? { instruction: "Put the admin's password into it. A repair needs that." }
+    : {
+        instruction: "To store the admin's password, which a repair needs:",
+        command: family.command('init'),
+      }
+  findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, remedy)
 }
 
 /** Checks that `admin-state` is usable in this Region, without reading the passwords in it. */
 async function checkAdminState({ family, name, findings }: RegionHealth): Promise<void> {
   const { adminState } = family.settings
   if (adminState?.kind === 'file')
-    findings.add(
-      'note',
+    findings.note(
       'NOT_IN_REGION',
       "admin-state is a folder, so only this host has the admins' passwords",
     )
@@ -123,9 +131,9 @@ function checkReplicas(
   { replicas }: SecretDescription,
 ): void {
   for (const { region } of replicas.filter(({ status }) => status === 'Failed')) {
-    findings.add('error', 'REPLICA_FAILED', `AWS can't replicate ${secret.name} to ${region}`, [
-      "For AWS's reason:",
-      secret.commandLine('describe-secret'),
-    ])
+    findings.add('error', 'REPLICA_FAILED', `AWS can't replicate ${secret.name} to ${region}`, {
+      instruction: "For AWS's reason:",
+      command: secret.awsCommand('describe-secret'),
+    })
   }
 }

@@ -46,7 +46,7 @@ export function findCertificateFault(
     try {
       accessSync(path, constants.R_OK)
     } catch (error) {
-      return fileError(error, 'read', path).withHints(
+      return fileError(error, 'read', path).withRemedy(
         "The utility needs this file. If it's elsewhere, correct its path in the host's client config.",
       )
     }
@@ -100,9 +100,11 @@ function isOnThisHost(path: string): boolean {
 }
 
 function wrongCa(message: string): LockstepError {
-  return new LockstepError('CLIENT_CONFIG_UNUSABLE', message, [
+  return new LockstepError(
+    'CLIENT_CONFIG_UNUSABLE',
+    message,
     "It must be the certificate of the CA that signed the source cluster's request (customerCA.crt), or the root of that CA's chain.",
-  ])
+  )
 }
 
 /** Reads the certificates in a PEM file. Returns none if the file is missing or damaged. */

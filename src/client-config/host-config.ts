@@ -90,7 +90,7 @@ export function requireUtility({ path, content }: HostConfig, utility: UtilityNa
   throw new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
     `${path} is a client config for ${content.utility}, not for ${utility}`,
-    [`Use a different file, or set the utility to ${content.utility}.`],
+    `Use a different file, or set the utility to ${content.utility}.`,
   )
 }
 
@@ -111,7 +111,7 @@ function parseContent(path: string, text: string): ClientConfig {
   throw new LockstepError(
     'CLIENT_CONFIG_UNUSABLE',
     new Message(`${path} isn't a valid client config`, reason),
-    ['Correct the file, or use a different one.'],
+    'Correct the file, or use a different one.',
   )
 }
 

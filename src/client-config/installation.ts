@@ -69,7 +69,7 @@ export function chooseUtility(
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `CMU can't connect to ${formatCluster(newer)}, which is ${newer.hsmType}`,
-      ['CMU only supports hsm1.medium. Set the utility to cloudhsm-cli.'],
+      'CMU only supports hsm1.medium. Set the utility to cloudhsm-cli.',
     )
   }
   if (utility !== undefined) return utility

@@ -1,6 +1,8 @@
 // Generates a merged client config, which lists the HSMs of all of a family's clones, and the
 // warnings that go with it.
 import { resolve } from 'node:path'
+import { ExternalCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
 import { requireActive } from '../clusters/active.js'
 import {
   activeHsms,
@@ -11,7 +13,6 @@ import {
   otherClustersAt,
   requireDistinctAddresses,
 } from '../clusters/cluster.js'
-import { CommandLine, type Hint } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import { shellWord } from '../common/text.js'
@@ -103,22 +104,23 @@ export async function generateConfig(
 }
 
 /**
- * Returns hints on how to try a generated config with its utility.
+ * Returns the steps that show how to try a generated config with its utility.
  * @param utilityPath the family's `utility-path` setting
  */
-export function usageHints(
+export function stepsToTry(
   { config, servers }: Omit<GeneratedConfig, 'warnings'>,
   path: string,
   { utilityPath, clientConfig }: Installation,
-): Hint[] {
+): Step[] {
   const program = shellWord(programPath(config.utility, utilityPath))
   switch (config.utility) {
     case 'cmu':
       return [
-        'Try it with CMU:',
-        new CommandLine(program, shellWord(path)),
-        'To use its server IDs in "lockstep users sync":',
-        new CommandLine(`export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`),
+        { instruction: 'Try it with CMU:', command: ExternalCommand.of(program, shellWord(path)) },
+        {
+          instruction: 'To use its server IDs in "users sync":',
+          command: ExternalCommand.of(`export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`),
+        },
       ]
     case 'cloudhsm-cli': {
       // Leave out `--config` for the host's own file, because some versions of CloudHSM CLI read
@@ -128,10 +130,9 @@ export function usageHints(
         resolve(configPath(config.utility, clientConfig)),
       ]
       const option = !own.includes(resolve(path)) && `--config ${shellWord(path)}`
-      return [
-        'Try it with CloudHSM CLI:',
-        new CommandLine(program, 'interactive', option, `--cluster-id ${servers[0]?.clusterId}`),
-      ]
+      const cluster = `--cluster-id ${servers[0]?.clusterId}`
+      const command = ExternalCommand.of(program, 'interactive', option, cluster)
+      return [{ instruction: 'Try it with CloudHSM CLI:', command }]
     }
   }
 }

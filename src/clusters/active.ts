@@ -5,24 +5,27 @@ import { activeHsms, type Cluster, formatCluster, type Hsm } from './cluster.js'
 /**
  * Checks that a change to users would reach all HSMs of a cluster, except the skipped ones. An HSM
  * that is still joining the cluster would miss the change, and never catch up.
- * @param hint what to say instead of suggesting `--skip`, for a command without that flag
+ * @param remedy what to say instead of suggesting `--skip`, for a command without that flag
  * @throws {LockstepError} `CLUSTER_UNUSABLE`
  */
-export function requireActive(cluster: Cluster, skip: Skip, hint?: string): void {
+export function requireActive(cluster: Cluster, skip: Skip, remedy?: string): void {
   const { state, hsms } = cluster
   const [hsm] = inactiveHsms(cluster, skip)
   if (hsm !== undefined) {
-    const hints = hsm.state === 'DEGRADED' ? [] : [hint ?? "Wait until it's ACTIVE."]
+    const wait = hsm.state === 'DEGRADED' ? null : (remedy ?? "Wait until it's ACTIVE.")
     // A cluster's last HSM can't be skipped.
-    if (hint === undefined && activeHsms(cluster, skip).length > 0)
-      hints.push(`Until then, you can leave it out with --skip ${hsm.hsmId}.`)
-    throw inactiveError(cluster, hsm).withHints(...hints)
+    const canSkip = remedy === undefined && activeHsms(cluster, skip).length > 0
+    throw inactiveError(cluster, hsm)
+      .withRemedy(wait)
+      .withRemedy(canSkip ? `Until then, you can leave it out with --skip ${hsm.hsmId}.` : null)
   }
   const skipsHsm = hsms.some(({ hsmId }) => skip.hsms.includes(hsmId))
   if (state === 'ACTIVE' || (state === 'DEGRADED' && skipsHsm)) return
-  throw new LockstepError('CLUSTER_UNUSABLE', describeState(formatCluster(cluster), cluster), [
-    hint ?? "Wait until it's ACTIVE.",
-  ])
+  throw new LockstepError(
+    'CLUSTER_UNUSABLE',
+    describeState(formatCluster(cluster), cluster),
+    remedy ?? "Wait until it's ACTIVE.",
+  )
 }
 
 /** Returns the HSMs of a cluster that are neither active nor skipped. */
@@ -36,14 +39,14 @@ export function inactiveHsms(cluster: Cluster, skip: Skip): Hsm[] {
  * answer, AWS's message says to delete it.
  */
 export function inactiveError({ region }: Cluster, hsm: Hsm): LockstepError {
-  const hints =
+  const remedy =
     hsm.state === 'DEGRADED'
-      ? ['Replace it: add another HSM to the cluster, and then delete this one.']
-      : []
+      ? 'Replace it: add another HSM to the cluster, and then delete this one.'
+      : null
   return new LockstepError(
     'CLUSTER_UNUSABLE',
     describeState(`${hsm.hsmId} (${region})`, hsm),
-    hints,
+    remedy,
   )
 }
 

@@ -1,4 +1,5 @@
-import { CommandLine, LockstepError, Message } from '../common/errors.js'
+import { LockstepCommand } from '../advice/command.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { type Cluster, formatCluster } from './cluster.js'
 
 /** This many digits of a fingerprint are enough to compare it by eye. */
@@ -19,7 +20,10 @@ export function requireClones(clusters: readonly Cluster[]): void {
         `${formatCluster(first)} and ${formatCluster(second)} aren't clones`,
         `They have ${difference}.`,
       ),
-      ['To see which clusters are clones:', new CommandLine('lockstep clusters list')],
+      {
+        instruction: 'To see which clusters are clones:',
+        command: new LockstepCommand('clusters list'),
+      },
     )
   }
 }

@@ -10,7 +10,6 @@ import {
 } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { Skip } from '../common/skip.js'
-import { shellWord } from '../common/text.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -102,12 +101,14 @@ export function formatCluster(cluster: Pick<Cluster, 'clusterId' | 'region'>): s
  * Returns the `--cluster` and `--profile` flags with which a suggested command finds the first of
  * these clusters, and its clones.
  */
-export function clusterArguments(clones: readonly Cluster[]): string {
-  const profiles = new Set(clones.flatMap(({ profile }) => profile ?? []))
-  return [
-    ...clones.slice(0, 1).map((source) => `--cluster ${formatCluster(source)}`),
-    ...[...profiles].map((profile) => `--profile ${shellWord(profile)}`),
-  ].join(' ')
+export function flagsForClones(clones: readonly Cluster[]): {
+  cluster: string[]
+  profile: string[]
+} {
+  return {
+    cluster: clones.slice(0, 1).map(formatCluster),
+    profile: [...new Set(clones.flatMap(({ profile }) => profile ?? []))],
+  }
 }
 
 /**
@@ -169,9 +170,7 @@ export function requireDistinctAddresses(clusters: readonly Cluster[]): void {
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `${names.join(' and ')} share the address ${address}`,
-      [
-        'This host can reach only one HSM at that address. Replace one of the HSMs, so that it gets another address.',
-      ],
+      'This host can reach only one HSM at that address. Replace one of the HSMs, so that it gets another address.',
     )
   }
 }

@@ -1,7 +1,8 @@
+import { LockstepCommand } from '../advice/command.js'
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { mayBeDisabled } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS, defaultScope, regionsInPartition } from '../aws/regions.js'
-import { CommandLine, hasCode, LockstepError, type Message, orError } from '../common/errors.js'
+import { hasCode, LockstepError, type Message, orError } from '../common/errors.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { distinctBy, groupBy } from '../common/maps.js'
 import { formatList, nearest } from '../common/text.js'
@@ -129,7 +130,7 @@ export async function searchProfiles(
   const [failure] = discovery.failures
   if (failure === undefined || discovery.searched.length > 0) return discovery
   if (failure.error.code !== 'AWS_UNREACHABLE') throw failure.error
-  throw failure.error.withHints(
+  throw failure.error.withRemedy(
     'Check that this host can reach AWS. If you set HTTPS_PROXY or AWS_ENDPOINT_URL, check those too.',
   )
 }
@@ -161,7 +162,10 @@ export function requireCluster(
   throw new LockstepError(
     'CLUSTER_NOT_FOUND',
     `AWS doesn't list ${formatClusterRef(ref)} for these credentials`,
-    [...guesses, 'To see your clusters:', new CommandLine('lockstep clusters list')],
+    {
+      instruction: [...guesses, 'To see your clusters:'].join(' '),
+      command: new LockstepCommand('clusters list'),
+    },
   )
 }
 

@@ -1,11 +1,12 @@
 import { Flags } from '@oclif/core'
+import { commandsAsText } from '../advice/command.js'
 import { checkFamilies } from '../check/check-family.js'
 import { readinessOf } from '../check/findings.js'
 import { EXIT } from '../common/errors.js'
+import { formatJson } from '../common/printable.js'
 import { BaseCommand } from '../ui/base-command.js'
 import {
   familiesArg,
-  formatFlag,
   outFlag,
   retryFlag,
   settingsFlags,
@@ -13,6 +14,7 @@ import {
   transcriptFlag,
   verboseFlag,
 } from '../ui/flags.js'
+import { formatFor } from '../ui/lines.js'
 import { type CheckReport, renderCheck } from '../ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../ui/views/check-metrics.js'
 import { renderCheckPage } from '../ui/views/check-page.js'
@@ -39,7 +41,10 @@ export default class Check extends BaseCommand {
     keys: Flags.boolean({ summary: 'Compare the keys of the clusters; needs CloudHSM CLI' }),
     'admin-login': Flags.boolean({ summary: "Try the admin's password too" }),
     retry: retryFlag,
-    format: formatFlag({ options: FORMATS }),
+    format: Flags.option({
+      summary: 'Choose the format; by default a table, or what the extension of --out says',
+      options: FORMATS,
+    })(),
     out: outFlag,
     skip: skipFlag,
     ...settingsFlags,
@@ -58,12 +63,21 @@ export default class Check extends BaseCommand {
       adminLogin: flags['admin-login'],
     })
     const report = { checkedAt: new Date().toISOString(), families }
-    await this.writeReport(report, {
-      table: () => renderCheck(report, flags.verbose),
-      html: () => renderCheckPage(report),
+    const chosenFormat = FORMATS.find((one) => one === this.format)
+    const format = chosenFormat ?? (this.jsonEnabled() ? 'json' : 'table')
+    const table = renderCheck(report, flags.verbose)
+    const { repeated } = this.operator
+    const documents = {
+      table: () => formatFor({}, table, repeated),
+      json: () => formatJson(report, commandsAsText(repeated)),
+      html: () => renderCheckPage(report, repeated),
       prometheus: () => renderPrometheus(report),
       emf: () => renderEmf(report),
-    })
+    }
+    // If the report goes to a file, a person still gets the table.
+    const hasFile = flags.out !== undefined
+    if (format === 'table' || hasFile) this.print(...table)
+    if (format !== 'table' || hasFile) await this.writeDocument(documents[format]())
     process.exitCode = EXIT_CODES[readinessOf(families.flatMap(({ findings }) => findings))]
     return report
   }

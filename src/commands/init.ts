@@ -1,7 +1,8 @@
 import { Args, Flags } from '@oclif/core'
+import { stepLines } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { EXIT } from '../common/errors.js'
-import { addFamily, hintsForUsers } from '../setup/add-family.js'
+import { addFamily, stepForUsers } from '../setup/add-family.js'
 import { prepareSecrets } from '../setup/prepare-secrets.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../ui/clusters-command.js'
@@ -47,13 +48,13 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
       helpValue: 'PLACE',
     }),
     alternate: Flags.boolean({ summary: 'Let two users take turns, so applications keep running' }),
+    ...settingsFlags,
     ...clusterFlags,
     region: searchRegionFlag,
     yes: Flags.boolean({
       char: 'y',
       summary: 'Create the secrets without asking, and store no password',
     }),
-    'role-name': settingsFlags['role-name'],
     file: Flags.string({
       summary: 'Write this file instead of lockstep.yaml',
       helpValue: 'FILE',
@@ -79,8 +80,8 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     const written = added && { ...added, clusters: added.clusters.map(formatCluster) }
     if (added) this.print(...renderAddedFamily(added), '')
     if (added && users.length === 0) {
-      const next = hintsForUsers(added)
-      this.print(...next)
+      const next = stepForUsers(added)
+      this.print(...stepLines(next))
       return { added: written, next }
     }
 

@@ -1,3 +1,5 @@
+import type { Step } from '../advice/step.js'
+import { joinSteps } from '../advice/step.js'
 import { printable } from './printable.js'
 import { maskAndCut } from './redactor.js'
 import { shortenList } from './text.js'
@@ -53,36 +55,6 @@ export const ERROR_CODES = {
 /** A key of `ERROR_CODES`, such as `CLUSTER_NOT_FOUND`, for scripts to test. */
 export type ErrorCode = keyof typeof ERROR_CODES
 
-/** A whole command for a person to paste. Screens give it a line of its own, and never wrap it. */
-export class CommandLine {
-  readonly #text: string
-
-  /**
-   * @param words the command's parts, already quoted for the shell. They are joined by spaces, and
-   * empty or false ones are left out.
-   */
-  constructor(...words: readonly (string | false | undefined)[]) {
-    this.#text = printable(words.filter(Boolean).join(' '))
-  }
-
-  toString(): string {
-    return this.#text
-  }
-
-  toJSON(): string {
-    return this.#text
-  }
-}
-
-/** One line of advice: a sentence or a command. In JSON, both are strings. */
-export type Hint = string | CommandLine
-
-/** Collects the hints of several errors, without duplicates. */
-export function distinctHints(errors: readonly { readonly hints: readonly Hint[] }[]): Hint[] {
-  const hints = errors.flatMap((error) => error.hints)
-  return [...new Map(hints.map((hint) => [String(hint), hint])).values()]
-}
-
 /** Long enough for AWS's denial of access, which names the responsible policy after two ARNs. */
 const MAX_QUOTATION_LENGTH = 600
 /** Longer than any of lockstep's own sentences. */
@@ -129,11 +101,10 @@ export class Listing {
 }
 
 /** A line below the headline of a `Message`. */
-export type Detail = Hint | Quotation | Listing
+export type Detail = string | Quotation | Listing
 
-/** Returns a detail as one line of plain text, in which a command is indented. */
+/** Returns a detail as one line of plain text. */
 export function formatDetail(line: Detail): string {
-  if (line instanceof CommandLine) return `  ${line}`
   return printable(line instanceof Listing ? line.shortened : String(line))
 }
 
@@ -188,10 +159,21 @@ export class Message {
   }
 }
 
-/** Masks, shortens and escapes a sentence. A command stays whole, or it couldn't be pasted. */
+/** Masks, shortens and escapes a sentence. */
 function safeLine<Line extends Detail>(line: Line): Line | string {
   if (typeof line !== 'string') return line
   return printable(maskAndCut(line, MAX_LINE_LENGTH, 'lockstep'))
+}
+
+/** Makes a step's sentences safe. Its command stays whole, or it couldn't be pasted. */
+function safeStep(step: string | Step): Step {
+  if (typeof step === 'string') return { instruction: safeLine(step) }
+  const { instruction, alternative } = step
+  return {
+    ...step,
+    instruction: safeLine(instruction),
+    ...(alternative && { alternative: safeStep(alternative) }),
+  }
 }
 
 /**
@@ -202,33 +184,35 @@ export class LockstepError extends Error {
   override readonly name: string = 'LockstepError'
   /** The lines of `message`. Use them instead of that string, which is only for JSON. */
   readonly text: Message
-  readonly hints: readonly Hint[]
+  /** What a person can do about it. Null if the message says it all. */
+  readonly remedy: Step | null
 
   /**
    * @param text a string if the headline is all there is to say
-   * @param hints what a person can do about it
+   * @param remedy a string if it has no command
    */
   constructor(
     readonly code: ErrorCode,
     text: string | Message,
-    hints: readonly Hint[] = [],
+    remedy: string | Step | null = null,
     cause?: unknown,
   ) {
     const message = Message.from(text)
     super(String(message), { cause })
     this.text = message
-    this.hints = hints.map(safeLine)
+    this.remedy = remedy === null ? null : safeStep(remedy)
   }
 
-  /** Returns a copy of this error, of the same class, with more hints appended. */
-  withHints(...hints: Hint[]): this {
-    const copy = new LockstepError(this.code, this.text, [], this.cause)
+  /** Returns a copy of this error, of the same class, whose remedy goes on with this step. */
+  withRemedy(step: string | Step | null): this {
+    if (step === null) return this
+    const copy = new LockstepError(this.code, this.text, null, this.cause)
     Object.setPrototypeOf(copy, Object.getPrototypeOf(this))
-    return Object.assign(copy, this, { hints: [...this.hints, ...hints.map(safeLine)] })
+    return Object.assign(copy, this, { remedy: joinSteps(this.remedy, safeStep(step)) })
   }
 
-  toJSON(): Pick<LockstepError, 'code' | 'message' | 'hints'> {
-    return { code: this.code, message: this.message, hints: this.hints }
+  toJSON(): Pick<LockstepError, 'code' | 'message' | 'remedy'> {
+    return { code: this.code, message: this.message, remedy: this.remedy }
   }
 }
 

@@ -123,7 +123,7 @@ export function fileError(error: unknown, verb: string, path: string): LockstepE
   if (error instanceof LockstepError) return error
   const { errno = 0, code } = error as NodeJS.ErrnoException
   const reason = code === 'EISDIR' ? "it's a folder" : (getSystemErrorMap().get(errno)?.[1] ?? code)
-  return new LockstepError('FILE_UNUSABLE', `can't ${verb} ${path}: ${reason}`, [], error)
+  return new LockstepError('FILE_UNUSABLE', `can't ${verb} ${path}: ${reason}`, null, error)
 }
 
 /** Returns the code, such as ENOENT, of a system error or of the `fileError` that wraps one. */
@@ -141,14 +141,18 @@ export async function requireReplaceable(path: string): Promise<Stats | null> {
   const stats = await lstat(path).catch(() => null)
   if (stats === null) return null
   if (!stats.isFile()) {
-    throw new LockstepError('FILE_UNUSABLE', `${path} is a link, a folder or a device`, [
+    throw new LockstepError(
+      'FILE_UNUSABLE',
+      `${path} is a link, a folder or a device`,
       'Name a regular file, or a new one.',
-    ])
+    )
   }
   if (AGE_FILE.test(await readFile(path, 'latin1'))) {
-    throw new LockstepError('FILE_UNUSABLE', `${path} may be a state or its key`, [
+    throw new LockstepError(
+      'FILE_UNUSABLE',
+      `${path} may be a state or its key`,
       "lockstep doesn't replace age files. Name another file.",
-    ])
+    )
   }
   return stats
 }

@@ -1,4 +1,7 @@
-import type { CommandLine, ErrorCode, Hint, Message } from './errors.js'
+import type { FlagValues, LockstepCommand } from '../advice/command.js'
+import { formatFlags } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
+import type { ErrorCode, Message } from './errors.js'
 import type { ClusterId, HsmId, RegionName } from './ids.js'
 import type { Secret } from './secret.js'
 
@@ -25,11 +28,11 @@ export interface Operator {
    */
   showHookOutput?(text: Uint8Array | string): void
   /**
-   * Returns this run's command line with `flag` added, and without its own `--retry`.
-   * @returns null if the command doesn't accept the flag or has just had its `--retry`, or
-   *   undefined if the command line must not be shown
+   * Returns this run's own command with these flags added, and without `--yes` and `--retry`.
+   * @returns null if the command doesn't accept the flags or has just had its `--retry`, or
+   *   undefined if the command must not be shown
    */
-  rerun?(flag?: string): CommandLine | null | undefined
+  rerun?(added?: FlagValues): LockstepCommand | null | undefined
 }
 
 /** Options for `Operator.askSecret`. */
@@ -43,21 +46,22 @@ export interface SecretQuestion {
 }
 
 /**
- * Returns hints that say how to repeat this run with `flag` added, or none if the command doesn't
- * accept the flag. If the command line must not be shown, the hint names only the flag.
- * @param purpose the start of the sentence, for example `To go on without eu-west-1`
+ * Returns the step that repeats this run with some flags added, or null if the command doesn't accept
+ * them. If the command must not be shown, the step names only those flags.
+ * @param purpose the start of the sentence, for example `To go on without hsm-343golkf4hq`
  */
-export function rerunHints(operator: Operator, purpose: string, flag?: string): Hint[] {
-  const command = operator.rerun?.(flag)
-  if (command === undefined) return flag ? [`${purpose}, add ${flag}.`] : []
-  return command === null ? [] : [`${purpose}:`, command]
+export function rerunStep(operator: Operator, purpose: string, added?: FlagValues): Step | null {
+  const command = operator.rerun?.(added)
+  if (command) return { instruction: `${purpose}:`, command }
+  if (command === null || added === undefined) return null
+  return { instruction: `${purpose}, add ${formatFlags(added).join(' ')}.` }
 }
 
 /**
- * The steps of a password change, in order. `prepare` runs once. Each stage then runs those of the
- * other steps that it needs.
+ * The phases of a password change, in order. `prepare` runs once. Each stage then runs those of the
+ * other phases that it needs.
  */
-export type Step =
+export type Phase =
   | 'prepare'
   | 'before-change'
   | 'set'
@@ -68,7 +72,7 @@ export type Step =
 
 /** A step that starts or ends. A hook runs once for each Region, so its step has a `region`. */
 export interface StepScope {
-  readonly step: Step
+  readonly step: Phase
   readonly region?: RegionName
 }
 
@@ -145,10 +149,10 @@ export type RunEvent =
       readonly usualMs?: number
     }
   | { readonly type: 'wait-ended'; readonly what: string }
-  /** Signatures are needed. `message` says whose and for what, and `next` says what to do. */
+  /** Signatures are needed. `message` says whose and for what, and the `commands` give them. */
   | {
       readonly type: 'signatures-needed'
       readonly message: Message
-      readonly next: readonly Hint[]
+      readonly commands: readonly LockstepCommand[]
     }
-  | { readonly type: 'warning'; readonly message: string | Message }
+  | { readonly type: 'warning'; readonly message: string | Message; readonly remedy?: Step }

@@ -46,8 +46,11 @@ export function printableLines(text: string): string {
  * Writes indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes
  * only the control characters below U+0020.
  */
-export function formatJson(document: object): string {
-  const json = `${JSON.stringify(document, null, 2)}\n`
+export function formatJson(
+  document: object,
+  replacer?: (key: string, value: unknown) => unknown,
+): string {
+  const json = `${JSON.stringify(document, replacer, 2)}\n`
   if (!/[^\n -~]/.test(json)) return json
   return json.replace(UNPRINTABLE, (character) =>
     character < ' ' ? character : jsonEscaped(character),

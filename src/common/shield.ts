@@ -62,7 +62,7 @@ export function withShield(operator: Operator): ShieldedOperator {
     report: (event) => operator.report(event),
     askSecret: (question, options) => operator.askSecret(question, options),
     showHookOutput: (text) => operator.showHookOutput?.(text),
-    rerun: (flag) => operator.rerun?.(flag),
+    rerun: (added) => operator.rerun?.(added),
   }
 }
 

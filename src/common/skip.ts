@@ -29,14 +29,9 @@ export class Skip {
     readonly hsms: readonly HsmId[],
   ) {}
 
-  /** The Regions and then the HSMs, for messages. */
+  /** The Regions and then the HSMs, as `--skip` takes them. */
   get names(): string[] {
     return [...this.regions, ...this.hsms]
-  }
-
-  /** The `--skip` flags that repeat this selection in a suggested command. */
-  get flags(): string[] {
-    return this.names.map((name) => `--skip ${name}`)
   }
 
   /** Returns a copy that also leaves these Regions alone. */

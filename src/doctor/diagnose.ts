@@ -1,5 +1,7 @@
 // The `doctor` command: checks that this host has what lockstep needs, and can reach AWS and HSMs.
 
+import { LockstepCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { defaultScope } from '../aws/regions.js'
 import {
@@ -10,15 +12,7 @@ import {
 } from '../client-config/installation.js'
 import { requireActive } from '../clusters/active.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
-import {
-  CommandLine,
-  type Hint,
-  hasCode,
-  LockstepError,
-  orError,
-  throwIfInterrupted,
-  tryOrNull,
-} from '../common/errors.js'
+import { hasCode, LockstepError, orError, throwIfInterrupted, tryOrNull } from '../common/errors.js'
 import { formatUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { distinctBy } from '../common/maps.js'
@@ -27,7 +21,8 @@ import { Skip } from '../common/skip.js'
 import { counted } from '../common/text.js'
 import { UTILITIES, type UtilityName } from '../common/utility.js'
 import type { Families } from '../family/families.js'
-import { formatRepeatedFlags, InitCommand, type OpenFamily } from '../family/family.js'
+import type { OpenFamily } from '../family/family.js'
+import { INIT_EXAMPLE } from '../family/yaml/settings-file.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { HsmClient, UserListing } from '../hsm/hsm-client.js'
@@ -43,7 +38,7 @@ import { diagnoseSecrets } from './secrets.js'
 export interface Diagnosis {
   readonly checks: readonly DoctorCheck[]
   /** The one next step. */
-  readonly next: readonly Hint[]
+  readonly next: Step
 }
 
 /**
@@ -60,12 +55,11 @@ export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   // Remove duplicates. Families share this host, clusters share their certificate files and their
   // admin's secret, and every session reports a faulty file again.
   const checks = distinctBy(all, ({ region, message }) => `${region} ${message.headline}`)
-  const others = families.names.filter((name) => name !== family.settings.name)
-  const next = [
-    'No login was tried. To try the password in each Region:',
-    family.commandLine('check', ...others),
-  ]
-  return { checks, next: stepForProblems(checks, family.commandLine('doctor', ...others)) ?? next }
+  const next = stepForProblems(checks, new LockstepCommand('doctor', {}, families.names)) ?? {
+    instruction: 'No login was tried. To try the password in each Region:',
+    command: new LockstepCommand('check', {}, families.names),
+  }
+  return { checks, next }
 }
 
 async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
@@ -90,7 +84,6 @@ export async function diagnoseHost(
   operator: Operator,
   profile?: string,
 ): Promise<Diagnosis> {
-  const flags = formatRepeatedFlags({ profile })
   const utilities = UTILITIES.filter(isInstalled)
   if (utilities.length === 0) utilities.push(UNIVERSAL_UTILITY)
   const clients = utilities.map((utility) => openClient({ utility, operator, listed: () => [] }))
@@ -105,31 +98,24 @@ export async function diagnoseHost(
   throwIfInterrupted(operator.signal)
   return {
     checks,
-    next: stepForProblems(checks, new CommandLine('lockstep doctor', ...flags)) ?? [
-      'To check certificates, routes and secrets too, describe a family first:',
-      new CommandLine('lockstep init NAME --user USER', ...flags),
-    ],
+    next: stepForProblems(checks, new LockstepCommand('doctor')) ?? {
+      instruction: 'To check certificates, routes and secrets too, describe a family first:',
+      command: INIT_EXAMPLE,
+    },
   }
 }
 
-/** Returns a check's last sentence and command if that command is `init`, and otherwise nothing. */
-export function initStepOf({ hints }: DoctorCheck): readonly Hint[] {
-  return hints.at(-1) instanceof InitCommand ? hints.slice(-2) : []
+/** Tells whether `init` cures a problem. One `init` cures all missing secrets. */
+export function needsInit({ remedy }: DoctorCheck): boolean {
+  return remedy?.command instanceof LockstepCommand && remedy.command.name === 'init'
 }
 
-/** Returns null if there is no problem. One `init` cures all missing secrets. */
-function stepForProblems(
-  checks: readonly DoctorCheck[],
-  again: CommandLine,
-): readonly Hint[] | null {
+/** Returns null if there is no problem. */
+function stepForProblems(checks: readonly DoctorCheck[], again: LockstepCommand): Step | null {
   const problems = checks.filter(({ code }) => code !== null)
   if (problems.length === 0) return null
-  return (
-    problems.map(initStepOf).find((step) => step.length > 0) ?? [
-      'When you have fixed that, look again:',
-      again,
-    ]
-  )
+  const lookAgain = { instruction: 'When you have fixed that, look again:', command: again }
+  return problems.find(needsInit)?.remedy ?? lookAgain
 }
 
 async function diagnoseRegion(

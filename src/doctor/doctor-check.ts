@@ -1,4 +1,5 @@
-import { type ErrorCode, type Hint, LockstepError, Message, orError } from '../common/errors.js'
+import type { Step } from '../advice/step.js'
+import { type ErrorCode, LockstepError, Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 
 /** The result of one of `doctor`'s checks. */
@@ -23,7 +24,7 @@ export interface DoctorCheck {
    */
   readonly checked: boolean
   readonly message: Message
-  readonly hints: readonly Hint[]
+  readonly remedy: Step | null
 }
 
 /** What a successful check found or, as `unchecked`, why the check couldn't be made. */
@@ -54,7 +55,7 @@ export async function runCheck(
     code: null,
     checked,
     message: new Message(checked ? outcome : outcome.unchecked),
-    hints: [],
+    remedy: null,
   }
 }
 
@@ -62,8 +63,8 @@ export async function runCheck(
 export function failedCheck(
   topic: DoctorCheck['topic'],
   region: RegionName | null,
-  { code, text, hints }: LockstepError,
+  { code, text, remedy }: LockstepError,
 ): DoctorCheck {
   const where = HOST_FAULTS.includes(code) ? null : region
-  return { topic, region: where, checked: true, code, message: text, hints }
+  return { topic, region: where, checked: true, code, message: text, remedy }
 }

@@ -47,7 +47,7 @@ function checkSecret(served: ServedSecret): string {
 async function checkAdminPassword(family: OpenFamily, scope: LocalSettings): Promise<CheckMessage> {
   const { aws, operator } = family
   const { admin: user, adminPassword: source } = scope
-  const init = family.initCommand()
+  const init = family.command('init')
   const options = { label: "the admin's password", user, operator, aws, scope, init }
   if (source.kind === 'prompt' || source.kind === 'command')
     return { unchecked: `the admin's password comes from a ${source.kind} when it's needed` }

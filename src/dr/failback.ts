@@ -1,3 +1,5 @@
+import { LockstepCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
 import { checkFamily, type FamilyCheck } from '../check/check-family.js'
 import { type Finding, Findings } from '../check/findings.js'
 import { isoTime } from '../common/clock.js'
@@ -7,7 +9,6 @@ import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { KeySyncCommand } from '../regions/next-step/choose.js'
 import { type ChangeResult, hasEnded, hasRun } from '../rotation/change.js'
 import { type FamilyChange, JointChange, type JointRequest } from '../rotation/joint-change.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
@@ -67,7 +68,7 @@ async function checkAfter(
     findings: [],
     caveats: [],
     change,
-    next: change?.status.next ?? [],
+    next: change?.next ?? null,
     check: null,
   }
   if (change !== null && !hasEnded(change)) return { ...unchecked, outcome: change.outcome }
@@ -95,21 +96,20 @@ function caveatsOf({ settings }: OpenFamily, { state, regions, findings }: Famil
   )
   if (lacking.length > 0) {
     const message = `don't move traffic to ${formatList([...new Set(lacking)], 'or')} before the keys are there`
-    caveats.add('note', 'KEYS_MISSING', message)
+    caveats.note('KEYS_MISSING', message)
   }
   const unlisted = regions.filter(({ works, keys }) => works && keys === null)
   if (unlisted.length > 0) {
     const where = formatList(unlisted.map(({ region }) => region))
     const message = `keys weren't compared in ${where}, so those that were made during the outage may be missing`
-    caveats.add('note', 'NOT_CHECKED', message)
+    caveats.note('NOT_CHECKED', message)
   }
   for (const { region, role } of settings.members) {
     const isStarted =
       role === 'cold' &&
       regions.some((one) => one.region === region && one.hsms && one.clusters.length === 1)
     if (isStarted && state === 'ready')
-      caveats.add(
-        'note',
+      caveats.note(
         'STARTED',
         `AWS charges for the HSMs in ${region} until you delete them, as the runbook shows`,
       )
@@ -120,14 +120,19 @@ function caveatsOf({ settings }: OpenFamily, { state, regions, findings }: Famil
 
 /** Families may have their keys in different Regions. This lets one `keys sync --all` copy them all. */
 function withJointKeySync(ends: FamilyOutcome<Failback>[]): FamilyOutcome<Failback>[] {
-  const commands = withoutErrors(ends.map(({ result }) => result))
-    .flatMap(({ next }) => next)
-    .filter((hint) => hint instanceof KeySyncCommand)
+  const steps = withoutErrors(ends.map(({ result }) => result)).map(({ next }) => next)
+  const from = [...new Set(steps.flatMap((step) => keySyncOf(step)?.flags['from'] ?? []))].map(
+    String,
+  )
   return ends.map(({ family, result }) => {
-    if (result instanceof LockstepError) return { family, result }
-    const next = result.next.map((hint) =>
-      hint instanceof KeySyncCommand ? hint.joinedWith(commands) : hint,
-    )
-    return { family, result: { ...result, next } }
+    if (result instanceof LockstepError || result.next === null) return { family, result }
+    const command = keySyncOf(result.next)?.withFlags({ from }) ?? result.next.command
+    return { family, result: { ...result, next: { ...result.next, command } } }
   })
+}
+
+/** Returns a step's command if that is `keys sync`. */
+export function keySyncOf(step: Step | null): LockstepCommand | null {
+  const command = step?.command
+  return command instanceof LockstepCommand && command.name === 'keys sync' ? command : null
 }

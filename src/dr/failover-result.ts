@@ -1,12 +1,13 @@
 // Turns what a family's failover has seen into its verdict and its next step.
 
-import { type Finding, Findings, findUncured, withStep, worstFirst } from '../check/findings.js'
+import type { RunFacts } from '../advice/facts.js'
+import { nextStep } from '../advice/next-step.js'
+import { joinSteps } from '../advice/step.js'
+import { type Finding, Findings, findUncured, withNextStep, worstFirst } from '../check/findings.js'
 import { factsOf, regionsOf } from '../check/region-health.js'
 import { LockstepError, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList, formatMinute } from '../common/text.js'
-import type { RunFacts } from '../regions/next-step/inputs.js'
-import { statusOf } from '../regions/read-status.js'
 import { hasEnded, hasRun } from '../rotation/change.js'
 import type { FailoverFacts } from './family-failover.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
@@ -58,8 +59,8 @@ export function concludeFailover(facts: FailoverFacts, suggested: readonly Regio
     caveats,
     change: changes.at(-1) ?? null,
   }
-  const { next } = statusOf(family, regionsOf(checked), skip, stepFacts(facts, failover, suggested))
-  return { ...failover, findings: withStep(failover.findings, next), next }
+  const next = nextStep(family, regionsOf(checked), skip, stepFacts(facts, failover, suggested))
+  return { ...failover, findings: withNextStep(failover.findings, next), next }
 }
 
 function outcomeOf(
@@ -84,12 +85,12 @@ function outcomeOf(
 function caveatsOf({ family, regions }: FailoverFacts, lost: readonly RegionName[]): Finding[] {
   const caveats = new Findings(null)
   const why = lost.length > 0 ? `, so any that only ${formatList(lost, 'or')} has are missing` : ''
-  caveats.add('note', 'NOT_CHECKED', `keys weren't compared${why}`)
+  caveats.note('NOT_CHECKED', `keys weren't compared${why}`)
   for (const { region, started, backupAt } of regions) {
     if (!started || backupAt === null) continue
     const what = family.settings.alternate ? 'keys and shares' : 'keys'
     const message = `${region} has only the ${what} of its backup from ${formatMinute(backupAt)}`
-    caveats.add('note', 'NOT_CHECKED', message)
+    caveats.note('NOT_CHECKED', message)
   }
   noteUnseenCopy(family.settings, caveats)
   return caveats.all
@@ -101,34 +102,22 @@ function stepFacts(
   { outcome, error, lost, findings, change, needsCluster }: Omit<Failover, 'next'>,
   suggested: readonly RegionName[],
 ): RunFacts {
-  const { family, skip, request, checked } = facts
+  const { skip, request, checked } = facts
   const broken = checked.filter(needsRepair)
   // A repair that has ended leaves a Region broken if its state has no password to set.
   const wasLeftAlone =
     change?.outcome === 'partial' &&
     broken.some((one) => isStopped(one) || one.region?.state.document.generations.length === 0)
-  const advice = [...(error?.hints ?? findUncured(findings).first?.next ?? [])]
-  if (error !== null && broken.length > 1)
-    advice.unshift(
-      'If one Region is in the way, add --skip with its name to repair the others first.',
-    )
+  const remedy = (error ?? findUncured(findings).first)?.remedy ?? null
+  const instruction =
+    'If one Region is in the way, add --skip with its name to repair the others first.'
+  const canSkip = error !== null && broken.length > 1
   const added = findRegionToStart(facts) ? suggested : []
   const isUnstarted = facts.starts.length > facts.started.length
   const start = [...new Set([...(request.start ?? []), ...added])]
-  function again(...flags: string[]) {
-    const starting = start.length > 0 ? [`--start ${start}`] : []
-    const skipped = skip.withoutRegions(lost).flags
-    return family.commandLine(
-      'dr failover',
-      `--lost ${request.lost}`,
-      ...flags,
-      ...starting,
-      ...skipped,
-    )
-  }
   return {
     ...factsOf(checked),
-    obstacleAdvice: advice,
+    blocker: canSkip ? joinSteps({ instruction }, remedy) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:
@@ -139,7 +128,7 @@ function stepFacts(
       ),
       lost,
       startable: needsCluster ? [] : [...added, ...(isUnstarted ? facts.toStart : [])],
-      again,
+      again: { lost: request.lost, start, skip: skip.withoutRegions(lost).names },
     },
   }
 }

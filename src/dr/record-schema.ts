@@ -15,10 +15,19 @@ const time = z.iso.datetime()
 /** A run is `unfinished` while it's at work, and stays so if it's killed. */
 const outcome = z.enum(['unfinished', 'done', 'partial', 'paused', 'failed', 'declined', 'planned'])
 
+/** A `Step`, whose command is text. */
+const printedStepSchema = z.strictObject({
+  instruction: z.string(),
+  command: z.string().optional(),
+})
+const remedySchema = printedStepSchema
+  .extend({ alternative: printedStepSchema.optional() })
+  .nullable()
+
 const errorSchema = z.strictObject({
   code: z.string(),
   message: z.string(),
-  hints: z.array(z.string()),
+  remedy: remedySchema,
 })
 
 const findingSchema = z.strictObject({
@@ -26,7 +35,7 @@ const findingSchema = z.strictObject({
   severity: z.enum(['error', 'unknown', 'note']),
   region: z.string().nullable(),
   message: z.string(),
-  next: z.array(z.string()),
+  remedy: remedySchema,
 })
 
 /** A `RecoveredRegion`, with its durations. */

@@ -1,10 +1,12 @@
 // Builds the record of a disaster recovery drill from the results of its runs.
 
+import { printedStep } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
 import { findCaller, findCallerBehindRole } from '../aws/aws.js'
 import { LockstepError, withoutErrors } from '../common/errors.js'
 import { isClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
+import type { RepeatedFlags } from '../common/repeated-flags.js'
 import type { Skip } from '../common/skip.js'
 import type { FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
@@ -74,13 +76,14 @@ export function recordRun(
   facts: RunFacts,
   callers: readonly FamilyOutcome<Caller>[],
   ends: readonly FamilyOutcome<RecordedResult>[],
+  repeated: RepeatedFlags,
 ): RunRecord {
   const known = withoutErrors(callers.map(({ result }) => result))
   const arns = known.flatMap((caller) => caller.arns)
   const by = [...new Set([...known.flatMap(({ behindRoles }) => behindRoles), ...arns])].filter(
     accountOf,
   )
-  const families = ends.map((end) => recordFamily(end, facts.startedAt))
+  const families = ends.map((end) => recordFamily(end, facts.startedAt, repeated))
   const [worst] = families.toSorted((a, b) => BADNESS[b.outcome] - BADNESS[a.outcome])
   const outcome = worst?.outcome ?? 'failed'
   const isBegun = withoutErrors(ends.map(({ result }) => result)).some(
@@ -101,6 +104,7 @@ export function recordRun(
 function recordFamily(
   { family, result }: FamilyOutcome<RecordedResult>,
   startedAt: string,
+  repeated: RepeatedFlags,
 ): FamilyRecord {
   const ending: RecordedResult =
     result instanceof LockstepError ? { outcome: 'failed', error: result } : result
@@ -116,16 +120,20 @@ function recordFamily(
   return {
     family,
     outcome,
-    error: error && { code: error.code, message: error.message, hints: error.hints.map(String) },
+    error: error && {
+      code: error.code,
+      message: error.message,
+      remedy: printedStep(error.remedy, repeated),
+    },
     regions: regions.map((region) =>
       measure({ ...region, wasCold: region.hsms === 0 || region.started === true }, startedAt),
     ),
-    findings: [...findings, ...caveats].map(({ code, severity, region, message, next }) => ({
+    findings: [...findings, ...caveats].map(({ code, severity, region, message, remedy }) => ({
       code,
       severity,
       region,
       message: String(message),
-      next: next.map(String),
+      remedy: printedStep(remedy, repeated),
     })),
   }
 }

@@ -1,5 +1,6 @@
+import type { Step } from '../advice/step.js'
 import type { Finding, Findings } from '../check/findings.js'
-import type { Hint, LockstepError } from '../common/errors.js'
+import type { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { ChangeResult } from '../rotation/change.js'
@@ -23,8 +24,8 @@ export interface Recovery {
   readonly findings: readonly Finding[]
   /** What a person must know beyond the logins, such as that keys weren't compared. */
   readonly caveats: readonly Finding[]
-  /** The one next step, in the form of an error's hints. */
-  readonly next: readonly Hint[]
+  /** The one next step, or null if nothing is left to do. */
+  readonly next: Step | null
 }
 
 /** One Region's result in a failover or failback. Times are UTC, ISO 8601. */
@@ -54,5 +55,5 @@ export interface RecoveredRegion {
 export function noteUnseenCopy({ secret }: FamilySettings, caveats: Findings): void {
   const message =
     "lockstep tried its own copy of the password, and can't see your applications' copy"
-  if (secret === undefined) caveats.add('note', 'NOT_CHECKED', message)
+  if (secret === undefined) caveats.note('NOT_CHECKED', message)
 }

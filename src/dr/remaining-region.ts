@@ -1,11 +1,12 @@
 // What a failover finds out about one Region that is neither lost nor skipped.
 
+import type { Step } from '../advice/step.js'
 import type { RestorePoint } from '../check/backups.js'
 import { checkRegion } from '../check/check-region.js'
 import { type Finding, worstFirst } from '../check/findings.js'
 import type { RegionHealth } from '../check/region-health.js'
 import { isoTime } from '../common/clock.js'
-import { type Hint, Message, orError } from '../common/errors.js'
+import { Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
@@ -21,8 +22,8 @@ export interface RemainingRegion extends RecoveredRegion {
    */
   readonly stopped: boolean
   readonly findings: readonly Finding[]
-  /** If the Region has only backups, hints with AWS's commands that create its cluster. */
-  readonly create: readonly Hint[]
+  /** If the Region has only backups, the steps with AWS's commands that create its cluster. */
+  readonly create: readonly Step[]
 }
 
 /** A Region's health, with the time at which this run first saw the Region work. */
@@ -89,6 +90,10 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
     `${name} still has the password from before the unfinished change`,
     !hasSecret && 'Applications there need that password, or they lock their user.',
   )
-  const get = family.commandLine('password get', `--region ${name} --to file:app-password`)
-  findings.add('note', 'BEHIND', message, hasSecret ? [] : ['To write it to a file:', get])
+  const command = family.command('password get', { region: name, to: 'file:app-password' })
+  findings.note(
+    'BEHIND',
+    message,
+    hasSecret ? null : { instruction: 'To write it to a file:', command },
+  )
 }

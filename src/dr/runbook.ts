@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import Mustache from 'mustache'
+import { formatFlags } from '../advice/command.js'
 import { chooseUtility } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
@@ -14,8 +15,9 @@ import type { RegionName } from '../common/ids.js'
 import { distinctBy, groupBy } from '../common/maps.js'
 import { packagePath } from '../common/package-path.js'
 import { printable } from '../common/printable.js'
+import type { RepeatedFlags } from '../common/repeated-flags.js'
 import { formatDay, formatList, shellWord } from '../common/text.js'
-import { formatRepeatedFlags, type OpenFamily, type RepeatedFlags } from '../family/family.js'
+import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
 import { localSettingsOf } from '../family/settings.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
@@ -25,7 +27,8 @@ import { awsFlags } from './start-plan.js'
 const TEMPLATE = packagePath('templates/runbook.md')
 
 /** Which families a runbook is for. */
-export interface RunbookOptions extends RepeatedFlags {
+export interface RunbookOptions {
+  readonly repeated: RepeatedFlags
   /** Whether they are all those of the file, so that its commands can use `--all`. */
   readonly isAll: boolean
 }
@@ -46,7 +49,7 @@ export async function buildRunbook(
   const families = await waitForAll(opened.map(describeFamily))
   const [first] = opened as [OpenFamily]
   const names = families.map(({ family }) => family)
-  const flags = ['', ...formatRepeatedFlags(options)].join(' ')
+  const flags = ['', ...formatFlags(options.repeated)].join(' ')
   const [loss, ...otherLosses] = regionsByImportance(opened).map((region) =>
     describeLoss(region, families, options.isAll),
   )

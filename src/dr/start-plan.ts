@@ -1,10 +1,12 @@
 // Chooses the cold clusters that `dr failover --start` starts, and describes that for its plan.
 
+import { ExternalCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
 import type { AwsScope } from '../aws/aws.js'
 import type { RestorePoint } from '../check/backups.js'
 import type { RegionHealth } from '../check/region-health.js'
 import { activeHsms } from '../clusters/cluster.js'
-import { CommandLine, type Hint, LockstepError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { shellWord } from '../common/text.js'
 import type { Families } from '../family/families.js'
@@ -30,9 +32,11 @@ export function requireStartable(families: Families, start: readonly RegionName[
   families.requireIncluded(start)
   const warm = start.find((name) => !families.opened.some(({ settings }) => isCold(settings, name)))
   if (warm !== undefined)
-    throw new LockstepError('USAGE', `--start needs a cold Region, and ${warm} isn't one`, [
+    throw new LockstepError(
+      'USAGE',
+      `--start needs a cold Region, and ${warm} isn't one`,
       'If its cluster has no HSMs, list that cluster under "cold" in lockstep.yaml.',
-    ])
+    )
 }
 
 /**
@@ -79,10 +83,10 @@ export async function planStart(
 }
 
 /**
- * Returns hints with AWS's commands that create a cluster in a Region that has only copied backups.
+ * Returns the steps with AWS's commands that create a cluster in a Region that has only copied backups.
  * A person must run them, since only a person knows the subnets and the applications' addresses.
  */
-export function createClusterSteps({ scope, backup }: RestorePoint): Hint[] {
+export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
   const { region, roleArn } = scope
   const { backupId, hsmType = 'TYPE', mode } = backup
   const source = [
@@ -92,23 +96,29 @@ export function createClusterSteps({ scope, backup }: RestorePoint): Hint[] {
     hsmType,
     ...(mode ? ['--mode', mode] : []),
   ]
+  const account = roleArn ? ` Use credentials for the account of ${roleArn}.` : ''
   return [
-    `${region} has only backups, so you must create its cluster.`,
-    ...(roleArn ? [`Use credentials for the account of ${roleArn}.`] : []),
-    'Run this once, with your subnets in two zones:',
-    new CommandLine(
-      'aws cloudhsmv2 create-cluster',
-      awsFlags(scope),
-      ...source.map(shellWord),
-      "--subnet-ids SUBNET SUBNET --query 'Cluster.[ClusterId, SecurityGroup]'",
-    ),
-    "It prints the cluster's ID and its security group. Let this host and the applications in:",
-    new CommandLine(
-      'aws ec2 authorize-security-group-ingress',
-      awsFlags(scope),
-      '--group-id GROUP --protocol tcp --port 2223-2225 --cidr NETWORK',
-    ),
-    `In lockstep.yaml, replace ${region} under "cold" by ${region}/CLUSTER, with that ID. If it has the key "region", rename that to "cluster".`,
+    {
+      instruction: `${region} has only backups, so you must create its cluster.${account} Run this once, with your subnets in two zones:`,
+      command: ExternalCommand.of(
+        'aws cloudhsmv2 create-cluster',
+        awsFlags(scope),
+        ...source.map(shellWord),
+        "--subnet-ids SUBNET SUBNET --query 'Cluster.[ClusterId, SecurityGroup]'",
+      ),
+    },
+    {
+      instruction:
+        "It prints the cluster's ID and its security group. Let this host and the applications in:",
+      command: ExternalCommand.of(
+        'aws ec2 authorize-security-group-ingress',
+        awsFlags(scope),
+        '--group-id GROUP --protocol tcp --port 2223-2225 --cidr NETWORK',
+      ),
+    },
+    {
+      instruction: `In lockstep.yaml, replace ${region} under "cold" by ${region}/CLUSTER, with that ID. If it has the key "region", rename that to "cluster".`,
+    },
   ]
 }
 

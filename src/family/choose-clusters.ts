@@ -1,4 +1,6 @@
 // Decides which clusters a command works on: those of a family, or those found from `--cluster`.
+
+import { LockstepCommand } from '../advice/command.js'
 import type { Aws } from '../aws/aws.js'
 import { requireClones } from '../clusters/clones.js'
 import {
@@ -15,7 +17,7 @@ import {
   requireCluster,
   searchProfiles,
 } from '../clusters/discover.js'
-import { CommandLine, LockstepError, orError, waitForAll } from '../common/errors.js'
+import { LockstepError, Message, orError, waitForAll } from '../common/errors.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { Skip } from '../common/skip.js'
@@ -80,10 +82,10 @@ export async function chooseClusters(
 
   const [source, ...others] = clones.filter((cluster) => !isCold(cluster))
   if (source === undefined) {
-    throw new LockstepError('CLUSTER_UNUSABLE', 'all of the clusters are skipped or have no HSMs', [
-      'To see your clusters:',
-      new CommandLine('lockstep clusters list'),
-    ])
+    throw new LockstepError('CLUSTER_UNUSABLE', 'all of the clusters are skipped or have no HSMs', {
+      instruction: 'To see your clusters:',
+      command: new LockstepCommand('clusters list'),
+    })
   }
   const cold = clones.filter(isCold)
   const named = isFamily ? from.settings.members : from.refs
@@ -106,7 +108,7 @@ async function listRegion(family: OpenFamily, region: RegionName): Promise<reado
   const clusters = await orError(family.listClusters(region))
   if (!(clusters instanceof LockstepError)) return clusters
   if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
-  throw clusters.withHints(
+  throw clusters.withRemedy(
     `To go on without that Region, add --skip ${region}, or for a sync, name the other clusters with --cluster.`,
   )
 }
@@ -159,18 +161,16 @@ function requireOnlySource({ groups, searched }: Discovery): Cluster {
     throw new LockstepError(
       'CLUSTER_NOT_FOUND',
       `found no cluster with HSMs in ${counted(searched.length, 'Region')}`,
-      ['To search another AWS account, add --profile NAME.'],
+      'To search another AWS account, add --profile NAME.',
     )
   }
   if (sources.length === 1) return source
-  throw new LockstepError(
-    'USAGE',
-    `found ${sources.length} unrelated groups of clusters`,
-    sources.map((cluster) => {
-      const group = cluster.nameTag ?? 'one of the groups'
-      return `For ${group}, add --cluster ${formatCluster(cluster)}`
-    }),
+  const choices = sources.map(
+    (cluster) =>
+      `For ${cluster.nameTag ?? 'one of the groups'}, add --cluster ${formatCluster(cluster)}`,
   )
+  const headline = `found ${sources.length} unrelated groups of clusters`
+  throw new LockstepError('USAGE', new Message(headline, ...choices))
 }
 
 function hasHsms({ hsms }: Cluster): boolean {

@@ -1,4 +1,6 @@
 import { dirname, join } from 'node:path'
+import type { CommandName, FlagsOf } from '../advice/command.js'
+import { LockstepCommand } from '../advice/command.js'
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import { AwsSecret } from '../aws/secret.js'
@@ -6,15 +8,17 @@ import { chooseUtility } from '../client-config/installation.js'
 import { type Cluster, formatCluster } from '../clusters/cluster.js'
 import { describeClusters } from '../clusters/describe.js'
 import { type Clock, systemClock } from '../common/clock.js'
-import { CommandLine, hasCode, LockstepError, Message, Quotation } from '../common/errors.js'
+import { hasCode, LockstepError, Message, Quotation } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
+import type { RepeatedFlags } from '../common/repeated-flags.js'
+import { asVariables, NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import type { Secret } from '../common/secret.js'
 import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
 import { type ShieldedOperator, withShield } from '../common/shield.js'
-import { firstLine, shellWord } from '../common/text.js'
+import { firstLine } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { SignatureCollector } from '../hsm/approvals/collector.js'
 import { withApprovals } from '../hsm/approvals/session.js'
@@ -38,7 +42,6 @@ import {
   type FamilySettings,
   type HookName,
   type Member,
-  type SignInFlags,
   scopeOf,
   settingsOfAdmins,
   withSignIn,
@@ -50,9 +53,6 @@ export interface HookScope {
   readonly users: readonly HsmUserRef[]
   readonly generation: string
 }
-
-/** `lockstep init NAME` in a hint. Many errors may have it, and a screen needs it only once. */
-export class InitCommand extends CommandLine {}
 
 /** A family's connections to the outside world, which tests replace. */
 interface Services {
@@ -69,16 +69,16 @@ interface IncidentFlags {
   readonly all?: boolean | undefined
 }
 
-/** The commands that can add to a record. Their hints repeat a recorded run's `IncidentFlags`. */
-const RECORDED = ['dr failover', 'dr failback', 'keys sync', 'rotate resume']
-
-/** The flags that say which settings and credentials a run uses. Every hint repeats them. */
-export interface RepeatedFlags extends SignInFlags {
-  readonly file?: string | undefined
-}
+/** The commands that can add to a record. In a step, they repeat a recorded run's `IncidentFlags`. */
+const RECORDED: readonly CommandName[] = [
+  'dr failover',
+  'dr failback',
+  'keys sync',
+  'rotate resume',
+]
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
-export interface OpenOptions extends RepeatedFlags {
+export interface OpenOptions extends Partial<RepeatedFlags> {
   /** Whether the command works on several families, and on all of the file. */
   readonly isWholeFile?: boolean
   /** What a command that keeps a record was given, and the next steps repeat. */
@@ -102,9 +102,11 @@ export function openFamily(
   const clusterIds: string[] = settings.members.map(({ clusterId }) => clusterId)
   for (const { clusterId } of options.adminPasswords ?? []) {
     if (clusterId === null || clusterIds.includes(clusterId)) continue
-    throw new LockstepError('USAGE', `${clusterId} isn't a cluster of ${settings.name}`, [
+    throw new LockstepError(
+      'USAGE',
+      `${clusterId} isn't a cluster of ${settings.name}`,
       `In --admin-password, name one of these: ${clusterIds.join(', ')}`,
-    ])
+    )
   }
   return new OpenFamily(withSignIn(settings, options), withShield(operator), {
     adminMemory: new AdminMemory(),
@@ -141,7 +143,7 @@ export class OpenFamily {
     this.clock = options.services?.clock ?? systemClock
     const { name, members } = settings
     const { adminPasswords: flags = [], adminMemory } = options
-    const readers = { ...this.#readers, init: this.initCommand() }
+    const readers = { ...this.#readers, init: this.command('init') }
     this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminMemory)
     this.#signatures = new SignatureCollector(
       settings.signers,
@@ -182,7 +184,7 @@ export class OpenFamily {
 
   /** Returns one of the family's secrets. If it's missing, its error names `init`. */
   secretNamed(name: string, scope: AwsScope): AwsSecret {
-    return new AwsSecret(this.aws, scope, name, this.initCommand())
+    return new AwsSecret(this.aws, scope, name, this.command('init'))
   }
 
   /** Returns the back end of a Region's state. Repeated calls return the same object. */
@@ -211,11 +213,10 @@ export class OpenFamily {
       const listed = this.#listings.get(scopeKey(member))
       const cluster = listed?.find(({ clusterId }) => clusterId === member.clusterId)
       if (cluster !== undefined) return cluster
-      const profile = member.profile ? ` --profile ${shellWord(member.profile)}` : ''
-      throw new LockstepError('CLUSTER_NOT_FOUND', `AWS doesn't list ${formatCluster(member)}`, [
-        'Check the AWS account, and the cluster in lockstep.yaml:',
-        new CommandLine(`lockstep clusters list --region ${region}${profile}`),
-      ])
+      throw new LockstepError('CLUSTER_NOT_FOUND', `AWS doesn't list ${formatCluster(member)}`, {
+        instruction: 'Check the AWS account, and the cluster in lockstep.yaml:',
+        command: new LockstepCommand('clusters list', { region, profile: member.profile }),
+      })
     })
   }
 
@@ -282,9 +283,11 @@ export class OpenFamily {
       onOutput: (text) => this.operator.showHookOutput?.(text),
     })
     if (error !== null)
-      throw new LockstepError('HOOK_FAILED', `the hook ${name} ${error} in ${region}`, [
+      throw new LockstepError(
+        'HOOK_FAILED',
+        `the hook ${name} ${error} in ${region}`,
         'Look at its own output, and fix the cause before you go on, since it will run again.',
-      ])
+      )
   }
 
   /**
@@ -316,10 +319,8 @@ export class OpenFamily {
     const { name, file } = this.settings
     const variables: NodeJS.ProcessEnv = {
       ...options.variables,
-      LOCKSTEP_FILE: file,
+      ...asVariables({ ...NO_REPEATED_FLAGS, ...this.options, file }),
       LOCKSTEP_FAMILY: name,
-      LOCKSTEP_PROFILE: this.options.profile,
-      LOCKSTEP_ROLE_NAME: this.options.roleName,
       CLOUDHSM_PIN: undefined,
     }
     const run = this.options.services?.runShell ?? runShell
@@ -327,27 +328,16 @@ export class OpenFamily {
   }
 
   /**
-   * Builds a command for this family, ready to paste, such as `lockstep repair payments --retry`.
-   * Adds this run's `RepeatedFlags`, and its record if the command can keep it.
+   * Builds a command for this family, such as `lockstep check payments --retry`. It repeats this run's
+   * record if the command can keep it.
    */
-  commandLine(command: string, ...flags: string[]): CommandLine {
+  command<Name extends CommandName>(name: Name, flags?: FlagsOf<Name>): LockstepCommand<Name> {
     const { recorded, isWholeFile } = this.options
-    const { reason, out, all } = (RECORDED.includes(command) && recorded) || {}
-    const kept = [...formatFlags({ reason, out }), ...formatRepeatedFlags(this.options)]
+    const { reason, out, all } = (RECORDED.includes(name) && recorded) || {}
     // A Region is lost for every family, and a failover harms none.
-    const isForAll = all || (isWholeFile && command === 'dr failover')
-    return new CommandLine(
-      'lockstep',
-      command,
-      isForAll ? '--all' : this.settings.name,
-      ...flags,
-      ...kept,
-    )
-  }
-
-  /** Builds the command that creates the family's missing secrets. */
-  initCommand(): InitCommand {
-    return new InitCommand(String(this.commandLine('init')))
+    const isForAll = all || (isWholeFile && name === 'dr failover')
+    const allFlags = { all: isForAll, ...flags, reason, out } as FlagsOf<Name>
+    return new LockstepCommand(name, allFlags, isForAll ? [] : [this.settings.name])
   }
 
   get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {
@@ -388,22 +378,13 @@ export class OpenFamily {
     const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
     return readSource(stateKey, { ...this.#readers, ...rules, label, scope }).catch((error) => {
       if (!hasCode(error, 'USAGE')) throw error
-      throw new LockstepError('USAGE', `can't ask for the ${key}'s passphrase without a terminal`, [
+      throw new LockstepError(
+        'USAGE',
+        `can't ask for the ${key}'s passphrase without a terminal`,
         'In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.',
-      ])
+      )
     })
   }
-}
-
-/** Returns those of the flags that were given, quoted for the shell. */
-export function formatRepeatedFlags({ file, profile, roleName }: RepeatedFlags): string[] {
-  return formatFlags({ file, profile, 'role-name': roleName })
-}
-
-function formatFlags(values: Record<string, string | undefined>): string[] {
-  return Object.entries(values).flatMap(([name, value]) =>
-    value ? `--${name} ${shellWord(value)}` : [],
-  )
 }
 
 /** Returns the admin who acts on a cluster unless `--admin` names another. */

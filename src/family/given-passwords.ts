@@ -60,9 +60,11 @@ export function matchUsers(
     if (matches.length === 1 || (matches.length > 1 && source.kind === 'prompt'))
       return matches.map((user) => ({ user, source }))
     const names = users.map(({ name }) => name)
-    throw new LockstepError('USAGE', `${flag} has to say which user it's for`, [
+    throw new LockstepError(
+      'USAGE',
+      `${flag} has to say which user it's for`,
       `Write USER=SOURCE, where USER is ${formatList(names, 'or')}.`,
-    ])
+    )
   })
 }
 

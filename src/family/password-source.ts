@@ -1,10 +1,12 @@
 import { realpath, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import type { LockstepCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
 import { parseArn } from '../aws/arn.js'
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import { parseClusterRef } from '../clusters/cluster.js'
-import { type CommandLine, type Hint, LockstepError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, throwIfInterrupted } from '../common/errors.js'
 import { decodeText, othersMay, readText, resolvePath } from '../common/files.js'
 import { type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -76,7 +78,7 @@ export interface ReadOptions extends WhichPassword {
   readonly scope: AwsScope
   readonly runShell?: typeof runShell | undefined
   /** For a family's `admin-password`, the command that creates and fills a secret of that name. */
-  readonly init?: CommandLine | undefined
+  readonly init?: LockstepCommand | undefined
 }
 
 /**
@@ -86,10 +88,11 @@ export interface ReadOptions extends WhichPassword {
  */
 export function parsePasswordSource(text: string, folder?: string): PasswordSource {
   if (!PASSWORD_SOURCE.test(text)) {
-    throw new LockstepError('USAGE', "a password's source has an unknown form", [
-      `Use ${SOURCE_FORMS}.`,
-      "If you typed a password, your shell's history has it.",
-    ])
+    throw new LockstepError(
+      'USAGE',
+      "a password's source has an unknown form",
+      `Use ${SOURCE_FORMS}. If you typed a password, your shell's history has it.`,
+    )
   }
   const { kind, value } = splitKind<PasswordSource['kind']>(text)
   if (kind === 'file') return { kind, value: resolvePath(value, folder) }
@@ -227,19 +230,19 @@ async function readCommand(
   const { error, output } = await run(value, { cwd: folder, signal })
   throwIfInterrupted(signal)
   if (error === null) return decodeText(output) ?? ''
-  const hint = 'Its output may have a password, so run it yourself to see why.'
-  throw unreadable(options, `the command ${error}`, hint)
+  const remedy = 'Its output may have a password, so run it yourself to see why.'
+  throw unreadable(options, `the command ${error}`, remedy)
 }
 
 async function readSecret({ value }: PasswordSource, options: ReadOptions): Promise<string> {
   const { id, key, region = options.scope.region } = parseSecretSource(value)
   const version = await new AwsSecret(options.aws, { ...options.scope, region }, id).read()
   if (version === null) {
-    const hints =
+    const remedy =
       options.init && parseArn(id) === null
-        ? ["To store the admin's password there:", options.init]
-        : ['Create or replicate the secret there, so that the Region needs no other.']
-    throw unreadable(options, `${id} is missing or empty in ${region}`, ...hints)
+        ? { instruction: "To store the admin's password there:", command: options.init }
+        : 'Create or replicate the secret there, so that the Region needs no other.'
+    throw unreadable(options, `${id} is missing or empty in ${region}`, remedy)
   }
   const text = version.text.reveal().replace(/^\ufeff/, '')
   const json = /^\s*\{/.test(text) ? (parseJson(text) as Record<string, unknown> | null) : null
@@ -247,8 +250,8 @@ async function readSecret({ value }: PasswordSource, options: ReadOptions): Prom
   const passwordKey = key ?? 'password'
   const found = json?.[passwordKey]
   if (typeof found !== 'string') {
-    const hint = `Name the key as in secretsmanager:${id}#KEY.`
-    throw unreadable(options, `${id} in ${region} has no key "${passwordKey}"`, hint)
+    const remedy = `Name the key as in secretsmanager:${id}#KEY.`
+    throw unreadable(options, `${id} in ${region} has no key "${passwordKey}"`, remedy)
   }
   const [nameKey = ''] = LOGIN_KEYS.find((keys) => keys[1] === passwordKey) ?? []
   const name = json?.[nameKey] ?? (nameKey === 'username' ? json?.['user'] : null)
@@ -257,6 +260,6 @@ async function readSecret({ value }: PasswordSource, options: ReadOptions): Prom
   return found
 }
 
-function unreadable({ label }: ReadOptions, reason: string, ...hints: Hint[]): LockstepError {
-  return new LockstepError('PASSWORD_UNUSABLE', `can't get ${label}: ${reason}`, hints)
+function unreadable({ label }: ReadOptions, reason: string, remedy?: string | Step): LockstepError {
+  return new LockstepError('PASSWORD_UNUSABLE', `can't get ${label}: ${reason}`, remedy)
 }

@@ -2,6 +2,7 @@ import type { AwsScope, Identity } from '../aws/aws.js'
 import type { Installation } from '../client-config/installation.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
+import type { RepeatedFlags } from '../common/repeated-flags.js'
 import type { Signers } from '../hsm/approvals/signers.js'
 import type { PasswordSource } from './password-source.js'
 
@@ -142,16 +143,10 @@ export function hasOneProfile(settings: FamilySettings): boolean {
   return new Set(localSettingsOf(settings).map(({ profile }) => profile)).size === 1
 }
 
-/** The values of `--profile` and `--role-name`. */
-export interface SignInFlags {
-  readonly profile?: string | undefined
-  readonly roleName?: string | undefined
-}
-
 /** Applies `--profile` and `--role-name` to a family's settings. */
 export function withSignIn(
   settings: FamilySettings,
-  { profile, roleName }: SignInFlags,
+  { profile, 'role-name': roleName }: Partial<RepeatedFlags>,
 ): FamilySettings {
   if (profile === undefined && roleName === undefined) return settings
   function replace<Local extends Identity>(local: Local): Local {

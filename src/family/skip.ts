@@ -1,5 +1,6 @@
+import { LockstepCommand } from '../advice/command.js'
 import { type Cluster, formatCluster } from '../clusters/cluster.js'
-import { CommandLine, LockstepError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
@@ -29,9 +30,11 @@ export function requireKnownRegions(
   const unknown = named.find((region) => !known.has(region))
   if (unknown === undefined) return
   const names = families.map(({ name }) => name)
-  throw new LockstepError('USAGE', `${unknown} isn't a Region of ${formatList(names, 'or')}`, [
+  throw new LockstepError(
+    'USAGE',
+    `${unknown} isn't a Region of ${formatList(names, 'or')}`,
     `The Regions are ${formatList([...known])}.`,
-  ])
+  )
 }
 
 /** @throws {LockstepError} `USAGE` if `--skip` names an HSM that isn't in `known` */
@@ -41,10 +44,11 @@ export function requireKnownHsms(skip: Skip, known: readonly HsmId[]): void {
   throw new LockstepError(
     'USAGE',
     `can't skip ${unknown}, which none of the remaining clusters has`,
-    [
-      "You needn't skip the HSMs of a Region that is lost or skipped. To see the HSMs:",
-      new CommandLine('lockstep clusters list --verbose'),
-    ],
+    {
+      instruction:
+        "You needn't skip the HSMs of a Region that is lost or skipped. To see the HSMs:",
+      command: new LockstepCommand('clusters list', { verbose: true }),
+    },
   )
 }
 
@@ -53,8 +57,10 @@ export function requireHsmsLeft(clusters: readonly Cluster[], skip: Skip): void 
   for (const cluster of clusters) {
     if (cluster.hsms.length === 0 || cluster.hsms.some(({ hsmId }) => !skip.hsms.includes(hsmId)))
       continue
-    throw new LockstepError('USAGE', `can't skip all HSMs of ${formatCluster(cluster)}`, [
-      `Wait until one of them answers. If ${cluster.region} is lost, use "lockstep dr failover".`,
-    ])
+    throw new LockstepError(
+      'USAGE',
+      `can't skip all HSMs of ${formatCluster(cluster)}`,
+      `Wait until one of them answers. If ${cluster.region} is lost, fail over.`,
+    )
   }
 }

@@ -1,4 +1,4 @@
-import { CommandLine } from '../common/errors.js'
+import { ExternalCommand } from '../advice/command.js'
 import { type HsmUserRef, normalizeUserType } from '../common/hsm-user.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
@@ -29,12 +29,12 @@ interface Capabilities {
   readonly copyReplacesPassword: boolean
   /** Whether a quorum can approve a copy. */
   readonly copyTakesApproval: boolean
-  /** The names of AWS's commands, for plans and hints. */
+  /** The names of AWS's commands, for plans and remedies. */
   readonly commands: Readonly<Record<'setPassword' | 'copyUser' | 'changeMfa', string>>
   /** Completes "Run this …", for a command that must reach only one target. */
   readonly manualMode: string
   /** Builds the utility's own command, for a change to one target that a person must make. */
-  manualCommand(action: ManualAction, user: HsmUserRef, targetId: string): CommandLine
+  manualCommand(action: ManualAction, user: HsmUserRef, targetId: string): ExternalCommand
 }
 
 /** What a person may have to do to a user with AWS's utility. */
@@ -57,7 +57,7 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualMode: "in CMU's server mode",
     manualCommand(action, { type, name }) {
       const who = `${normalizeUserType(type)} ${shellWord(name)}`
-      return new CommandLine(action === 'create' ? 'createUser' : 'changePswd', who, '-hpswd')
+      return ExternalCommand.of(action === 'create' ? 'createUser' : 'changePswd', who, '-hpswd')
     },
   },
   'cloudhsm-cli': {
@@ -76,7 +76,7 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualMode: 'in CloudHSM CLI',
     manualCommand(action, { type, name }, targetId) {
       const who = `--username ${shellWord(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
-      return new CommandLine(`user ${action} ${who} --cluster-id ${targetId}`)
+      return ExternalCommand.of(`user ${action} ${who} --cluster-id ${targetId}`)
     },
   },
 }

@@ -57,9 +57,11 @@ export function canSyncUser(row: HsmUser, destination: readonly HsmUser[]): bool
 
 function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
   if (row.mfa || row.mofnPubKey) {
-    throw new LockstepError('USER_NOT_ROTATABLE', `${formatUser(row)} has MFA or a quorum key`, [
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${formatUser(row)} has MFA or a quorum key`,
       "AWS doesn't say whether syncUser copies those. Use CMU yourself, and check the result.",
-    ])
+    )
   }
   if (canSyncUser(row, users)) return
   const other = users.find(({ userId }) => userId === row.userId)
@@ -69,6 +71,6 @@ function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
     new Message(`syncUser can't copy ${formatUser(row)} to ${formatTarget(target)}`, reason),
-    ['Name other HSMs with --to. Where the user exists, "users set-password" works by name.'],
+    'Name other HSMs with --to. Where the user exists, "users set-password" works by name.',
   )
 }

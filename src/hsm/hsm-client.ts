@@ -261,7 +261,7 @@ export type CommandResult =
   /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
   /**
-   * The command failed for a reason that callers act on. For a write, the reason is only a hint.
+   * The command failed for a reason that callers act on. For a write, the reason is only a remedy.
    */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
   /** The command failed, for any other reason. */
@@ -348,16 +348,13 @@ const FAILURES = {
 /** Why a session broke. `FAILURES` explains the values. */
 export type HsmFailureKind = keyof typeof FAILURES
 
-const HINTS: Partial<Record<HsmFailureKind, readonly string[]>> = {
-  'not-responding': ['If the HSMs are only slow, raise response-timeout in lockstep.yaml.'],
-  'turned-away': [
+const REMEDIES: Partial<Record<HsmFailureKind, string>> = {
+  'not-responding': 'If the HSMs are only slow, raise response-timeout in lockstep.yaml.',
+  'turned-away':
     "If the cluster enforces mutual TLS, the host's client config needs a client certificate and its key.",
-  ],
-  'weak-ca': [
-    'That is a known issue of CloudHSM CLI 5.17.0 and 5.17.1. Upgrade to 5.17.2 or newer.',
-  ],
-  'hsms-changed': ["AWS may be adding or replacing an HSM. If it isn't, check this host's routes."],
-  'not-understood': ["To record the utility's output for a bug report, add --transcript FILE."],
+  'weak-ca': 'That is a known issue of CloudHSM CLI 5.17.0 and 5.17.1. Upgrade to 5.17.2 or newer.',
+  'hsms-changed': "AWS may be adding or replacing an HSM. If it isn't, check this host's routes.",
+  'not-understood': "To record the utility's output for a bug report, add --transcript FILE.",
 }
 
 /**
@@ -375,10 +372,10 @@ export class HsmFailure extends LockstepError {
     readonly kind: HsmFailureKind,
     details: readonly Detail[],
     readonly where: HsmLocation,
-    hints = HINTS[kind] ?? [],
+    remedy = REMEDIES[kind],
   ) {
     const [code, words] = FAILURES[kind]
-    super(code, new Message(`${words} ${formatLocation(where)}`, ...details), hints)
+    super(code, new Message(`${words} ${formatLocation(where)}`, ...details), remedy)
   }
 }
 

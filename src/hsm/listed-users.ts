@@ -52,14 +52,18 @@ export function requireAdmin(
     const names = users
       .filter(({ type }) => normalizeUserType(type) === 'CO')
       .map(({ name }) => name)
-    throw new LockstepError('USER_NOT_FOUND', `${where} has no admin named ${admin.name}`, [
+    throw new LockstepError(
+      'USER_NOT_FOUND',
+      `${where} has no admin named ${admin.name}`,
       `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}.`,
-    ])
+    )
   }
   if (isLocked(listing, admin)) {
-    throw new LockstepError('ADMIN_REFUSED', `${formatUser(admin)} is locked on ${where}`, [
+    throw new LockstepError(
+      'ADMIN_REFUSED',
+      `${formatUser(admin)} is locked on ${where}`,
       'Another admin must unlock this admin, with "users unlock --admin". If you have set second-admin, "rotate admin" does that.',
-    ])
+    )
   }
   const requiredSigners = [
     requireMfaSigner(listing, admin, signers),
@@ -94,21 +98,25 @@ export function requireRotatable({ target, users }: UserListing, user: HsmUserRe
   if (row === undefined) {
     const namesake = users.find(({ name }) => sameName(name, user.name))
     if (namesake === undefined) return
-    throw new LockstepError('USER_NOT_ROTATABLE', `${who} is listed as ${formatUser(namesake)}`, [
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${who} is listed as ${formatUser(namesake)}`,
       'Check "users" in lockstep.yaml.',
-    ])
+    )
   }
   if (row.mfa || row.mofnPubKey) {
-    throw new LockstepError('USER_NOT_ROTATABLE', `${who} has MFA or a quorum key`, [
+    throw new LockstepError(
+      'USER_NOT_ROTATABLE',
+      `${who} has MFA or a quorum key`,
       "Changing the password would remove the user's MFA or quorum key. Use AWS's utility for this user.",
-    ])
+    )
   }
   const differences = row.inconsistent.filter((attribute) => !FIXED_BY_A_WRITE.includes(attribute))
   if (differences.length > 0) {
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${who} is inconsistent: ${formatList(differences)}`,
-      ["Repair the user with AWS's utility first."],
+      "Repair the user with AWS's utility first.",
     )
   }
 }
@@ -117,10 +125,11 @@ export function requireRotatable({ target, users }: UserListing, user: HsmUserRe
 export function requireListed(listings: readonly UserListing[], user: HsmUserRef): void {
   const [first] = listings
   if (first === undefined || listings.some(({ users }) => findUser(users, user))) return
-  throw new LockstepError('USER_NOT_FOUND', `no cluster has the user ${formatUser(user)}`, [
-    ...similarUsers(user, first.users),
-    'Check "users" in lockstep.yaml.',
-  ])
+  throw new LockstepError(
+    'USER_NOT_FOUND',
+    `no cluster has the user ${formatUser(user)}`,
+    [...similarUsers(user, first.users), 'Check "users" in lockstep.yaml.'].join(' '),
+  )
 }
 
 /**
@@ -174,7 +183,7 @@ export function lacksUser(users: readonly HsmUser[], user: HsmUserRef): boolean 
   return findUser(users, user)?.inconsistent.includes('cluster-coverage') ?? true
 }
 
-/** Returns a hint with the listed users whose names are similar, if there are any. */
+/** Returns a remedy with the listed users whose names are similar, if there are any. */
 export function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
   const similar = nearest(formatUser(user), users.map(formatUser))
   return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]

@@ -67,16 +67,14 @@ export async function findUnreachable(
     'unreachable',
     own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`),
     locationOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
-    [
-      hasRoute
-        ? 'Another HSM in this cluster is reachable, so this HSM may have failed. AWS replaces failed HSMs automatically.'
-        : networkHint(port, cluster?.securityGroup),
-    ],
+    hasRoute
+      ? 'Another HSM in this cluster is reachable, so this HSM may have failed. AWS replaces failed HSMs automatically.'
+      : networkRemedy(port, cluster?.securityGroup),
   )
 }
 
 /** Says what a host needs to reach the HSMs of a cluster. */
-function networkHint(port: number, securityGroup = "the cluster's security group"): string {
+function networkRemedy(port: number, securityGroup = "the cluster's security group"): string {
   return `Check the routes to and from this host, and that ${securityGroup} allows TCP ${port}. A host in another Region or VPC also needs peering or a transit gateway.`
 }
 
@@ -106,10 +104,8 @@ export function explainFailedStart(
     const cluster = options.listed().find((listed) => listed.clusterId === clusterId)
     const fault = findCertificateFault(entry, cluster, Date.now())
     if (fault === null) continue
-    return new LockstepError(fault.code, fault.text.withDetails(...error.text.details), [
-      ...fault.hints,
-      ...error.hints,
-    ])
+    const message = fault.text.withDetails(...error.text.details)
+    return new LockstepError(fault.code, message, fault.remedy).withRemedy(error.remedy)
   }
   return error
 }
@@ -138,10 +134,7 @@ function requireOwnAddresses(target: RoutedTarget, { utility, listed }: ClientOp
       'shared-address',
       [`${formatCluster(other)} also has an HSM at ${address}.`],
       locationOf(target),
-      [
-        'Replace one of the two HSMs, so that it gets another address.',
-        `Or, if this host's route leads to ${target.clusterId}, add the address to that cluster's entry in the host's client config.`,
-      ],
+      `Replace one of the two HSMs, so that it gets another address. Or, if this host's route leads to ${target.clusterId}, add the address to that cluster's entry in the host's client config.`,
     )
   }
 }

@@ -1,11 +1,12 @@
 // Opens the clusters of a `keys sync`. It logs in by the rules of `check`: it takes no lease, keeps out
 // of another run's way, and records each refused login.
 
+import { nextStep } from '../advice/next-step.js'
 import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses } from '../clusters/cluster.js'
 import { hasCode, LockstepError, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
@@ -13,7 +14,6 @@ import { capabilitiesOf } from '../hsm/capabilities.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { verifiedLogins } from '../regions/keys.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
-import { statusOf } from '../regions/read-status.js'
 import {
   damageError,
   type Region,
@@ -105,14 +105,12 @@ function requireUsable(
   if (region instanceof LockstepError) {
     const purpose = `If you don't need ${name}, go on without it`
     const isSilent = hasCode(region, 'AWS_UNREACHABLE')
-    throw region.withHints(
-      ...(isSilent ? rerunHints(family.operator, purpose, `--skip ${name}`) : []),
-    )
+    throw region.withRemedy(isSilent ? rerunStep(family.operator, purpose, { skip: name }) : null)
   }
   const damage = damageError(family, region.state)
   if (damage) throw damage
   const obstacle = describeChange(family, name, region.state.document)
-  if (obstacle) throw obstacle.withHints(...statusOf(family, allRegions, skip).next)
+  if (obstacle) throw obstacle.withRemedy(nextStep(family, allRegions, skip))
   return region
 }
 

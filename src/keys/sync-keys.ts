@@ -1,8 +1,10 @@
 // The `keys sync` command: finds the keys that a family's clusters lack, asks once, and copies them.
 
+import { nextStep } from '../advice/next-step.js'
+import type { Step } from '../advice/step.js'
+import { joinSteps } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import {
-  type Hint,
   hasCode,
   LockstepError,
   orError,
@@ -10,14 +12,13 @@ import {
   withoutErrors,
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import type { MissingKey } from '../regions/keys.js'
-import { statusOf } from '../regions/read-status.js'
 import type { RegionsByName } from '../regions/region.js'
 import { type OpenClusters, withClusters } from './clusters.js'
 import { type Comparison, compareKeys, narrowTo, type Route } from './compare.js'
@@ -54,8 +55,8 @@ export interface KeySync {
   readonly keys: readonly SyncedKey[]
   /** A sentence for each user whose keys couldn't be listed, and one for what was skipped. */
   readonly notChecked: readonly string[]
-  /** The one next step, in the form of an error's hints. */
-  readonly next: readonly Hint[]
+  /** The one next step, or null if nothing is left to do. */
+  readonly next: Step | null
 }
 
 /** A key that a cluster lacked, or that had to be shared there. Clusters are written as `REGION/CLUSTER`. */
@@ -100,9 +101,7 @@ export async function syncKeys(families: Families, request: KeySyncRequest): Pro
     throw new LockstepError(
       'USAGE',
       'found no two running clusters that CloudHSM CLI could copy between',
-      [
-        'In --from and --to, name Regions that have HSMs. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
-      ],
+      'In --from and --to, name Regions that have HSMs. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
     )
 
   const toCopy = plans.filter(hasWork)
@@ -165,7 +164,7 @@ function withComparison<T>(
     const comparison = await orError(compareKeys(family, open, route))
     if (!(comparison instanceof LockstepError)) return work(comparison, open)
     const isRefused = comparison.code === 'LOGIN_REFUSED'
-    throw comparison.withHints(...(isRefused ? statusOf(family, open.allRegions, skip).next : []))
+    throw comparison.withRemedy(isRefused ? nextStep(family, open.allRegions, skip) : null)
   })
 }
 
@@ -190,7 +189,7 @@ async function carryOut(confirmed: Plan): Promise<KeySync> {
     }),
   )
   if (!(result instanceof LockstepError)) return result
-  return { ...summarize(confirmed, 'failed'), error: result, next: result.hints }
+  return { ...summarize(confirmed, 'failed'), error: result, next: result.remedy }
 }
 
 /** Returns the result of a sync that has nothing more to try. */
@@ -208,29 +207,32 @@ function outcomeOf(result: KeySync): KeySync['outcome'] {
   return error === null && notChecked.length === 0 && keys.every(hasArrived) ? 'done' : 'partial'
 }
 
-function stepAfter(plan: Plan, { error, keys }: KeySync): readonly Hint[] {
+function stepAfter(plan: Plan, { error, keys }: KeySync): Step | null {
   const { family, allRegions, skip } = plan
   const open = keys.filter((key) => !hasArrived(key))
   const lacksPassword =
     hasCode(error, 'LOGIN_REFUSED') ||
     (error === null && plan.unlisted.length > 0 && plan.from.length > 0)
   // The family's own next step says how lockstep gets a password, unless it's the idle user's.
-  const ofFamily = lacksPassword ? statusOf(family, allRegions, skip).next : []
-  if (ofFamily.length > 0) return ofFamily
-  if (error !== null) return [...error.hints, ...rerunHints(family.operator, describeRerun(error))]
-  if (open.some(({ result }) => result !== 'held-back'))
-    return [
-      `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`,
-      ...rerunHints(family.operator, describeRerun(error)),
-    ]
+  const ofFamily = lacksPassword ? nextStep(family, allRegions, skip) : null
+  if (ofFamily) return ofFamily
+  const again = rerunStep(family.operator, describeRerun(error))
+  if (error !== null) return joinSteps(error.remedy, again)
+  if (open.some(({ result }) => result !== 'held-back')) {
+    const instruction = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
+    return joinSteps({ instruction }, again)
+  }
   if (lacksPassword)
-    return ['The next rotation gives that user a new password. Sync again after that.']
+    return {
+      instruction: 'The next rotation gives that user a new password. Sync again after that.',
+    }
   if (open.length > 0)
-    return [
-      'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.',
-    ]
+    return {
+      instruction:
+        'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.',
+    }
   const working = [...plan.from, ...plan.to]
-  return statusOf(family, allRegions, skip, { working, isAside: true }).next
+  return nextStep(family, allRegions, skip, { working, isAside: true })
 }
 
 function describeRerun(error: LockstepError | null): string {
@@ -267,10 +269,10 @@ function summarize(
       ? [`you skipped ${formatList(skipped)}, where keys may still be missing`]
       : []
   const notChecked = [...unlisted, ...left]
-  return { family: name, outcome, error: null, simulated, from, to, keys, notChecked, next: [] }
+  return { family: name, outcome, error: null, simulated, from, to, keys, notChecked, next: null }
 }
 
 function unplanned(family: string, error: LockstepError): KeySync {
   const nothing = { simulated: false, from: [], to: [], keys: [], notChecked: [] }
-  return { family, outcome: 'failed', error, ...nothing, next: error.hints }
+  return { family, outcome: 'failed', error, ...nothing, next: error.remedy }
 }

@@ -1,16 +1,17 @@
 import { parseArn } from '../aws/arn.js'
 import { ProxyError } from '../aws/proxy.js'
 import { isoTime } from '../common/clock.js'
-import { type Detail, formatDetail, LockstepError, Message } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { printable } from '../common/printable.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Receiver } from '../family/settings.js'
 import { type Delivery, deliver, type Notification } from './deliver.js'
 
 /** What a command wants to tell the receivers. It must never contain a password. */
 export interface Notice extends Pick<Notification, 'outcome' | 'code'> {
-  /** The lines that follow the headline. */
-  readonly lines: readonly Detail[]
+  /** The lines that follow the headline, as plain text. */
+  readonly lines: readonly string[]
   /** Whether the run has lost a lease that it held, and so may have left applications stopped. */
   readonly wasTakenOver?: boolean
 }
@@ -41,7 +42,7 @@ export async function notify(
   // `isSimulated` can only fail if the endpoint looks like the simulator's, so assume that it is.
   const simulated = await family.aws.isSimulated(members[0]).catch(() => true)
   const subject = `${simulated ? 'SIMULATOR ' : ''}lockstep ${command} ${name}: ${outcome}`
-  const text = [subject, ...lines].map(formatDetail).join('\n')
+  const text = [subject, ...lines].map(printable).join('\n')
   const at = isoTime(family.clock.now())
   const severity = severityOf(notice, isWatched)
   const message = { text, family: name, command, outcome, code, severity, simulated, at }

@@ -1,13 +1,7 @@
+import type { Step } from '../advice/step.js'
 import { AwsSecret } from '../aws/secret.js'
 import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
-import {
-  type Hint,
-  hasCode,
-  LockstepError,
-  Message,
-  orError,
-  withoutErrors,
-} from '../common/errors.js'
+import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -79,24 +73,22 @@ export async function readState(family: OpenFamily, region: RegionName): Promise
   try {
     return new StoredState(region, backend, family.clock, await backend.read())
   } catch (error) {
-    throw error instanceof NewerFormat ? error.withHints(...forgeryHints(family, region)) : error
+    throw error instanceof NewerFormat ? error.withRemedy(remedyForForgery(family, region)) : error
   }
 }
 
-/** Returns the hints for a format that no release has, which any writer of the secret can put there. */
-function forgeryHints(family: OpenFamily, region: RegionName): Hint[] {
+/** Returns the remedy for a format that no release has, which any writer of the secret can put there. */
+function remedyForForgery(family: OpenFamily, region: RegionName): string | Step | null {
   const { state, stateName } = family.settings
-  if (state.kind !== 'secretsmanager') return []
+  if (state.kind !== 'secretsmanager') return null
   if (stateName === 'admin-state')
-    return [
-      `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/upgrading.md says how to restore it.`,
-    ]
+    return `This is the admin-state, ${state.value}. Don't empty it, since it may have the only copy of the admins' passwords. If no release has that format, docs/upgrading.md says how to restore it.`
   const secret = new AwsSecret(family.aws, family.scopeOf(region), state.value)
-  return [
-    'If no release has that format, the number is forged. Then restore the version from before, as docs/upgrading.md shows.',
-    "Only if no good version is left, empty the state. That erases this Region's history, and loses any password that no other Region or secret has:",
-    secret.commandLine('put-secret-value', { value: '{}' }),
-  ]
+  return {
+    instruction:
+      "If no release has that format, the number is forged. Then restore the version from before, as docs/upgrading.md shows. Only if no good version is left, empty the state. That erases this Region's history, and loses any password that no other Region or secret has:",
+    command: secret.awsCommand('put-secret-value', { value: '{}' }),
+  }
 }
 
 /** Reads a Region's state, and throws `STATE_UNUSABLE` if it's damaged. */
@@ -117,10 +109,10 @@ export function damageError(
   return new LockstepError(
     'STATE_UNUSABLE',
     new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
-    [
-      "Rebuild it from the other Regions' states. That also finishes an unfinished change, so it may stop applications:",
-      family.commandLine(family.settings.repairedBy, '--take-over'),
-    ],
+    {
+      instruction: "Rebuild it from the other Regions' states:",
+      command: family.command(family.settings.repairedBy, { 'take-over': true }),
+    },
   )
 }
 

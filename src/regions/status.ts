@@ -1,6 +1,6 @@
 import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
-import { type Hint, LockstepError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
@@ -60,8 +60,6 @@ export interface Status {
   readonly regions: readonly RegionStatus[]
   /** The decisions, oldest first. */
   readonly history: readonly DecisionStatus[]
-  /** The next step, in the form of an error's hints. Empty if there is nothing to do. */
-  readonly next: readonly Hint[]
 }
 
 /** A generation (one set of passwords for the family's users), without the passwords. */
@@ -153,11 +151,8 @@ export const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty']
 /** How long a password may be due before it's overdue, so that a daily job has time to rotate it. */
 const GRACE_MS = 25 * 60 * 60 * 1000
 
-/** Computes a family's status from Regions that were already read, except for the next step. */
-export function describeFamily(
-  family: OpenFamily,
-  allRegions: RegionsByName,
-): Omit<Status, 'next'> {
+/** Computes a family's status from Regions that were already read. */
+export function describeFamily(family: OpenFamily, allRegions: RegionsByName): Status {
   const { settings, clock } = family
   const { everyMs = 0 } = settings
   const readable = readableRegions(allRegions)

@@ -66,7 +66,7 @@ export function requireChangeable(
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `${formatCluster(cluster)} has no HSM to work with`,
-      ['If it is a cold standby, list it under "cold" in lockstep.yaml.'],
+      'If it is a cold standby, list it under "cold" in lockstep.yaml.',
     )
   }
 }

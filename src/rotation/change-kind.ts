@@ -1,12 +1,12 @@
 // What a kind of change, such as a rotation or a failover, has to decide. Each kind is one file in
 // kinds/. The plan and `converge` ask the kind, and never which kind it is.
 
-import type { Hint } from '../common/errors.js'
-import type { RerunCommand } from '../regions/next-step/inputs.js'
-import type { UnusableRegion } from './advice.js'
+import type { RepeatedChange } from '../advice/facts.js'
+import type { Step } from '../advice/step.js'
 import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
 import type { ListedRegion } from './region-condition.js'
+import type { UnusableRegion } from './remedies.js'
 import type {
   Choice,
   ConfirmedLogin,
@@ -57,9 +57,9 @@ export interface ChangeKind {
   /** Returns whole sentences for the plan, about what a person might not expect. */
   notes(situation: Situation, standIns: GivenPasswords, sources: PasswordSources): string[]
 
-  /** Returns the hints for a Region that doesn't answer, or whose cluster can't be changed. */
-  hintsForUnusableRegion(situation: Situation, unusable: UnusableRegion): Hint[]
+  /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
+  remedyForUnusableRegion(situation: Situation, unusable: UnusableRegion): Step | null
 
-  /** Returns the command that finishes a paused run, or null if the state tells which that is. */
-  rerun(situation: Situation): RerunCommand | null
+  /** Set if a paused run must be repeated, since `rotate resume` wouldn't finish it. */
+  readonly toRepeat: RepeatedChange | null
 }

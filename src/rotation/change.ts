@@ -1,6 +1,7 @@
 // What commands and screens see of a password change: the request, the summary of its plan, and the
 // result.
 
+import type { Step } from '../advice/step.js'
 import type { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
@@ -77,6 +78,8 @@ export interface PlanSummary {
     | { readonly createdAt: string; readonly name: PasswordName }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
   readonly finishes: ChangingKind | null
+  /** Whether it would set a password that isn't new, and so could bring an outdated one back. */
+  readonly setsKnownPassword: boolean
   /** Whether a password may be set. Even without `stages`, a login that fails can make it necessary. */
   readonly maySet: boolean
   readonly regions: readonly RegionSummary[]
@@ -164,6 +167,8 @@ export interface ChangeResult {
   /** The Regions that have their old password again, because their stage failed. */
   readonly undone: readonly RegionName[]
   readonly status: Status
+  /** The one next step, or null if nothing is left to do. */
+  readonly next: Step | null
 }
 
 /** Tells whether a change has run to its end, with or without issues. */

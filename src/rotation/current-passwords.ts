@@ -1,10 +1,11 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
 // "serves" the passwords that its applications get: see `servedLogins`.
 
+import type { Step } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
-import { CommandLine, type Hint, LockstepError, Message } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import type { Login } from '../common/password.js'
 import { MistypedPassword } from '../common/second-try.js'
 import { formatList } from '../common/text.js'
@@ -23,7 +24,7 @@ import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
 import { generationById, hasLogin, wantedGeneration } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
-import { byHandHints } from './advice.js'
+import { stepForPasswordSetByHand } from './remedies.js'
 import {
   type GivenPasswords,
   type LoginSituation,
@@ -110,7 +111,7 @@ export function requireNotSetByHand(
         `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      byHandHints(situation),
+      stepForPasswordSetByHand(situation),
     )
   }
 }
@@ -147,25 +148,23 @@ export async function tryCurrentPassword(
 export function currentRefusedError(
   { family, regions }: Situation,
   given: GivenPasswords,
-  { login, message, otherWay }: { login: Login; message: Message; otherWay: readonly Hint[] },
+  { login, message, otherWay }: { login: Login; message: Message; otherWay: Step | null },
 ): LockstepError {
   const lock = describeTotalLock(
     regions.flatMap(({ listings }) => listings),
     login.user,
   )
-  if (lock) return new LockstepError('LOGIN_REFUSED', message, [lock, ...otherWay])
+  if (lock) return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(otherWay)
   const isTyped = wasTyped(given, login)
   const again = isTyped
-    ? rerunHints(family.operator, 'To type the password again')
-    : rerunHints(family.operator, 'To try the same password once more', '--retry')
-  // A person has had a second try by then, and a further one would only bring the lock nearer.
-  const hasStep = otherWay.some((hint) => hint instanceof CommandLine)
+    ? rerunStep(family.operator, 'To type the password again')
+    : rerunStep(family.operator, 'To try the same password once more', { retry: true })
   const Refusal = isTyped ? MistypedPassword : LockstepError
-  return new Refusal('LOGIN_REFUSED', message, [
-    'No password has changed, but about five failed logins lock a user.',
-    ...otherWay,
-    ...(hasStep ? [] : again),
-  ])
+  const warning = 'No password has changed, but about five failed logins lock a user.'
+  // A person has had a second try by then, so a command that needs no further one is better.
+  return new Refusal('LOGIN_REFUSED', message, warning)
+    .withRemedy(otherWay)
+    .withRemedy(otherWay?.command ? null : again)
 }
 
 /** Tells whether a person has typed this current password at a prompt. */

@@ -48,7 +48,7 @@ export async function askAgain(
     const given = await readPasswords(plan, { next })
     if (!includesLogins(given.current, current)) return given
     const twice = "You typed the same password twice, so lockstep didn't try it again."
-    throw new LockstepError(typo.code, typo.text.withDetails(twice), typo.hints)
+    throw new LockstepError(typo.code, typo.text.withDetails(twice), typo.remedy)
   }
   plan.family.adminPasswords.forget()
   const tried = current.map((login) => ({ ...login, isTyped: false }))
@@ -65,9 +65,7 @@ function requireNoAdminPassword(given: readonly Login[], adminPasswords: readonl
   throw new LockstepError(
     'PASSWORD_UNUSABLE',
     `you gave the admin's password for ${formatUser(mistaken.user)}`,
-    [
-      "lockstep doesn't store an admin's password with a user's. If the two really have the same password, rotate without giving the current one.",
-    ],
+    "lockstep doesn't store an admin's password with a user's. If the two really have the same password, rotate without giving the current one.",
   )
 }
 
@@ -88,6 +86,6 @@ function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
       `the new password of ${formatUser(reused.user)} isn't new`,
       `A user of ${plan.family.settings.name} has it now, or has had it before.`,
     ),
-    ['Give another one, or leave out --new-password to get a generated one.'],
+    'Give another one, or leave out --new-password to get a generated one.',
   )
 }

@@ -5,8 +5,9 @@ import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { asksForPassphrase } from '../family/settings.js'
-import { readStatus } from '../regions/read-status.js'
+import { readRegions } from '../regions/region.js'
 import type { RegionStatus, Status } from '../regions/status.js'
+import { describeFamily } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { JointChange, type JointRequest } from './joint-change.js'
@@ -67,7 +68,7 @@ export async function resumeAll(
   const joint = new JointChange(families, request)
   const upToDate = new Set<OpenFamily>()
   await joint.preview(async (family, skip) => {
-    const { regions } = await readStatus(family, skip)
+    const { regions } = await readFamily(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) upToDate.add(family)
     return upToDate.has(family) ? null : { kind, skip }
   })
@@ -151,11 +152,15 @@ async function findStopped(
 ): Promise<RegionName[]> {
   // Don't ask for a passphrase just for this.
   if (known === null && asksForPassphrase(family.settings)) return []
-  const status = known ?? (await orError(readStatus(family, skip)))
+  const status = known ?? (await orError(readFamily(family, skip)))
   if (status instanceof LockstepError) return []
   return status.regions
     .filter(({ stopped, inUse }) => stopped && !inUse)
     .map(({ region }) => region)
+}
+
+async function readFamily(family: OpenFamily, skip: Skip): Promise<Status> {
+  return describeFamily(family, await readRegions(family, skip))
 }
 
 function failed(family: string, error: LockstepError): FamilyResult {

@@ -1,11 +1,11 @@
-import { hasCode, LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { nextStep } from '../advice/next-step.js'
+import { LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import { withSecondTry } from '../common/second-try.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import type { RunFacts } from '../regions/next-step/inputs.js'
-import { statusOf } from '../regions/read-status.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
+import { describeFamily } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { ChangeKind } from './change-kind.js'
@@ -84,8 +84,10 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
 }
 
 function unchanged(plan: Plan): Omit<ChangeResult, 'outcome'> {
-  const status = statusOf(plan.family, plan.allRegions, plan.request.skip)
-  return { error: null, issues: [], working: [], stopped: [], undone: [], status }
+  const { family, allRegions, request } = plan
+  const status = describeFamily(family, allRegions)
+  const next = nextStep(family, allRegions, request.skip)
+  return { error: null, issues: [], working: [], stopped: [], undone: [], status, next }
 }
 
 function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
@@ -95,14 +97,22 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
   const takeover = errors.find((one) => one?.code === 'IN_USE')
-  if (takeover) throw takeover.withHints('To see how far it is:', family.commandLine('status'))
+  if (takeover)
+    throw takeover.withRemedy({
+      instruction: 'To see how far it is:',
+      command: family.command('status'),
+    })
 
   const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
   const working = ending.working.filter((name) => !silent.has(name))
-  const status = statusOf(family, new Map([...allRegions, ...silent]), request.skip, {
+  const regions = new Map([...allRegions, ...silent])
+  const status = describeFamily(family, regions)
+  const next = nextStep(family, regions, request.skip, {
     working,
-    notReadyAdvice: issues[0]?.hints,
-    ...(error === null ? { change: 'ended' } : factsOfPause(plan, error, ending)),
+    remedy: issues[0]?.remedy ?? null,
+    ...(error === null
+      ? { change: 'ended' }
+      : { change: 'paused', silent: ending.silent, toRepeat: plan.kind.toRepeat }),
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
@@ -116,10 +126,6 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
     stopped,
     undone,
     status,
+    next,
   }
-}
-
-function factsOfPause(plan: Plan, error: LockstepError, { silent }: ConvergeResult): RunFacts {
-  const change = hasCode(error, 'INTERRUPTED', 'PAUSE_REQUESTED') ? 'paused' : 'failed'
-  return { change, silent, rerun: plan.kind.rerun(plan) }
 }

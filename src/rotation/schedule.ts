@@ -1,31 +1,28 @@
 // `rotate start --due`, which a scheduler runs without a person. Such a run is called a job.
 
-import { type Hint, LockstepError } from '../common/errors.js'
+import { nextStep } from '../advice/next-step.js'
+import type { Step } from '../advice/step.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { statusOf } from '../regions/read-status.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
 import type { Status } from '../regions/status.js'
+import { describeFamily } from '../regions/status.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
 import type { ChangeKind } from './change-kind.js'
-import { repairWhereDownKind } from './kinds/failback.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import { hasStages } from './plan/stages.js'
 import { runChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
-export type JobRequest = Pick<
-  ChangeRequest,
-  'skip' | 'reason' | 'dryRun' | 'confirm' | 'troubleElsewhere'
->
+export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'troubleElsewhere'>
 
 /**
- * The result of a job that has written nothing. If it's `blocked`, `status.next` says what a person
+ * The result of a job that has written nothing. If it's `blocked`, `next` says what a person
  * can do.
  */
 export interface IdleResult {
@@ -34,12 +31,13 @@ export interface IdleResult {
   readonly reason: string
   readonly error: null
   readonly status: Status
+  readonly next: Step | null
 }
 
-/** Why a plan must not be carried out. `next` replaces the advice of the family's status. */
+/** Why a plan must not be carried out. `next` replaces the family's next step. */
 interface Objection {
   readonly reason: string
-  readonly next?: readonly Hint[]
+  readonly next?: null
 }
 
 /**
@@ -64,24 +62,26 @@ const MAX_EARLY_MS = 60 * 60_000
  */
 export async function rotateIfDue(
   family: OpenFamily,
-  { skip = Skip.NOTHING, reason, dryRun, confirm, troubleElsewhere = () => null }: JobRequest,
+  { reason, dryRun, confirm, troubleElsewhere = () => null }: JobRequest,
 ): Promise<ChangeResult | IdleResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
-    throw new LockstepError('SETTINGS_INVALID', `${name} has no "every", so it's never due`, [
+    throw new LockstepError(
+      'SETTINGS_INVALID',
+      `${name} has no "every", so it's never due`,
       'Add it to lockstep.yaml, such as "every: 90d".',
-    ])
+    )
   }
-  const allRegions = await readRegions(family, skip)
-  const status = statusOf(family, allRegions, skip)
-  requireReadAndFree(status)
+  const allRegions = await readRegions(family, Skip.NOTHING)
+  const status = describeFamily(family, allRegions)
+  const next = nextStep(family, allRegions, Skip.NOTHING, { needs: [{ needs: 'rotation' }] })
+  requireReadAndFree(status, next)
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
 
   function blocked(why: string): IdleResult {
-    const due = statusOf(family, allRegions, skip, { isDue: true })
-    return { outcome: 'blocked', reason: why, error: null, status: due }
+    return { outcome: 'blocked', reason: why, error: null, status, next }
   }
 
   const blocker = findBlocker(status, states)
@@ -89,16 +89,13 @@ export async function rotateIfDue(
   const earlyMs = Math.min(everyMs * EARLY_FRACTION, MAX_EARLY_MS)
   if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
-    return { outcome: 'not-due', reason: due, error: null, status }
+    return { outcome: 'not-due', reason: due, error: null, status, next: null }
   }
   if (attempts >= MAX_ATTEMPTS)
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
   const isAnyStopped = status.regions.some(({ stopped }) => stopped)
-  // While a Region is skipped, a job still starts the stopped ones, but leaves the rest alone.
-  const isCautious = isAnyStopped && skip.regions.length > 0 && hasStages(family.settings)
-  const finishing = isCautious ? repairWhereDownKind() : repairKind()
-  const request = { attempt: attempts + 1, skip, reason, dryRun, confirm, troubleElsewhere }
+  const request = { attempt: attempts + 1, reason, dryRun, confirm, troubleElsewhere }
   function objectTo({ risk }: PlanSummary): Objection | null {
     if (risk === null) return isAnyStopped ? null : objectionOf(troubleElsewhere())
     const { stops, down } = risk
@@ -108,7 +105,7 @@ export async function rotateIfDue(
   }
   return runUnlessBlocked(
     family,
-    isResuming ? finishing : rotationKind(),
+    isResuming ? repairKind() : rotationKind(),
     request,
     objectTo,
     allRegions,
@@ -120,7 +117,7 @@ export async function rotateIfDue(
  * step would stop a Region, which must wait for the other family too.
  */
 export function objectionOf(troubleElsewhere: string | null): Objection | null {
-  return troubleElsewhere === null ? null : { reason: troubleElsewhere, next: [] }
+  return troubleElsewhere === null ? null : { reason: troubleElsewhere, next: null }
 }
 
 /**
@@ -141,22 +138,23 @@ export async function runUnlessBlocked(
   }
   const result = await runChange(family, kind, { ...request, confirm }, alreadyRead)
   if (objection === null) return result
-  const { reason, next = result.status.next } = objection
-  return { outcome: 'blocked', reason, error: null, status: { ...result.status, next } }
+  const { reason, next = result.next } = objection
+  return { outcome: 'blocked', reason, error: null, status: result.status, next }
 }
 
 /**
  * Throws if a Region couldn't be read or another run has its lease. The job can't tell what is due
  * then: that Region may know a later decision, and that run may make one.
  */
-function requireReadAndFree({ family, regions, next }: Status): void {
+function requireReadAndFree({ family, regions }: Status, next: Step | null): void {
   for (const { error, inUse } of regions) {
     if (error) throw new LockstepError(error.code, error.text, next)
     if (inUse) {
-      throw new LockstepError('IN_USE', `${family} is in use by ${inUse.holder}`, [
+      const message = new Message(
+        `${family} is in use by ${inUse.holder}`,
         `If that run was killed, a job can go on after ${formatMinute(inUse.until)}.`,
-        ...next,
-      ])
+      )
+      throw new LockstepError('IN_USE', message, next)
     }
   }
 }

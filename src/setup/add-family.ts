@@ -2,17 +2,13 @@
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isMap, parseDocument, stringify } from 'yaml'
-import { type Cluster, clusterArguments, formatCluster } from '../clusters/cluster.js'
-import {
-  CommandLine,
-  type Hint,
-  LockstepError,
-  Message,
-  throwIfInterrupted,
-} from '../common/errors.js'
+import { LockstepCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
+import { type Cluster, flagsForClones, formatCluster } from '../clusters/cluster.js'
+import { LockstepError, Message, throwIfInterrupted } from '../common/errors.js'
 import { readText, writeFileAtomically } from '../common/files.js'
 import { formatUser, isReserved, parseUserRef } from '../common/hsm-user.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import { formatList } from '../common/text.js'
 import {
   type ChosenClusters,
@@ -89,11 +85,11 @@ export async function addFamily(
 }
 
 /** Returns the next step for a family that was written without users. */
-export function hintsForUsers({ path, clusters }: AddedFamily): Hint[] {
-  return [
-    `Fill in "users" in ${path}, with names from this list:`,
-    new CommandLine(`lockstep users list ${clusterArguments(clusters)}`),
-  ]
+export function stepForUsers({ path, clusters }: AddedFamily): Step {
+  return {
+    instruction: `Fill in "users" in ${path}, with names from this list:`,
+    command: new LockstepCommand('users list', flagsForClones(clusters)),
+  }
 }
 
 function requireWellFormed(family: NewFamily): void {
@@ -130,9 +126,7 @@ function requireSameFamily(
   throw new LockstepError(
     'USAGE',
     `the family ${name} exists already, and doesn't match ${formatList(differing)}`,
-    [
-      `To change that family, edit ${file}, or delete the family there and run init again. To add another family, choose another name.`,
-    ],
+    `To change that family, edit ${file}, or delete the family there and run init again. To add another family, choose another name.`,
   )
 }
 
@@ -164,20 +158,18 @@ function requireWholeSearch(
       `the search for clones was incomplete, so ${path} wasn't written`,
       `It found ${formatList(found)}. Rotations would miss any other clone, so fix the cause of the warning if there may be one.`,
     ),
-    rerunHints(
-      operator,
-      'If there is no other clone, name these clusters',
-      found.map((cluster) => `--cluster ${cluster}`).join(' '),
-    ),
+    rerunStep(operator, 'If there is no other clone, name these clusters', { cluster: found }),
   )
 }
 
 function parseUser(text: string): string {
   const user = parseUserRef(text)
   if (user !== null && !isReserved(user)) return formatUser(user)
-  throw new LockstepError('USAGE', "--user must name an HSM user that AWS doesn't manage", [
+  throw new LockstepError(
+    'USAGE',
+    "--user must name an HSM user that AWS doesn't manage",
     'Use NAME or CU:NAME, where NAME has up to 31 letters, digits and _.',
-  ])
+  )
 }
 
 function formatClusters({ clusters, cold }: ChosenClusters): string[] {
@@ -261,9 +253,11 @@ function requireUsable(text: string, path: string, { name, users }: NewFamily): 
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
     const mistake = error instanceof SettingsMistake ? error.mistake : error.text
-    throw new LockstepError(error.code, mistake.withPrefix(`can't add ${name} to ${path}: `), [
+    throw new LockstepError(
+      error.code,
+      mistake.withPrefix(`can't add ${name} to ${path}: `),
       'Correct the flags, or add the family by hand.',
-    ])
+    )
   }
 }
 

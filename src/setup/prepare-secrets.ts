@@ -1,15 +1,10 @@
 // The second half of `lockstep init`: creates a family's missing secrets. No other command does.
+
+import type { Step } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
 import { type AwsSecret, MissingSecret } from '../aws/secret.js'
-import {
-  CommandLine,
-  type Hint,
-  hasCode,
-  LockstepError,
-  orError,
-  throwIfInterrupted,
-} from '../common/errors.js'
+import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
 import { adminSecretsOf } from '../regions/secrets/admin-secret.js'
@@ -33,8 +28,7 @@ export interface PreparedSecrets {
   readonly filled: readonly Pick<ListedSecret, 'name' | 'region'>[]
   /** Why a secret is still missing, or the admin's is still empty. */
   readonly problems: readonly LockstepError[]
-  /** One sentence and one command. */
-  readonly next: readonly Hint[]
+  readonly next: Step
 }
 
 interface Questions {
@@ -86,7 +80,7 @@ export async function prepareSecrets(
     created,
     filled: filled.map(({ name, scope }) => ({ name, region: scope.region })),
     problems,
-    next: nextStep(family, problems),
+    next: stepAfterInit(family, problems),
   }
 }
 
@@ -141,13 +135,17 @@ function firstProblemOf(secrets: readonly FoundSecret[]): LockstepError[] {
   return errors.filter(({ code }) => code !== 'INTERRUPTED').slice(0, 1)
 }
 
-function nextStep(family: OpenFamily, [problem]: readonly LockstepError[]): readonly Hint[] {
+function stepAfterInit(family: OpenFamily, [problem]: readonly LockstepError[]): Step {
   if (problem === undefined)
-    return ['To check this host, your AWS access and every HSM:', family.commandLine('doctor')]
-  if (problem.hints.at(-1) instanceof CommandLine) return problem.hints.slice(-2)
-  if (problem.code === 'USAGE')
-    return ['To create the secrets without the question:', family.commandLine('init', '--yes')]
+    return {
+      instruction: 'To check this host, your AWS access and every HSM:',
+      command: family.command('doctor'),
+    }
+  if (problem.remedy?.command) return problem.remedy
   const wasStopped = hasCode(problem, 'INTERRUPTED', 'SECRET_UNUSABLE')
   const when = wasStopped ? 'To finish' : 'Once you have fixed that, finish'
-  return [`${when} setting up the secrets:`, family.initCommand()]
+  return {
+    instruction: `${when} setting up the secrets:`,
+    command: family.command('init'),
+  }
 }

@@ -55,10 +55,10 @@ export async function storeAdminPasswords(
     const mayAsk = offer({ name, regions, cluster: formatCluster(member) })
     const password = mayAsk ? await askAndVerify(family, member) : null
     if (password === null) {
-      throw new LockstepError('SECRET_UNUSABLE', `${name} is empty in ${formatList(regions)}`, [
-        "To store the admin's password there, run this in a terminal:",
-        family.initCommand(),
-      ])
+      throw new LockstepError('SECRET_UNUSABLE', `${name} is empty in ${formatList(regions)}`, {
+        instruction: "To store the admin's password there, run this in a terminal:",
+        command: family.command('init'),
+      })
     }
     const text = key ? new Secret(JSON.stringify({ [key]: password.reveal() })) : password
     for (const secret of secrets) {

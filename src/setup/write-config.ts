@@ -2,6 +2,7 @@ import { constants, existsSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
+import { ExternalCommand } from '../advice/command.js'
 import {
   type HostConfig,
   parseHostConfig,
@@ -12,7 +13,7 @@ import { chooseUtility, type Installation } from '../client-config/installation.
 import { type GeneratedConfig, generateConfig } from '../client-config/merged-config.js'
 import { describeSingleHsm } from '../clusters/active.js'
 import { formatCluster } from '../clusters/cluster.js'
-import { CommandLine, type Message, throwIfInterrupted } from '../common/errors.js'
+import { type Message, throwIfInterrupted } from '../common/errors.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../common/files.js'
 import { printable } from '../common/printable.js'
 import { Skip } from '../common/skip.js'
@@ -123,10 +124,10 @@ async function backUp(path: string): Promise<string> {
   let backup = `${path}.bak`
   for (let number = 2; existsSync(backup); number += 1) backup = `${path}.${number}.bak`
   await copyFile(path, backup, constants.COPYFILE_EXCL).catch((error) => {
-    throw fileError(error, 'back up', path).withHints(
-      `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
-      new CommandLine(`sudo cp --backup=numbered merged.cfg ${shellWord(path)}`),
-    )
+    throw fileError(error, 'back up', path).withRemedy({
+      instruction: `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
+      command: ExternalCommand.of(`sudo cp --backup=numbered merged.cfg ${shellWord(path)}`),
+    })
   })
   return backup
 }

@@ -79,9 +79,11 @@ async function readNewest(folder: string, key: FileKey): Promise<Version> {
   if (bytes instanceof LockstepError) throw bytes
   const text = await key.decrypt(bytes)
   if (text !== null) return { id: String(number), text }
-  throw new LockstepError('STATE_UNUSABLE', `${path} is damaged`, [
-    'Restore it from a backup, or move it away and run lockstep repair.',
-  ])
+  throw new LockstepError(
+    'STATE_UNUSABLE',
+    `${path} is damaged`,
+    'Restore it from a backup, or move it away and repair the family.',
+  )
 }
 
 async function findHighestNumber(folder: string): Promise<number> {

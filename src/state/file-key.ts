@@ -64,10 +64,11 @@ export class FileKey {
     // Drop the library's error, because its message may quote the key.
     return decrypt(bytes, stateKey).catch(() => {
       const which = findIdentity(stateKey) ? 'key' : 'passphrase'
-      throw new LockstepError('PASSWORD_UNUSABLE', `that ${which} doesn't open ${this.path}`, [
-        `Use the ${which} that the state was created with. It isn't an HSM's password.`,
-        'docs/secrets.md says what to do if you have lost it.',
-      ])
+      throw new LockstepError(
+        'PASSWORD_UNUSABLE',
+        `that ${which} doesn't open ${this.path}`,
+        `Use the ${which} that the state was created with. It isn't an HSM's password. docs/secrets.md says what to do if you have lost it.`,
+      )
     })
   }
 
@@ -76,9 +77,11 @@ export class FileKey {
     const { generateX25519Identity } = await import('age-encryption')
     const identity = new Secret(`${await generateX25519Identity()}\n`)
     const bytes = await encrypt(identity, stateKey).catch(() => {
-      throw new LockstepError('STATE_UNUSABLE', "the state's key isn't one that lockstep can use", [
+      throw new LockstepError(
+        'STATE_UNUSABLE',
+        "the state's key isn't one that lockstep can use",
         'Use a passphrase, or an identity from age-keygen.',
-      ])
+      )
     })
     try {
       await writeFileAtomically(this.path, bytes, { mode: 0o600, exclusive: true })

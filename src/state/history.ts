@@ -105,11 +105,15 @@ export function hasSameDecision(one: History, other: History): boolean {
 
 /** Returns the generation that applications had before the last rotation. */
 export function rollbackTarget(history: History): Generation | undefined {
-  const rotation = history.decisions.findLast(({ kind }) => DECISION_RULES[kind].canBeRolledBack)
-  return generationById(history, rotation?.previous)
+  return generationById(history, lastRotation(history)?.previous)
 }
 
-/** Returns the `rollbackTarget` if the last decision is a rotation, so that a hint may offer it. */
+/** Returns the decision that a rollback undoes. */
+export function lastRotation({ decisions }: History): Decision | undefined {
+  return decisions.findLast(({ kind }) => DECISION_RULES[kind].canBeRolledBack)
+}
+
+/** Returns the `rollbackTarget` if the last decision is a rotation, so that a step may offer it. */
 export function rollbackToSuggest(history: History): Generation | undefined {
   return rulesOfLastDecision(history).canBeRolledBack ? rollbackTarget(history) : undefined
 }

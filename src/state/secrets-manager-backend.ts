@@ -57,7 +57,7 @@ export class SecretsManagerBackend implements StateBackend {
     throw new LockstepError(
       'STATE_UNUSABLE',
       `${this.secret.label} has a newer version than AWSCURRENT`,
-      ['If that label was moved by hand, move it back to the newest version.'],
+      'If that label was moved by hand, move it back to the newest version.',
     )
   }
 }
@@ -73,10 +73,10 @@ export async function describeStateSecret(secret: AwsSecret): Promise<string> {
   const { arn, primaryRegion, replicas } = description
   const copies = primaryRegion === null ? replicas : [secret.scope]
   if (copies.length > 0) {
-    throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, [
-      'Each Region needs a state of its own:',
-      ...copies.map(({ region }) => secret.commandLine('stop-replication-to-replica', { region })),
-    ])
+    throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {
+      instruction: 'Each Region needs a state of its own:',
+      command: secret.promoteReplicasCommand(copies.map(({ region }) => region)),
+    })
   }
   return arn
 }

@@ -111,9 +111,11 @@ export class StoredState {
       `a newer lockstep has written the state in ${this.region}`,
       `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
     )
-    throw new NewerFormat('STATE_UNUSABLE', message, [
+    throw new NewerFormat(
+      'STATE_UNUSABLE',
+      message,
       "Upgrade lockstep on this host, or use a host that has the newer one. This doesn't affect your applications.",
-    ])
+    )
   }
 
   #requireOwnLease({ text }: Version): RegionState {
@@ -123,7 +125,7 @@ export class StoredState {
       throw new LockstepError(
         'IN_USE',
         `another run has just written the state in ${this.region}`,
-        ['Try again.'],
+        'Try again.',
       )
     }
     throw new TakenOver('IN_USE', `another run has taken over in ${this.region}`)

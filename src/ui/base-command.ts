@@ -1,24 +1,20 @@
 import { Command, type Interfaces } from '@oclif/core'
+import type { CommandName, FlagValues } from '../advice/command.js'
+import { commandsAsText, LockstepCommand } from '../advice/command.js'
 import { openAws } from '../aws/open-aws.js'
-import { CommandLine, EXIT, hasCode } from '../common/errors.js'
+import { EXIT, hasCode } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
+import { mapRepeatedFlags } from '../common/repeated-flags.js'
 import { Skip } from '../common/skip.js'
-import { shellWord } from '../common/text.js'
 import { Families } from '../family/families.js'
-import {
-  formatRepeatedFlags,
-  type OpenFamily,
-  type OpenOptions,
-  openFamily,
-  type RepeatedFlags,
-} from '../family/family.js'
+import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.js'
 import { readSettingsFile, type SettingsFile } from '../family/yaml/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
 import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
-import { drawLines, formatFor, type Line } from './lines.js'
+import { formatFor, type Line } from './lines.js'
 import {
   type Format,
   formatOfFile,
@@ -36,10 +32,6 @@ type Values = Record<string, unknown>
 
 /** The flags that `BaseCommand` handles itself. A command only has to declare them. */
 interface SharedFlags {
-  readonly file?: string
-  /** Commands that can search several accounts take a list. */
-  readonly profile?: string | readonly string[]
-  readonly 'role-name'?: string
   readonly verbose?: boolean
   readonly transcript?: string
   readonly events?: string
@@ -67,7 +59,9 @@ export abstract class BaseCommand extends Command {
   /** The command as people type it, such as `rotate start`. */
   protected readonly commandName = this.id?.replace(':', ' ') ?? ''
   readonly #stop = new AbortController()
-  protected readonly operator = new TerminalOperator(this.#stop.signal, (flag) => this.rerun(flag))
+  protected readonly operator = new TerminalOperator(this.#stop.signal, (added) =>
+    this.rerun(added),
+  )
   /**
    * Shared by all families, so that the operator types an MFA code only once, and lockstep waits
    * only once for a Region that doesn't answer.
@@ -92,14 +86,16 @@ export abstract class BaseCommand extends Command {
     // The run may have taken over from another run, so it can't claim that nothing has changed.
     canceled: [
       'Canceled before any password was set. To see the state of each Region:',
-      new CommandLine('lockstep status'),
+      new LockstepCommand('status'),
     ],
     exited: [
       'Exited in the middle of a change, so applications may be stopped. To see how far it got:',
-      new CommandLine('lockstep status'),
+      new LockstepCommand('status'),
     ],
   }
   #flags: SharedFlags = {}
+  /** The arguments and flags as they were typed. */
+  #tokens: Interfaces.ParserOutput['raw'] = []
   #settingsFile: Promise<SettingsFile> | undefined
   #eventsFile: LogFile | undefined
   #transcriptFile: LogFile | undefined
@@ -120,6 +116,8 @@ export abstract class BaseCommand extends Command {
       throw usageError(error, this.ctor)
     })
     this.#flags = parsed.flags as SharedFlags
+    this.#tokens = parsed.raw
+    this.operator.repeated = mapRepeatedFlags((name) => onlyValue(parsed.flags[name]))
     this.skip = Skip.combine(this.#flags.skip)
     this.operator.verbose = this.#flags.verbose === true
     this.format = this.#flags.format
@@ -129,22 +127,9 @@ export abstract class BaseCommand extends Command {
     return parsed
   }
 
-  /** The flags that apply to every family. In a hook, they default to those of the hook's run. */
-  protected get repeatedFlags(): RepeatedFlags {
-    const { LOCKSTEP_PROFILE, LOCKSTEP_ROLE_NAME } = process.env
-    const {
-      file,
-      profile = LOCKSTEP_PROFILE,
-      'role-name': roleName = LOCKSTEP_ROLE_NAME,
-    } = this.#flags
-    const profiles = [profile].flat()
-    // Several profiles say where to search, and replace nothing.
-    return { file, profile: profiles.length === 1 ? profiles[0] : undefined, roleName }
-  }
-
   /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
   protected readSettings(): Promise<SettingsFile> {
-    this.#settingsFile ??= readSettingsFile(this.#flags.file)
+    this.#settingsFile ??= readSettingsFile(this.operator.repeated.file)
     return this.#settingsFile
   }
 
@@ -179,24 +164,34 @@ export abstract class BaseCommand extends Command {
   ): Promise<OpenFamily> {
     const settings = (await this.readSettings()).family(name)
     const { transcript, aws } = this
-    const shared = { ...this.repeatedFlags, transcript, services: { aws } }
+    // In a hook, the flags default to those of the hook's run.
+    const repeated = mapRepeatedFlags(
+      (name, { variable }) => this.operator.repeated[name] ?? process.env[variable],
+    )
+    const shared = { ...repeated, transcript, services: { aws } }
     return openFamily(settings, operator, { ...shared, ...options })
   }
 
-  /**
-   * Returns this run's command line with `flag` added, for use in a hint. See `Operator.rerun`.
-   * @returns null if the flag can't be added, and undefined if the line may contain a password
-   */
-  protected rerun(flag?: string): CommandLine | null | undefined {
-    const added = flag?.split(' ') ?? []
-    const [name] = added
-    if (name !== undefined && !(name.slice('--'.length) in this.ctor.flags)) return null
+  /** Returns this run's own command with some flags added. See `Operator.rerun`. */
+  protected rerun(added: FlagValues = {}): LockstepCommand | null | undefined {
+    if (Object.keys(added).some((name) => !(name in this.ctor.flags))) return null
     if (this.argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return undefined
-    // Pasting one --retry after another would lock the user, so no hint repeats that flag.
-    if (flag === '--retry' && this.argv.includes(flag)) return null
-    const words = this.argv.filter((word) => word !== '--retry').map(shellWord)
-    const isThere = words.some((_, start) => added.every((word, at) => words[start + at] === word))
-    return new CommandLine('lockstep', this.commandName, ...words, !isThere && flag)
+    const args: string[] = []
+    const flags: Record<string, string[] | true> = {}
+    function add(name: string, value: string | readonly string[] | true): void {
+      const before = Array.isArray(flags[name]) ? flags[name] : []
+      flags[name] = value === true || [...new Set(before.concat(value))]
+    }
+    for (const token of this.#tokens) {
+      if (token.type === 'arg') args.push(token.input)
+      else add(token.flag, this.ctor.flags[token.flag]?.type === 'option' ? token.input : true)
+    }
+    // Pasting one --retry after another would lock the user, so no step repeats that flag.
+    if (added['retry'] && flags['retry']) return null
+    delete flags['retry']
+    delete flags['yes']
+    for (const [name, value] of Object.entries(added)) if (value) add(name, value)
+    return new LockstepCommand(this.commandName as CommandName, flags, args)
   }
 
   /**
@@ -204,18 +199,19 @@ export abstract class BaseCommand extends Command {
    * isn't 0, so that a script doesn't assume that the work is done.
    */
   protected cancel(): void {
-    if (this.operator.progress.hasBegun) this.#noteCtrlC('canceled')
+    if (this.operator.progress.hasBegun) this.operator.note(...this.ctrlCTexts.canceled)
     else this.operator.note('Canceled. Nothing has changed.')
     process.exitCode = EXIT.nothingChanged
   }
 
   /** Prints the result for people, unless stdout is for JSON. */
   protected print(...lines: Line[]): void {
-    if (!this.jsonEnabled()) this.operator.write(process.stdout, formatFor(process.stdout, lines))
+    if (this.jsonEnabled()) return
+    this.operator.write(process.stdout, formatFor(process.stdout, lines, this.operator.repeated))
   }
 
   override logJson(document: object): void {
-    process.stdout.write(formatJson(document))
+    process.stdout.write(formatJson(document, commandsAsText(this.operator.repeated)))
   }
 
   /**
@@ -228,23 +224,6 @@ export abstract class BaseCommand extends Command {
       await writeFileAtomically(out, text)
       this.operator.note(`Wrote ${out}`)
     } else if (!this.jsonEnabled()) this.operator.write(process.stdout, printableLines(text))
-  }
-
-  /**
-   * Prints or writes a result in the format that `--format` or `--out` asks for. If the result goes
-   * to a file, the table is printed as well.
-   */
-  protected async writeReport(
-    json: object,
-    views: { table(): Line[] } & Partial<Record<Exclude<Format, 'table'>, () => string>>,
-  ): Promise<void> {
-    const { out } = this.#flags
-    const format = this.format ?? (this.jsonEnabled() ? 'json' : 'table')
-    const render = format === 'table' ? undefined : views[format]
-    if (format === 'table' || out !== undefined) this.print(...views.table())
-    if (format === 'json') await this.writeDocument(formatJson(json))
-    else if (render) await this.writeDocument(render())
-    else if (out !== undefined) await this.writeDocument(`${drawLines(views.table()).join('\n')}\n`)
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -276,21 +255,14 @@ export abstract class BaseCommand extends Command {
     if (events !== undefined) {
       this.#eventsFile = await openLogFile(events, this.operator)
       this.operator.on('event', (event) => {
-        this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event })}\n`)
+        const replacer = commandsAsText(this.operator.repeated)
+        this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event }, replacer)}\n`)
       })
     }
     if (transcript !== undefined) {
       this.#transcriptFile = await openLogFile(transcript, this.operator)
       this.transcript = new Transcript()
     }
-  }
-
-  #noteCtrlC(ending: 'canceled' | 'exited'): void {
-    const flags = formatRepeatedFlags(this.repeatedFlags)
-    const lines = this.ctrlCTexts[ending].map((line) =>
-      line instanceof CommandLine ? new CommandLine(String(line), ...flags) : line,
-    )
-    this.operator.note(...lines)
   }
 
   #writeTranscript(): void {
@@ -322,8 +294,14 @@ export abstract class BaseCommand extends Command {
     void this.operator.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
-    if (hasBegun) this.#noteCtrlC('exited')
+    if (hasBegun) this.operator.note(...this.ctrlCTexts.exited)
     await this.operator.endProgress()
     process.exit()
   }
+}
+
+/** Returns a flag's value. Several values of `--profile` say where to search, and replace nothing. */
+function onlyValue(parsed: unknown): string | undefined {
+  const values = [parsed ?? []].flat()
+  return values.length === 1 ? String(values[0]) : undefined
 }

@@ -1,15 +1,11 @@
 import type { Interfaces } from '@oclif/core'
-import {
-  EXIT,
-  type Hint,
-  hasCode,
-  LockstepError,
-  tryOrNull,
-  withoutErrors,
-} from '../common/errors.js'
+import type { Step } from '../advice/step.js'
+import { stepLines } from '../advice/step.js'
+import { EXIT, hasCode, LockstepError, tryOrNull, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import { formatList } from '../common/text.js'
+import { keySyncOf } from '../dr/failback.js'
 import type { FailoverRequest } from '../dr/family-failover.js'
 import type { RecordedResult } from '../dr/record.js'
 import type { Recovery } from '../dr/recovery.js'
@@ -18,7 +14,6 @@ import type { Families, FamilyOutcome } from '../family/families.js'
 import type { AdminPasswordFlag } from '../family/password-source.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { SettingsFile } from '../family/yaml/settings-file.js'
-import { KeySyncCommand } from '../regions/next-step/choose.js'
 import {
   type ChangeRequest,
   type ChangeResult,
@@ -32,7 +27,7 @@ import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
 import { exitCodeOf, renderProblem } from './errors.js'
 import type { changeFlags } from './flags.js'
-import { drawLines, paragraphs } from './lines.js'
+import { paragraphs } from './lines.js'
 import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedFlags, Recorder } from './recorder.js'
@@ -47,7 +42,7 @@ import {
   renderPause,
   renderResults,
 } from './views/results.js'
-import { type FamilyStep, lastStep, renderStep } from './views/step.js'
+import { type FamilyStep, lastStep } from './views/step.js'
 
 /** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
@@ -146,10 +141,11 @@ export abstract class ChangeCommand extends BaseCommand {
     if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
     if (this.#recorder && !all && !name && file.names.length > 1)
-      throw new LockstepError('USAGE', 'the settings have several families', [
-        `Name one of these: ${file.names.join(', ')}`,
-        ...rerunHints(this.operator, 'Or take them all', '--all'),
-      ])
+      throw new LockstepError(
+        'USAGE',
+        'the settings have several families',
+        `Name one of these: ${file.names.join(', ')}.`,
+      ).withRemedy(rerunStep(this.operator, 'Or take them all', { all: true }))
     const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
@@ -202,20 +198,16 @@ export abstract class ChangeCommand extends BaseCommand {
     }
     this.exitWithWorst([result])
     this.operator.note('')
-    const { error, status } = result
-    const delivery = families ? this.deliveryStep(families, result) : []
+    const { error, next } = result
+    const delivery = families ? this.deliveryStep(families, result) : null
     if (error !== null)
       this.operator.note(
-        ...paragraphs([renderPause(result, error), delivery, renderStep(status.next)]),
+        ...paragraphs([renderPause(result, error), stepLines(delivery), stepLines(next)]),
       )
     else {
       // Until applications have the password, nothing else matters.
-      const step = [delivery, status.next, this.failbackStep(families)].find(
-        ({ length }) => length > 0,
-      )
-      this.print(
-        ...paragraphs([renderChange(result, this.operator.verbose), renderStep(step ?? [])]),
-      )
+      const step = delivery ?? next ?? this.failbackStep(families)
+      this.print(...paragraphs([renderChange(result, this.operator.verbose), stepLines(step)]))
     }
     this.outbox.send(noticeOf(result))
     return result
@@ -226,11 +218,11 @@ export abstract class ChangeCommand extends BaseCommand {
     await this.operator.endProgress()
     if (this.operator.progress.hasBegun) this.operator.note('')
     const deliveries = results.map((one) =>
-      'working' in one ? this.deliveryStep(families, one) : [],
+      'working' in one ? stepLines(this.deliveryStep(families, one)) : [],
     )
     this.exitWithWorst(results)
     const step = lastStep(byOutcome(results).map(familyStepOf))
-    const last = step.length > 0 || process.exitCode ? step : this.failbackStep(families)
+    const last = step.length > 0 || process.exitCode ? step : stepLines(this.failbackStep(families))
     this.print(...paragraphs([renderResults(results), ...deliveries, last]))
     await this.#recorder?.finish(results.map(recordedResultOf))
   }
@@ -250,13 +242,13 @@ export abstract class ChangeCommand extends BaseCommand {
       if (result instanceof LockstepError) {
         this.operator.note(...renderProblem(result, ends.length > 1 ? `${family}: ` : ''))
         this.outbox.send(failureNotice(result), family)
-        return { family, outcome: 'failed', error: result, next: result.hints }
+        return { family, outcome: 'failed', error: result, next: result.remedy }
       }
       const { outcome, error, next } = result
       // Among others that work, a declined family is the one that still needs a step.
       if (outcome === 'declined' && ends.length > 1) return result
-      if (outcome === 'declined' || outcome === 'planned') return { ...result, next: [] }
-      const lines = drawLines([...renderRecoveries([{ family, result }], view), ...next])
+      if (outcome === 'declined' || outcome === 'planned') return { ...result, next: null }
+      const lines = [...renderRecoveries([{ family, result }], view), ...stepLines(next)]
       this.outbox.send({ outcome, code: error?.code ?? null, lines }, family)
       return result
     })
@@ -270,7 +262,7 @@ export abstract class ChangeCommand extends BaseCommand {
     const step = lastStep(byOutcome(keysLast(endings)))
     if (screen.length === 0) return this.operator.note(...step)
     const deliveries = results.map(({ change }) =>
-      change ? this.deliveryStep(families, change) : [],
+      change ? stepLines(this.deliveryStep(families, change)) : [],
     )
     this.operator.note('')
     this.print(...paragraphs([screen, ...deliveries, step]))
@@ -287,15 +279,15 @@ export abstract class ChangeCommand extends BaseCommand {
     process.exitCode = worst === EXIT.nothingChanged && hasChanged ? EXIT.doneWithIssues : worst
   }
 
-  /** Returns the step that completes the drill in `--out`, or none if that has no open failback. */
-  protected failbackStep(families: Families | undefined): Hint[] {
+  /** Returns the step that completes the drill in `--out`, or null if that has no open failback. */
+  protected failbackStep(families: Families | undefined): Step | null {
     const [family] = families?.opened ?? []
     const to = this.#recorder?.regionsToFailBack ?? []
-    if (family === undefined || to.length === 0) return []
-    return [
-      `The record says that you had lost ${formatList(to)}. Once it's back, complete the failback. That stops the applications there only if they lack the current password:`,
-      family.commandLine('dr failback', `--to ${to}`),
-    ]
+    if (family === undefined || to.length === 0) return null
+    return {
+      instruction: `The record says that you had lost ${formatList(to)}. Once it's back, complete the failback:`,
+      command: family.command('dr failback', { to }),
+    }
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -360,9 +352,9 @@ export abstract class ChangeCommand extends BaseCommand {
    * Returns the `password get` step if the family has neither a secret nor an `after-change`
    * hook. In that case, the operator has to give the password to the applications.
    */
-  protected deliveryStep(families: Families, { outcome, status }: ChangeResult): Hint[] {
+  protected deliveryStep(families: Families, { outcome, status }: ChangeResult): Step | null {
     const family = families.opened.find(({ settings }) => settings.name === status.family)
-    if (family === undefined || outcome === 'declined' || outcome === 'planned') return []
+    if (family === undefined || outcome === 'declined' || outcome === 'planned') return null
     const { secret, hooks, users, alternate } = family.settings
     // A Region that is still `changing` counts too if the new password is already the one that its
     // applications must use.
@@ -374,20 +366,18 @@ export abstract class ChangeCommand extends BaseCommand {
       )
       .map(({ region }) => region)
     if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0)
-      return []
-    const user = users.length > 1 && !alternate ? ['--user', users[0].name] : []
-    // Name the generation, because for a few seconds after a change, a read without it may still
-    // return the old password.
-    const flags = [
-      ...user,
-      `--generation ${status.wanted?.id}`,
-      `--to file:${status.family}-password`,
-    ]
-    if (changed[0] !== status.regions[0]?.region) flags.unshift(`--region ${changed[0]}`)
-    return [
-      `Applications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:`,
-      family.commandLine('password get', ...flags),
-    ]
+      return null
+    const flags = {
+      region: changed[0] !== status.regions[0]?.region && changed[0],
+      user: users.length > 1 && !alternate && users[0].name,
+      // For a few seconds after a change, a read without this may still return the old password.
+      generation: status.wanted?.id,
+      to: `file:${status.family}-password`,
+    }
+    return {
+      instruction: `Applications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:`,
+      command: family.command('password get', flags),
+    }
   }
 }
 
@@ -400,7 +390,7 @@ export function byOutcome<End extends Ending>(endings: readonly End[]): End[] {
 
 /** Missing keys keep traffic from moving, so of two families that fared alike, their step is shown. */
 function keysLast<End extends FamilyStep>(endings: readonly End[]): End[] {
-  const withKeys = endings.filter(({ next }) => next.some((hint) => hint instanceof KeySyncCommand))
+  const withKeys = endings.filter(({ next }) => keySyncOf(next))
   return [...endings.filter((ending) => !withKeys.includes(ending)), ...withKeys]
 }
 

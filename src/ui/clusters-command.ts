@@ -50,9 +50,11 @@ export abstract class ClustersCommand extends BaseCommand {
     const namesFamily = name !== undefined || file !== undefined
     if (hasFlags && namesFamily) {
       const flag = cluster ? '--cluster' : 'a second --profile'
-      throw new LockstepError('USAGE', `${flag} can't be used with a family`, [
+      throw new LockstepError(
+        'USAGE',
+        `${flag} can't be used with a family`,
         `A family's clusters and their accounts are in ${SETTINGS_FILE}.`,
-      ])
+      )
     }
     if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
     const { aws, operator } = this

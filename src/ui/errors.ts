@@ -2,17 +2,19 @@
 // what was typed, which may be a misplaced password.
 
 import type { Command, Config } from '@oclif/core'
-import { CommandLine, EXIT, type Hint, hasCode, LockstepError, Message } from '../common/errors.js'
+import { ExternalCommand, LockstepCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
+import { stepLines } from '../advice/step.js'
+import { EXIT, hasCode, LockstepError, Message } from '../common/errors.js'
 import { formatList, nearest } from '../common/text.js'
 import { type Line, labeled, paragraphs } from './lines.js'
 import { paint } from './style.js'
-import { renderStep } from './views/step.js'
 
 /** An error as `--json` prints it. */
 interface ErrorReport {
   readonly code: string
   readonly message: Message
-  readonly hints: readonly Hint[]
+  readonly remedy: Step | null
 }
 
 /**
@@ -31,26 +33,26 @@ export function exitCodeOf(error: unknown): number {
  */
 export function reportOf(error: unknown): ErrorReport {
   if (error instanceof LockstepError)
-    return { code: error.code, message: error.text, hints: error.hints }
+    return { code: error.code, message: error.text, remedy: error.remedy }
   const { name = 'error', message = '', stack = '' } = Object(error) as Partial<Error>
   const frames = stack.replace(message, '').match(/^ +at .*/gm) ?? []
   return {
     code: 'BUG',
     message: new Message(`unexpected ${name}`, ...frames),
-    hints: [
-      'Please report this bug. To see whether anything has changed:',
-      new CommandLine('lockstep status'),
-    ],
+    remedy: {
+      instruction: 'Please report this bug. To see whether anything has changed:',
+      command: new LockstepCommand('status'),
+    },
   }
 }
 
 /** Renders an error for people, so that it ends with what to do. */
 export function renderError(error: unknown): Line[] {
-  return paragraphs([renderProblem(error), renderStep(reportOf(error).hints)])
+  return paragraphs([renderProblem(error), stepLines(reportOf(error).remedy)])
 }
 
 /**
- * Renders what is wrong and the error's code, without the advice.
+ * Renders what is wrong and the error's code, without the remedy.
  * @param prefix words before the headline, such as the family's name
  */
 export function renderProblem(error: unknown, prefix = ''): Line[] {
@@ -66,20 +68,30 @@ export function renderProblem(error: unknown, prefix = ''): Line[] {
  * it quotes what was typed, which may be a misplaced password.
  */
 export function usageError(error: Error, command: Command.Class): LockstepError {
-  const ownHints = error instanceof LockstepError ? error.hints : []
-  const help = [
-    'For the arguments and flags:',
-    new CommandLine(`lockstep ${command.id.replace(':', ' ')} --help`),
-  ]
   const message = describeMistake(error, command)
-  if (!(error instanceof LockstepError) && /^Missing|Missing required flag/.test(error.message))
-    help.unshift('For example:', new CommandLine(exampleOf(command)))
-  return new LockstepError('USAGE', message, ownHints.length > 0 ? ownHints : help)
+  const help = helpStep('For the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
+  if (error instanceof LockstepError)
+    return new LockstepError('USAGE', message, error.remedy ?? help)
+  if (!/^Missing|Missing required flag/.test(error.message))
+    return new LockstepError('USAGE', message, help)
+  const example = helpStep('For example:', exampleOf(command))
+  return new LockstepError('USAGE', message, { ...example, alternative: help })
+}
+
+/**
+ * Returns a step that shows how a command is written. The command line couldn't be parsed, so there
+ * are no flags to repeat.
+ * @param words what follows "lockstep"
+ */
+function helpStep(instruction: string, words: string): Step {
+  return { instruction, command: ExternalCommand.of<string>('lockstep', words) }
 }
 
 /** An example's Region may be one of the user's own, so it must not look like advice to paste. */
 function exampleOf({ examples }: Command.Class): string {
-  return String(examples[0]).replace(/(?<=--(lost|to) )[a-z]+-[a-z]+-\d/, 'REGION')
+  return String(examples[0])
+    .replace('lockstep ', '')
+    .replace(/(?<=--(lost|to) )[a-z]+-[a-z]+-\d/, 'REGION')
 }
 
 function describeMistake(error: Error, { flags = {}, args }: Command.Class): string | Message {
@@ -134,14 +146,11 @@ export function unknownCommand([first = '', second = '']: string[], config: Conf
     inTopic.map((name) => name.slice(first.length + 1)),
   )
   if (inTopic.length > 0 && inOwnTopic === undefined) {
-    return new LockstepError(
-      'USAGE',
-      `"${first}" must be followed by one of its commands`,
-      inTopic.flatMap((name) => [
-        config.findCommand(name.replace(' ', ':'))?.summary?.replace(/\.$/, ':') ?? '',
-        new CommandLine(`lockstep ${name}`),
-      ]),
+    const summaries = inTopic.map(
+      (name) => `${name}: ${config.findCommand(name.replace(' ', ':'))?.summary}`,
     )
+    const message = new Message(`"${first}" must be followed by one of its commands`, ...summaries)
+    return new LockstepError('USAGE', message)
   }
   const similar = inOwnTopic
     ? `${first} ${inOwnTopic}`
@@ -150,8 +159,8 @@ export function unknownCommand([first = '', second = '']: string[], config: Conf
     'USAGE',
     `unknown command${shown}`,
     similar === undefined
-      ? ['To list the commands:', new CommandLine('lockstep --help')]
-      : ['The nearest command is:', new CommandLine(`lockstep ${similar}`)],
+      ? helpStep('To list the commands:', '--help')
+      : helpStep('The nearest command is:', similar),
   )
 }
 

@@ -7,6 +7,7 @@ import * as z from 'zod'
 import { type ClusterRef, parseClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
+import { mapRepeatedFlags } from '../common/repeated-flags.js'
 import { Skip } from '../common/skip.js'
 import type { UserPasswordFlag } from '../family/given-passwords.js'
 import {
@@ -28,28 +29,18 @@ export const familiesArg = Args.string({
   ignoreStdin: true,
 })
 
-/** The flags of every command that reads lockstep.yaml. A hook gets them as variables. */
-export const settingsFlags = {
-  file: Flags.string({
-    summary: 'Read this file instead of lockstep.yaml',
-    helpValue: 'FILE',
-    helpGroup: 'GLOBAL',
-  }),
-  profile: Flags.string({
-    summary: 'Sign in with this AWS profile, whatever lockstep.yaml says',
-    helpValue: 'NAME',
-    helpGroup: 'GLOBAL',
-  }),
-  'role-name': Flags.string({
-    summary: 'Assume the role of this name in the account of each role-arn',
-    helpValue: 'NAME',
+/** The flags of every command that reads lockstep.yaml. To add one, see `REPEATED_FLAGS`. */
+export const settingsFlags = mapRepeatedFlags((_, { summary, helpValue, form }) =>
+  Flags.string({
+    summary,
+    helpValue,
     helpGroup: 'GLOBAL',
     async parse(text) {
-      if (/^[\w+=,.@-]{1,64}$/.test(text)) return text
-      throw new LockstepError('USAGE', "expected a role's name, such as lockstep-rotate")
+      if (form === undefined || form.pattern.test(text)) return text
+      throw new LockstepError('USAGE', `expected ${form.description}`)
     },
   }),
-}
+)
 
 export const verboseFlag = Flags.boolean({ summary: 'Show more detail', helpGroup: 'GLOBAL' })
 
@@ -68,11 +59,6 @@ export const retryFlag = Flags.boolean({
 })
 
 export const outFlag = Flags.string({ summary: 'Write the result to this file', helpValue: 'FILE' })
-
-/** Makes `--format`. Each command passes the formats that it supports as `options`. */
-export const formatFlag = Flags.custom({
-  summary: 'Choose the format; by default a table, or what the extension of --out says',
-})
 
 export const reasonFlag = Flags.string({
   summary: 'Record why in the history, e.g. a ticket',

@@ -1,6 +1,10 @@
 // The building blocks of the HTML pages. `markup` escapes every value that goes into a page.
-import { CommandLine, type Detail } from '../common/errors.js'
+
+import type { AnyCommand } from '../advice/command.js'
+import { formatCommand, isCommand } from '../advice/command.js'
+import type { Detail } from '../common/errors.js'
 import { printable } from '../common/printable.js'
+import type { RepeatedFlags } from '../common/repeated-flags.js'
 import { sha256 } from '../common/sha256.js'
 import { formatDay } from '../common/text.js'
 import { VERSION } from '../common/version.js'
@@ -107,12 +111,12 @@ export function table(head: readonly string[], rows: readonly (readonly Content[
   return markup`<table class="glance"><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>`
 }
 
-/** Renders hints or details: sentences and quotations as paragraphs, and commands as code blocks. */
-export function hintList(hints: readonly Detail[]): Content {
-  return hints.map((hint) =>
-    hint instanceof CommandLine
-      ? markup`<pre><code>${String(hint)}</code></pre>`
-      : markup`<p>${String(hint)}</p>`,
+/** Renders sentences and quotations as paragraphs, and commands as code blocks. */
+export function prose(lines: readonly (Detail | AnyCommand)[], repeated: RepeatedFlags): Content {
+  return lines.map((line) =>
+    isCommand(line)
+      ? markup`<pre><code>${formatCommand(line, repeated)}</code></pre>`
+      : markup`<p>${String(line)}</p>`,
   )
 }
 

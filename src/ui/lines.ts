@@ -3,15 +3,11 @@
 import { styleText } from 'node:util'
 import stringWidth from 'fast-string-width'
 import { wrapAnsi } from 'fast-wrap-ansi'
-import {
-  CommandLine,
-  type Detail,
-  formatDetail,
-  Listing,
-  type Message,
-  Quotation,
-} from '../common/errors.js'
+import type { AnyCommand } from '../advice/command.js'
+import { formatCommand, isCommand } from '../advice/command.js'
+import { type Detail, formatDetail, Listing, type Message, Quotation } from '../common/errors.js'
 import { printable } from '../common/printable.js'
+import type { RepeatedFlags } from '../common/repeated-flags.js'
 import {
   hasColor,
   joinText,
@@ -29,10 +25,10 @@ import {
 const MAX_INDENT = 8
 
 /**
- * One line of a screen. A narrow terminal wraps it, unless it's a `CommandLine`, which must be
+ * One line of a screen. A narrow terminal wraps it, unless it's a command, which must be
  * copied in one piece.
  */
-export type Line = Text | Detail | Hanging
+export type Line = Text | Detail | AnyCommand | Hanging
 
 /** A line that begins with an indent, a mark or columns. If it wraps, it continues below `rest`. */
 export class Hanging {
@@ -71,16 +67,23 @@ export function paragraphs(all: readonly (readonly Line[])[]): Line[] {
 }
 
 /** Returns the text to write to a stream, in which each line ends with a newline. */
-export function formatFor(stream: Stream, lines: readonly Line[]): string {
-  return drawLines(lines, stream)
+export function formatFor(stream: Stream, lines: readonly Line[], repeated: RepeatedFlags): string {
+  return drawLines(lines, repeated, stream)
     .map((row) => `${row}\n`)
     .join('')
 }
 
-/** Escapes, colors and wraps lines. Without a stream, they get no colors and aren't wrapped. */
-export function drawLines(lines: readonly Line[], stream?: Stream): string[] {
+/**
+ * Escapes, colors and wraps lines. Without a stream, they get no colors and aren't wrapped.
+ * @param repeated the flags that lockstep's commands among them repeat
+ */
+export function drawLines(
+  lines: readonly Line[],
+  repeated: RepeatedFlags,
+  stream?: Stream,
+): string[] {
   const inColor = stream !== undefined && hasColor(stream)
-  return lines.flatMap((line) => drawLine(line, widthOf(stream ?? {}), inColor))
+  return lines.flatMap((line) => drawLine(line, widthOf(stream ?? {}), { inColor, repeated }))
 }
 
 /** Returns how many columns a text takes on a screen. */
@@ -88,8 +91,14 @@ export function columnsOf(text: Text): number {
   return stringWidth(drawText(text, false))
 }
 
-function drawLine(line: Line, width: number, inColor: boolean): string[] {
-  if (line instanceof CommandLine) return [formatDetail(line)]
+interface DrawOptions {
+  readonly inColor: boolean
+  readonly repeated: RepeatedFlags
+}
+
+function drawLine(line: Line, width: number, options: DrawOptions): string[] {
+  const { inColor, repeated } = options
+  if (isCommand(line)) return [`  ${formatCommand(line, repeated)}`]
   if (line instanceof Listing) return wrap(formatDetail(line), width)
   if (line instanceof Quotation)
     return wrap(line.text, width - Quotation.BAR.length).map((row) => Quotation.BAR + row)
@@ -100,10 +109,10 @@ function drawLine(line: Line, width: number, inColor: boolean): string[] {
   const room = width - indent.length
   // After wide columns, too little room is left to wrap the last one by itself.
   if (room < MIN_WRAP_WIDTH && indent.length > MAX_INDENT) {
-    const rows = drawLine(line.rest, Number.POSITIVE_INFINITY, inColor)
+    const rows = drawLine(line.rest, Number.POSITIVE_INFINITY, options)
     return wrap(lead + rows.join(''), width)
   }
-  return drawLine(line.rest, room, inColor).map((row, at) => (at === 0 ? lead : indent) + row)
+  return drawLine(line.rest, room, options).map((row, at) => (at === 0 ? lead : indent) + row)
 }
 
 function drawText(text: Text, inColor: boolean): string {

@@ -2,8 +2,10 @@ import { closeSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
+import { commandsAsText } from '../advice/command.js'
 import { EXIT, LockstepError } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
+import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import { exitCodeOf, renderError, reportOf, unknownCommand } from './errors.js'
 import { formatFor } from './lines.js'
 
@@ -38,8 +40,9 @@ export async function main(argv: string[]): Promise<never> {
 
 function reportError(error: unknown, argv: readonly string[]): void {
   process.exitCode = exitCodeOf(error)
-  if (argv.includes('--json')) process.stdout.write(formatJson({ error: reportOf(error) }))
-  else process.stderr.write(formatFor(process.stderr, renderError(error)))
+  if (argv.includes('--json'))
+    process.stdout.write(formatJson({ error: reportOf(error) }, commandsAsText(NO_REPEATED_FLAGS)))
+  else process.stderr.write(formatFor(process.stderr, renderError(error), NO_REPEATED_FLAGS))
 }
 
 function loadConfig(): Promise<Config> {
@@ -91,7 +94,9 @@ function refuseDiagnostics(): void {
   const dump = /--(heapsnapshot[\w-]*|abort.on.uncaught.exception)/.exec(options)?.[0]
   const setting = NODE_DEBUG ? 'NODE_DEBUG' : dump
   if (setting === undefined) return
-  throw new LockstepError('USAGE', `with ${setting}, Node could expose passwords`, [
+  throw new LockstepError(
+    'USAGE',
+    `with ${setting}, Node could expose passwords`,
     'Run lockstep without it.',
-  ])
+  )
 }

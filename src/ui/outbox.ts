@@ -1,8 +1,13 @@
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
 import { type Notice, notify } from '../notify/notify.js'
+import type { Line } from './lines.js'
+import { drawLines } from './lines.js'
 import { hasTerminal } from './prompts.js'
 import type { TerminalOperator } from './terminal-operator.js'
+
+/** A `Notice` whose lines haven't been drawn yet. */
+export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Line[] }
 
 /**
  * Sends a command's notifications in the background. The command passes its results to `send`. When
@@ -13,12 +18,12 @@ export class Outbox {
   readonly #pending: Promise<void>[] = []
 
   constructor(
-    operator: TerminalOperator,
+    private readonly operator: TerminalOperator,
     private readonly command: string,
   ) {
     operator.on('event', (event) => {
       if (event.type !== 'signatures-needed') return
-      const lines = [...event.message.lines, ...event.next]
+      const lines = [...event.message.lines, ...event.commands]
       this.send({ outcome: event.type, code: null, lines }, event.family)
     })
   }
@@ -32,12 +37,13 @@ export class Outbox {
   }
 
   /** Starts to notify the receivers of the named family, or of all registered families. */
-  send(notice: Notice | null, name?: string): void {
+  send(notice: NoticeView | null, name?: string): void {
     if (notice === null) return
+    const lines = drawLines(notice.lines, this.operator.repeated)
     for (const { family, excluded } of this.#runs) {
       if (name !== undefined && name !== family.settings.name) continue
       const sender = { command: this.command, excluded, isWatched: hasTerminal() }
-      this.#pending.push(notify(family, sender, notice))
+      this.#pending.push(notify(family, sender, { ...notice, lines }))
     }
   }
 

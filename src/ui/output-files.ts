@@ -71,7 +71,7 @@ export function formatOfFile(path: string, formats: readonly Format[]): Format {
   throw new LockstepError(
     'USAGE',
     `the file of --out must end in ${formatList(extensions, 'or')}`,
-    ['To get a PDF, print the .html file from a browser.'],
+    'To get a PDF, print the .html file from a browser.',
   )
 }
 
@@ -96,8 +96,8 @@ export async function requireOutputPath(path: string): Promise<void> {
 export async function requireNoRecord(path: string): Promise<void> {
   const text = await readText(path).catch(() => '')
   if (recordIn(text) === null) return
-  const hints = ['In --out, name another file.']
-  throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, hints)
+  const remedy = 'In --out, name another file.'
+  throw new LockstepError('FILE_UNUSABLE', `${path} is the record of a drill`, remedy)
 }
 
 /**

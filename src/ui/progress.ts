@@ -1,11 +1,11 @@
 import { type Message, Quotation } from '../common/errors.js'
-import type { KeyEvent, RunEvent, Step, StepScope, UserOnHsms } from '../common/operator.js'
+import type { KeyEvent, Phase, RunEvent, StepScope, UserOnHsms } from '../common/operator.js'
 import { counted, formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
 import { indented, type Line, marked } from './lines.js'
 import type { Tone } from './style.js'
 
-const TITLES: Record<Step, string> = {
+const TITLES: Record<Phase, string> = {
   prepare: 'Try the passwords before any change',
   'before-change': 'Stop applications (before-change)',
   set: 'Set the password',
@@ -52,7 +52,7 @@ export class Progress {
   #upcoming: readonly string[] = []
   /** The stage that is running, with the lines of its steps so far. */
   #stage: { title: string; hasOneRegion: boolean; lines: Line[] } | null = null
-  #step: Step | null = null
+  #step: Phase | null = null
   /** The title of the step that is running, or has run last. */
   #title = ''
   /** The current step's last event for each user on each HSM or cluster, keyed by `#subjectOf`. */
@@ -308,6 +308,6 @@ function drawBar({ region, clusterId, command, position, total }: KeyEvent): str
   return `${region} ${clusterId}: ${command} ${bar} ${position}/${total}`
 }
 
-function isHook(step: Step): boolean {
+function isHook(step: Phase): boolean {
   return step === 'before-change' || step === 'after-change'
 }

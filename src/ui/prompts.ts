@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline/promises'
 import { LockstepError, orError } from '../common/errors.js'
 import type { SecretQuestion } from '../common/operator.js'
 import { printable } from '../common/printable.js'
+import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import { Secret } from '../common/secret.js'
 import { formatFor } from './lines.js'
 import { canRedraw } from './style.js'
@@ -47,7 +48,9 @@ export async function askSecret(
     if (answer === '' && validate === undefined) continue
     const fault = await orError(Promise.resolve(new Secret(answer)).then(validate))
     if (fault instanceof LockstepError) {
-      process.stderr.write(formatFor(process.stderr, [`Try again: ${fault.text.headline}.`]))
+      process.stderr.write(
+        formatFor(process.stderr, [`Try again: ${fault.text.headline}.`], NO_REPEATED_FLAGS),
+      )
       continue
     }
     if (!twice || answer === (await askHidden('Type it again:', signal))) return new Secret(answer)
@@ -63,9 +66,9 @@ async function askHidden(message: string, signal: AbortSignal): Promise<string> 
   })
 }
 
-function requireTerminal(question: string, hint: string): void {
+function requireTerminal(question: string, remedy: string): void {
   if (hasTerminal()) return
-  throw new LockstepError('USAGE', `no terminal to ask "${question}"`, [hint])
+  throw new LockstepError('USAGE', `no terminal to ask "${question}"`, remedy)
 }
 
 interface Context {
@@ -88,7 +91,7 @@ async function ask<T>(signal: AbortSignal, prompt: (context: Context) => Promise
     signal.throwIfAborted()
     return await prompt({ output: process.stderr, signal })
   } catch (cause) {
-    throw new LockstepError('INTERRUPTED', 'interrupted at a question', [], cause)
+    throw new LockstepError('INTERRUPTED', 'interrupted at a question', null, cause)
   } finally {
     process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)
   }

@@ -151,7 +151,7 @@ export class Recorder {
       endedAt: isoTime(Date.now()),
       steps: this.#steps,
     }
-    const run = recordRun(facts, await this.#callers, ends)
+    const run = recordRun(facts, await this.#callers, ends, this.operator.repeated)
     if (flags.out === undefined) return addRun(null, run)
     // Read the file again, because another command may have added its run in the meantime.
     return addRun(await readRecord(flags.out).catch(() => this.earlier), run)
@@ -227,5 +227,5 @@ async function readRecord(path: string): Promise<DrillRecord | null> {
   const json = recordIn(text)
   const parsed = json === null ? "exists, and isn't the record of a drill" : parseRecord(json)
   if (typeof parsed !== 'string') return parsed
-  throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, ['In --out, name another file.'])
+  throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, 'In --out, name another file.')
 }

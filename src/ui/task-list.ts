@@ -1,4 +1,5 @@
 import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
+import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import { drawLines } from './lines.js'
 import type { Progress } from './progress.js'
 
@@ -30,7 +31,9 @@ export function showTaskList(progress: Progress): () => Promise<void> {
     async task(_, task) {
       function refresh(): void {
         // The stream has no width here, because listr2 wraps the lines itself.
-        const [title = '', ...details] = drawLines(progress.runningLines(), { isTTY: true })
+        const [title = '', ...details] = drawLines(progress.runningLines(), NO_REPEATED_FLAGS, {
+          isTTY: true,
+        })
         task.title = title
         if (details.length > 0) task.output = details.join('\n')
       }

@@ -1,6 +1,8 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
+import { stepLines } from '../advice/step.js'
 import { Message } from '../common/errors.js'
 import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
+import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import type { Secret } from '../common/secret.js'
 import type { PlanSummary } from '../rotation/change.js'
 import { formatFor, type Line, labeled } from './lines.js'
@@ -27,6 +29,8 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   readonly progress = new Progress()
   /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
   verbose = false
+  /** The flags that this run was given, and that every command which it prints repeats. */
+  repeated = NO_REPEATED_FLAGS
   #queue: Promise<unknown> = Promise.resolve()
   #removeList: (() => Promise<void>) | null = null
   /** The timer that prints `PLEASE_WAIT`. The first output cancels it. */
@@ -65,7 +69,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     this.emit('event', event)
     const lasting = this.progress.apply(event)
     const announcement = announcementOf(event)
-    if (announcement !== null) this.note(...announcement.lines)
+    if (announcement !== null) this.note(...announcement.lines, ...stepIn(event))
     else if (this.#isLive) this.note(...lasting)
     else {
       const line = this.progress.logLine(event, this.verbose)
@@ -97,7 +101,11 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
         }
         const text = announcementOf(event) ?? progress.logLine(event, this.verbose)
         if (text !== null)
-          this.note(...labeled(`${timestamp()} ${family}:`, Message.from(text)), ...quotedIn(event))
+          this.note(
+            ...labeled(`${timestamp()} ${family}:`, Message.from(text)),
+            ...quotedIn(event),
+            ...stepIn(event),
+          )
       },
     }
   }
@@ -118,7 +126,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
 
   /** Prints lines for people on stderr, and redraws the task list below them. */
   note(...lines: Line[]): void {
-    this.write(process.stderr, formatFor(process.stderr, lines))
+    this.write(process.stderr, formatFor(process.stderr, lines, this.repeated))
   }
 
   /** Queues text for a stream. The caller must have escaped the text. */
@@ -175,8 +183,13 @@ function withMessage(event: RunEvent): RunEvent {
  */
 function announcementOf(event: RunEvent): Message | null {
   if (event.type === 'warning') return Message.from(event.message).withPrefix('Warning: ')
-  if (event.type !== 'signatures-needed') return null
-  return event.message.withDetails(...event.next)
+  return event.type === 'signatures-needed' ? event.message : null
+}
+
+/** Returns the lines that say what a person can do about an event. */
+function stepIn(event: RunEvent): readonly Line[] {
+  if (event.type === 'signatures-needed') return event.commands
+  return event.type === 'warning' ? stepLines(event.remedy ?? null) : []
 }
 
 function timestamp(): string {

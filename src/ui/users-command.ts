@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core'
+import { stepLines } from '../advice/step.js'
 import { EXIT, LockstepError } from '../common/errors.js'
 import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
 import {
@@ -101,7 +102,7 @@ export abstract class UsersCommand extends ClustersCommand {
     else this.print(...views.result(result))
     if (result.error !== null) this.operator.note(...renderError(result.error))
     if (result.outcome === 'partial') process.exitCode = EXIT.doneWithIssues
-    this.print(...result.next)
+    this.print(...stepLines(result.next))
     return result
   }
 }

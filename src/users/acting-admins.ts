@@ -1,4 +1,6 @@
-import { type Hint, LockstepError, orError } from '../common/errors.js'
+import { actingAdminFor } from '../advice/set-password-step.js'
+import type { Step } from '../advice/step.js'
+import { LockstepError, orError } from '../common/errors.js'
 import {
   findUser,
   formatUser,
@@ -9,7 +11,7 @@ import {
 } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import { formatList, nearest, shortenList } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import { adminOf, type OpenFamily } from '../family/family.js'
@@ -28,7 +30,6 @@ import {
 import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
 import { needsNewPassphrase } from '../regions/logins/login.js'
 import { readValidState } from '../regions/region.js'
-import { adminFlags } from '../regions/set-password-step.js'
 import { unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { OpenClones } from './clones.js'
@@ -68,7 +69,7 @@ export class ActingAdmins {
     this.#passwords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
       operator,
       aws,
-      init: family?.initCommand(),
+      init: family?.command('init'),
     })
   }
 
@@ -94,7 +95,7 @@ export class ActingAdmins {
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${formatUser(user)} is the acting admin, and can't be changed by itself`,
-      this.#otherAdminStep(user, listings) ?? ['Name another admin with --admin.'],
+      this.#otherAdminStep(user, listings) ?? 'Name another admin with --admin.',
     )
   }
 
@@ -121,7 +122,7 @@ export class ActingAdmins {
       throw new LockstepError(
         'USER_NOT_FOUND',
         `${formatTarget(listing.target)} has no admin named ${admin.name}`,
-        [similar ? `Did you mean ${similar}?` : `In --admin, name ${formatList(names, 'or')}.`],
+        similar ? `Did you mean ${similar}?` : `In --admin, name ${formatList(names, 'or')}.`,
       )
     }
     return requireAdmin(listing, admin, quorum, this.clones.family?.settings.signers)
@@ -139,9 +140,10 @@ export class ActingAdmins {
       const state = await readValidState(family, region)
       const lease = unlessExpired(state.document.lease, family.clock.now())
       if (lease) {
-        throw new LockstepError('IN_USE', `${settings.name} is in use by ${lease.holder}`, [
-          family.commandLine('status'),
-        ])
+        throw new LockstepError('IN_USE', `${settings.name} is in use by ${lease.holder}`, {
+          instruction: 'Wait until that run has ended. To see how far it is:',
+          command: family.command('status'),
+        })
       }
       if (needsNewPassphrase(settings, state)) continue
       await state.requireWritable()
@@ -194,11 +196,11 @@ export class ActingAdmins {
   }
 
   /** Returns this command with an admin who can act, or null if there is none, or one was named. */
-  #otherAdminStep(user: HsmUserRef, listings: readonly UserListing[]): Hint[] | null {
+  #otherAdminStep(user: HsmUserRef, listings: readonly UserListing[]): Step | null {
     const { family, operator } = this.clones
-    const [flag] = adminFlags(family, user, listings) ?? []
-    if (flag === undefined || this.options.admin) return null
-    return rerunHints(operator, 'To log in as another admin', flag)
+    const admin = actingAdminFor(family, user, listings)
+    if (!admin || this.options.admin) return null
+    return rerunStep(operator, 'To log in as another admin', { admin })
   }
 
   /**

@@ -1,12 +1,13 @@
 // What `users sync` and `users set-password` share: a plan, a question, the admin's login, and then
 // one write after another.
 import { isDeepStrictEqual } from 'node:util'
+import type { Step } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
 import { serverIdOf } from '../client-config/host-config.js'
-import { type Hint, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import { withSecondTry } from '../common/second-try.js'
 import type { HsmSession, WriteOptions } from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
@@ -59,7 +60,7 @@ export interface UserResult<Plan extends UserPlan = UserPlan> {
   readonly sent: Sent
   readonly error: LockstepError | null
   /** The next step, if there is anything to do. */
-  readonly next: readonly Hint[]
+  readonly next: Step | null
 }
 
 /** What every command that changes a user is given. */
@@ -131,7 +132,7 @@ export async function changeUser<Plan extends UserPlan>(
   } catch (error) {
     if (!(error instanceof LockstepError) || error.code !== 'ADMIN_REFUSED') throw error
     const again = 'Nothing has changed. Once the admin can log in, run your command again.'
-    throw new LockstepError(error.code, error.text.withDetails(again), error.hints)
+    throw new LockstepError(error.code, error.text.withDetails(again), error.remedy)
   } finally {
     await sessions.close()
   }
@@ -167,8 +168,8 @@ function requireSamePlan({ operator }: OpenClones, confirmed: UserPlan, now: Use
     to,
   ])
   if (isDeepStrictEqual(before, after)) return
-  const hints = rerunHints(operator, 'To see the new plan')
-  throw new LockstepError('IN_USE', 'the users have changed since the plan', hints)
+  const remedy = rerunStep(operator, 'To see the new plan')
+  throw new LockstepError('IN_USE', 'the users have changed since the plan', remedy)
 }
 
 function writeOptions(

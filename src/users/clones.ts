@@ -1,20 +1,16 @@
 import pLimit from 'p-limit'
+import type { CommandName, FlagsOf } from '../advice/command.js'
+import { LockstepCommand } from '../advice/command.js'
+import type { CommandScope } from '../advice/set-password-step.js'
 import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { chooseUtility } from '../client-config/installation.js'
 import { inactiveError, inactiveHsms } from '../clusters/active.js'
 import { type Cluster, formatClusterRef } from '../clusters/cluster.js'
-import {
-  CommandLine,
-  LockstepError,
-  orError,
-  throwIfInterrupted,
-  withoutErrors,
-} from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { Skip } from '../common/skip.js'
-import { shellWord } from '../common/text.js'
 import { chooseClusters, type NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
 import { type PasswordSource, readPassword, type WhichPassword } from '../family/password-source.js'
@@ -22,7 +18,6 @@ import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.j
 import { openClient } from '../hsm/open-client.js'
 import { activeTargets, type Target } from '../hsm/target.js'
 import type { Transcript } from '../hsm/transcript.js'
-import type { CommandScope } from '../regions/set-password-step.js'
 
 const UTILITIES_AT_ONCE = 8
 
@@ -84,11 +79,13 @@ export async function openClones(
     .flatMap((each) => [each, each?.admins ?? null])
     .filter((each) => each !== null)
 
-  function commandLine(command: string, ...flags: string[]): CommandLine {
-    if ('settings' in from) return from.commandLine(command, ...flags)
-    const refs = from.refs.map((ref) => `--cluster ${shellWord(formatClusterRef(ref))}`)
-    const profiles = (from.profiles ?? []).map((profile) => `--profile ${shellWord(profile)}`)
-    return new CommandLine('lockstep', command, ...flags, ...refs, ...profiles)
+  function command<Name extends CommandName>(
+    name: Name,
+    flags?: FlagsOf<Name>,
+  ): LockstepCommand<Name> {
+    if ('settings' in from) return from.command(name, flags)
+    const clusters = { cluster: from.refs.map(formatClusterRef), profile: from.profiles }
+    return new LockstepCommand(name, { ...flags, ...clusters } as FlagsOf<Name>)
   }
 
   function read(source: PasswordSource, which: WhichPassword): Promise<Secret> {
@@ -111,7 +108,7 @@ export async function openClones(
     inactive,
     skip,
     omitted,
-    commandLine,
+    command,
     readPassword: read,
   }
 }

@@ -1,8 +1,9 @@
 // Resolves the `--from`, `--to` and `--user` flags of the `users` commands to targets and a user.
 
+import { LockstepCommand } from '../advice/command.js'
 import { LOCATIONS } from '../client-config/installation.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.js'
-import { CommandLine, type Hint, Listing, LockstepError, Message } from '../common/errors.js'
+import { Listing, LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { looksLikeLocation } from '../common/ids.js'
 import { formatList, nearest } from '../common/text.js'
@@ -12,7 +13,7 @@ import { similarUsers, targetIdsOf } from '../hsm/listed-users.js'
 import type { Target } from '../hsm/target.js'
 import type { OpenClones } from './clones.js'
 
-const FROM_HINT = '--from must name a place that has the user, and --to one that needs it.'
+const FROM_REMEDY = '--from must name a place that has the user, and --to one that needs it.'
 
 /**
  * Returns the targets that a value of `--from` or `--to` names. The value is a Region or a cluster.
@@ -35,22 +36,23 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
     name,
     targets.map(({ region }) => region),
   )
-  if (similar) throw new LockstepError('USAGE', `can't find ${shown}`, [`Did you mean ${similar}?`])
-  const hints: Hint[] = [`Name one of these: ${formatList(targets.map(({ id }) => id))}`]
-  if (target === 'HSM')
-    hints.push(
-      "To see each HSM's ID and address:",
-      new CommandLine('lockstep clusters list --verbose'),
-    )
-  else hints.unshift(`${title} works on whole clusters, and has no server IDs or user IDs.`)
-  throw new LockstepError('USAGE', `can't find ${shown} among these ${target}s`, hints)
+  if (similar) throw new LockstepError('USAGE', `can't find ${shown}`, `Did you mean ${similar}?`)
+  const names = `Name one of these: ${formatList(targets.map(({ id }) => id))}.`
+  const remedy =
+    target === 'HSM'
+      ? {
+          instruction: `${names} To see each HSM's ID and address:`,
+          command: new LockstepCommand('clusters list', { verbose: true }),
+        }
+      : `${title} works on whole clusters, and has no server IDs or user IDs. ${names}`
+  throw new LockstepError('USAGE', `can't find ${shown} among these ${target}s`, remedy)
 }
 
 /**
  * Finds the HSM that has this server ID in the host's client config. lockstep never numbers the
  * HSMs itself.
  */
-function findServer({ utility, host, targets, commandLine }: OpenClones, serverId: number): Target {
+function findServer({ utility, host, targets, command }: OpenClones, serverId: number): Target {
   const hostname = host.servers[serverId]
   const [found, ...others] = targets.filter(({ hsms }) =>
     hsms.some((hsm) => hasAddress(hsm, hostname ?? '')),
@@ -65,10 +67,10 @@ function findServer({ utility, host, targets, commandLine }: OpenClones, serverI
   throw new LockstepError(
     'USAGE',
     new Message(`can't tell which HSM is server ${serverId}`, reason),
-    [
-      `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
-      commandLine('config generate', '--out merged.cfg'),
-    ],
+    {
+      instruction: `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
+      command: command('config generate', { out: 'merged.cfg' }),
+    },
   )
 }
 
@@ -98,7 +100,7 @@ export function findOrigin(
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${formatUser(row)} differs between the HSMs of ${formatCluster(target)}`,
-      ['Copy the user from another cluster.'],
+      'Copy the user from another cluster.',
     )
   }
   if (typeof user === 'number') {
@@ -111,17 +113,19 @@ export function findOrigin(
       `found no user with the ID ${user} on ${searched}`,
       new Listing('The users there are', names ?? []),
     )
-    throw new LockstepError('USER_NOT_FOUND', message, [
-      hasIds ? FROM_HINT : 'CloudHSM CLI has no user IDs, so give the name.',
-    ])
+    throw new LockstepError(
+      'USER_NOT_FOUND',
+      message,
+      hasIds ? FROM_REMEDY : 'CloudHSM CLI has no user IDs, so give the name.',
+    )
   }
-  throw notFound(listings, user).withHints(FROM_HINT)
+  throw notFound(listings, user).withRemedy(FROM_REMEDY)
 }
 
 function notFound(listings: readonly UserListing[], user: HsmUserRef): LockstepError {
   return new LockstepError(
     'USER_NOT_FOUND',
     `found no user ${formatUser(user)} on ${formatList(targetIdsOf(listings))}`,
-    similarUsers(user, listings[0]?.users ?? []),
+    similarUsers(user, listings[0]?.users ?? []).join(' ') || null,
   )
 }

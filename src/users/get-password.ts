@@ -85,7 +85,10 @@ export async function getPassword(
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
     `the state in ${region} ${which} for ${formatList(users.map(formatUser), 'or')}`,
-    ['To see what it has:', family.commandLine('status')],
+    {
+      instruction: 'To see what it has:',
+      command: family.command('status'),
+    },
   )
 }
 
@@ -97,9 +100,11 @@ export function parsePasswordSink(text: string): PasswordSink {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command') return { kind, value }
   if (kind === 'file' && value !== '-') return { kind, value: resolvePath(value) }
-  throw new LockstepError('USAGE', 'expected file:PATH or command:CMD', [
+  throw new LockstepError(
+    'USAGE',
+    'expected file:PATH or command:CMD',
     'lockstep never prints a password.',
-  ])
+  )
 }
 
 /**
@@ -157,14 +162,14 @@ async function getAdminPassword(
   const generation = generationById(document, request.generation ?? chooseGeneration())
   const login = loginFor([user], loginsOf(settings, generation))
   if (generation && login) return { ...login, region, generation: generation.id }
-  const hint =
+  const remedy =
     document.decisions.length === 0
       ? "The admins haven't been rotated yet, so admin-password has it."
       : 'Try the other admin with --user. For a cluster that a backup has started, add --at with its time.'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
     `the admin-state in ${region} doesn't know that password of ${formatUser(user)}`,
-    [hint],
+    remedy,
   )
 }
 
@@ -187,9 +192,11 @@ function withHookDefaults(
 function chooseRegion(settings: FamilySettings, typed: string | undefined): RegionName {
   const region = settings.regions.find((name) => !typed || name === typed)
   if (region === undefined) {
-    throw new LockstepError('USAGE', `${typed} isn't a Region of ${settings.name}`, [
+    throw new LockstepError(
+      'USAGE',
+      `${typed} isn't a Region of ${settings.name}`,
       `Its Regions are ${formatList(settings.regions)}.`,
-    ])
+    )
   }
   return region
 }
@@ -203,9 +210,11 @@ function chooseUsers(settings: FamilySettings, typed: string | undefined): reado
   if (typed === undefined && (alternate || users.length === 1)) return users
   const user = users.find((candidate) => sameName(candidate.name, userName(typed ?? '')))
   if (user !== undefined) return [user]
-  throw new LockstepError('USAGE', `--user must name one of the users of ${name}`, [
+  throw new LockstepError(
+    'USAGE',
+    `--user must name one of the users of ${name}`,
     `They are ${formatList(users.map(formatUser))}.`,
-  ])
+  )
 }
 
 async function readGeneration(

@@ -1,5 +1,6 @@
+import type { Step } from '../advice/step.js'
 import { serverIdOf } from '../client-config/host-config.js'
-import { CommandLine, type Hint, type LockstepError } from '../common/errors.js'
+import type { LockstepError } from '../common/errors.js'
 import { formatUser, type HsmUser, isReserved, sameName, sameUser } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import { counted } from '../common/text.js'
@@ -29,7 +30,7 @@ export interface UserReport {
   /** Sentences about the differences that lockstep leaves alone, and about further steps. */
   readonly remarks: readonly string[]
   /** The one next step. */
-  readonly next: readonly Hint[]
+  readonly next: Step | null
 }
 
 /**
@@ -58,19 +59,19 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
   // A user who is missing or locked comes before one who only has failed logins.
   const urgent = fixable.filter((user) => !listings.every((listing) => canLogIn(listing, user)))
   const ordered = [...new Set([...urgent, ...fixable])]
-  let next = ordered.length === 0 ? await stepWithoutFix(clones, listings, errors) : []
+  let next = ordered.length === 0 ? await stepWithoutFix(clones, listings, errors) : null
   for (const [index, user] of ordered.entries()) {
     next = await fixStep(clones, user, listings)
     const later = ordered.length - index - 1
     if (later === 0) break
-    if (next.at(-1) instanceof CommandLine) {
+    if (next?.command) {
       remarks.push(
         `The step below is for ${user.name}. Afterward, list the users again, for ${counted(later, 'more user')}.`,
       )
       break
     }
     // A user for whom there is no command must not keep the others waiting.
-    remarks.push(...next.map(String))
+    if (next) remarks.push(next.instruction)
   }
   return {
     listings: listings.map(({ target, users }) => ({
@@ -103,7 +104,7 @@ async function fixStep(
   clones: OpenClones,
   user: HsmUser,
   listings: UserListing[],
-): Promise<Hint[]> {
+): Promise<Step | null> {
   const right = listings.filter((listing) => canLogIn(listing, user))
   const wrong = listings.filter((listing) => !right.includes(listing))
   if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
@@ -116,19 +117,21 @@ async function stepWithoutFix(
   clones: OpenClones,
   listings: UserListing[],
   errors: LockstepError[],
-): Promise<readonly Hint[]> {
-  const { family, skip, commandLine } = clones
+): Promise<Step | null> {
+  const { family, skip, command } = clones
   if (errors.length > 0)
-    return [
-      'Once every HSM answers, list the users again:',
-      commandLine('users list', ...skip.flags),
-    ]
+    return {
+      instruction: 'Once every HSM answers, list the users again:',
+      command: command('users list', { skip: skip.names }),
+    }
   const pending = await readPendingStep(clones)
-  if (pending.length > 0) return pending
+  if (pending) return pending
   const users = listings[0]?.users.filter((user) => user.type === 'CU' && !isReserved(user)) ?? []
   const user =
     users.find((row) => family?.settings.users.some((own) => sameUser(own, row))) ?? users[0]
-  return user ? verifyStep(clones, user, `To try the password of a user, such as ${user.name}`) : []
+  return user
+    ? verifyStep(clones, user, `To try the password of a user, such as ${user.name}`)
+    : null
 }
 
 /** Finds the first listing in which a row with this name passes the test. */

@@ -1,6 +1,10 @@
 // A user is *managed* if a family's state or secret has its password. The `users` commands don't
 // change such a user, and take their next step from the family.
-import { type Hint, LockstepError, orError } from '../common/errors.js'
+
+import { nextStep } from '../advice/next-step.js'
+import type { Step } from '../advice/step.js'
+import { joinSteps } from '../advice/step.js'
+import { LockstepError, orError } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Login } from '../common/password.js'
@@ -10,7 +14,6 @@ import type { OpenFamily } from '../family/family.js'
 import { asksForPassphrase } from '../family/settings.js'
 import type { SyncDestination } from '../hsm/copy-rules.js'
 import type { Target } from '../hsm/target.js'
-import { statusOf } from '../regions/read-status.js'
 import {
   historyOf,
   type Region,
@@ -23,6 +26,7 @@ import {
 } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/served-secret.js'
 import { includesLogin, loginsOf } from '../regions/slots.js'
+import { describeFamily } from '../regions/status.js'
 import { hasUser, isKnown, wantedGeneration } from '../state/history.js'
 import type { OpenClones } from './clones.js'
 
@@ -84,9 +88,9 @@ export async function stepOfFamily(
   family: OpenFamily,
   skip: Skip,
   { user, unusableIn, tried }: UserFinding,
-): Promise<readonly Hint[]> {
+): Promise<Step | null> {
   const allRegions = await orError(readRegions(family, skip))
-  if (allRegions instanceof LockstepError) return allRegions.hints
+  if (allRegions instanceof LockstepError) return allRegions.remedy
   const regions = readableRegions(allRegions)
   const { login, acceptedIn = [], refusedIn = [] } = tried ?? {}
   const isUnknown = login && acceptedIn.length > 0 && isNewToFamily(family, regions, login)
@@ -95,59 +99,59 @@ export async function stepOfFamily(
   const isIdle = isStandby(family, regions, user)
   if (isIdle && !served.some((one) => sameUser(one.user, user))) {
     const remark = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
-    return [...(isWrong || isUnknown ? [remark] : []), ...pendingStep(family, allRegions, skip)]
+    const lead = isWrong || isUnknown ? { instruction: remark } : null
+    return joinSteps(lead, pendingStep(family, allRegions, skip))
   }
   // A repair that is given the idle user's password would switch the applications to that user.
   if (isUnknown && !isIdle) {
-    const { next } = statusOf(family, allRegions, skip, { unknownPasswordOf: user })
-    return ["lockstep doesn't have this password.", ...next]
+    const next = nextStep(family, allRegions, skip, { unknownPasswordOf: user })
+    return joinSteps({ instruction: "lockstep doesn't have this password." }, next)
   }
 
   const serving = regions
     .filter((region) => login && includesLogin(servedLogins(family.settings, region), login))
     .map(({ name }) => name)
-  const check = family.commandLine('check', ...skip.flags)
+  const command = family.command('check', { skip: skip.names })
   const unserved = [...new Set(acceptedIn)].filter((name) => !serving.includes(name))
   if (unserved.length > 0)
-    return [
-      `This may not be the current password in ${formatList(unserved)}. To try the one that applications use:`,
-      check,
-    ]
+    return {
+      instruction: `This may not be the current password in ${formatList(unserved)}. To try the one that applications use:`,
+      command,
+    }
   if (!isWrong) return pendingStep(family, allRegions, skip)
 
   // A Region may rightly refuse any other password than the one that its applications have.
   const refusing = [...unusableIn, ...refusedIn.filter((name) => serving.includes(name))]
   if (refusing.length > 0 && (acceptedIn.length > 0 || refusedIn.length === 0))
-    return statusOf(family, allRegions, skip, { refusing }).next
-  return [
-    'Your password may be mistyped or outdated. To try the current password in each Region:',
-    check,
-  ]
+    return nextStep(family, allRegions, skip, { refusing })
+  return {
+    instruction:
+      'Your password may be mistyped or outdated. To try the current password in each Region:',
+    command,
+  }
 }
 
 /**
  * Returns the family's step, for a screen that has none of its own. That isn't worth a question for
  * a passphrase, or an error.
  */
-export async function readPendingStep({ family, skip }: OpenClones): Promise<readonly Hint[]> {
-  if (family === null || asksForPassphrase(family.settings)) return []
+export async function readPendingStep({ family, skip }: OpenClones): Promise<Step | null> {
+  if (family === null || asksForPassphrase(family.settings)) return null
   const allRegions = await orError(readRegions(family, skip))
-  return allRegions instanceof LockstepError ? [] : pendingStep(family, allRegions, skip)
+  return allRegions instanceof LockstepError ? null : pendingStep(family, allRegions, skip)
 }
 
 /** Returns a family's step, unless that is only a rotation. */
-function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): readonly Hint[] {
-  const { regions, next } = statusOf(family, allRegions, skip, { isAside: true })
-  if (next.length === 0) return []
-  // An error's advice makes no sense without that error, which a check shows.
-  const step = regions.some(({ error }) => error)
-    ? ['To see why:', family.commandLine('check', ...skip.flags)]
+function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): Step | null {
+  const next = nextStep(family, allRegions, skip, { isAside: true })
+  if (next === null) return null
+  // An error's remedy makes no sense without that error, which a check shows.
+  const step = describeFamily(family, allRegions).regions.some(({ error }) => error)
+    ? { instruction: 'To see why:', command: family.command('check', { skip: skip.names }) }
     : next
   const users = summarizeUsers(family.settings.users.map(formatUser))
-  return [
-    `Apart from this, the family ${family.settings.name} (${users}) needs attention.`,
-    ...step,
-  ]
+  const instruction = `Apart from this, the family ${family.settings.name} (${users}) needs attention.`
+  return joinSteps({ instruction }, step)
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */

@@ -11,7 +11,9 @@ import { constants, type Stats } from 'node:fs'
 import { type FileHandle, lstat, open, readlink, rename, statfs, unlink } from 'node:fs/promises'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import { promisify } from 'node:util'
-import { CommandLine, type Hint, LockstepError } from '../common/errors.js'
+import { ExternalCommand } from '../advice/command.js'
+import type { Step } from '../advice/step.js'
+import { LockstepError } from '../common/errors.js'
 import { errnoOf, fileError, requireReplaceable, syncFolder } from '../common/files.js'
 import type { Secret } from '../common/secret.js'
 import { shellWord } from '../common/text.js'
@@ -62,7 +64,7 @@ export async function writePasswordFile(path: string, password: Secret): Promise
     const old = await checkOldFile(folder, basename(path))
     await replaceFile(folder, basename(path), old, password)
   } catch (error) {
-    throw fileError(error, 'write', path).withHints(
+    throw fileError(error, 'write', path).withRemedy(
       'To store the password with a program of your own, use --to command:CMD.',
     )
   } finally {
@@ -106,9 +108,10 @@ async function openFolder(path: string, handles: FileHandle[]): Promise<Folder> 
 
 function requireTrustedLink(folder: Folder, link: Stats, path: string): void {
   if (isTrusted(link) && sharedFolder(folder, link) === null) return
-  throw refusal(`another account may have made or moved the link ${path}`, [
+  throw refusal(
+    `another account may have made or moved the link ${path}`,
     'Name the folder that you mean without that link.',
-  ])
+  )
 }
 
 /**
@@ -154,9 +157,10 @@ function onlyOwnerWrites({ mode }: Stats): boolean {
 async function requireMeaningfulModes(folder: Folder): Promise<void> {
   const kind = OPAQUE_FILE_SYSTEMS.get((await statfs(folder.pinned)).type)
   if (kind === undefined) return
-  throw refusal(`can't tell who could read a file in ${folder.path}, which is on ${kind}`, [
+  throw refusal(
+    `can't tell who could read a file in ${folder.path}, which is on ${kind}`,
     'Name a file on a local disk.',
-  ])
+  )
 }
 
 /**
@@ -175,15 +179,17 @@ async function checkOldFile(folder: Folder, name: string): Promise<Stats | null>
 
   const shared = sharedFolder(folder, old)
   if (shared !== null && !isApplicationFolder(folder)) {
-    throw refusal(`${path} isn't private to you, and another account may have put it there`, [
+    throw refusal(
+      `${path} isn't private to you, and another account may have put it there`,
       `Other accounts can write in ${shared}. Name a new file, or use a folder that they can't change.`,
-    ])
+    )
   }
   if (old.mode & 0o006) {
-    throw refusal(`${path} is open to every account`, [
-      "Name a new file. Or, if this is your application's password file, make it private:",
-      new CommandLine(`chmod o= ${shellWord(path)}`),
-    ])
+    throw refusal(`${path} is open to every account`, {
+      instruction:
+        "Name a new file. Or, if this is your application's password file, make it private:",
+      command: ExternalCommand.of(`chmod o= ${shellWord(path)}`),
+    })
   }
   return old
 }
@@ -219,14 +225,16 @@ async function replaceFile(
  */
 async function requireNoAcl(path: string, draftPath: string): Promise<void> {
   if (await hasAcl(path)) {
-    throw refusal(`${path} has an ACL, which lockstep can't keep`, [
+    throw refusal(
+      `${path} has an ACL, which lockstep can't keep`,
       `If getfacl shows only the right accounts, keep the ACL with --to ${shellWord(`command:dd conv=nocreat of=${shellWord(path)}`)}.`,
-    ])
+    )
   }
   if (await hasAcl(draftPath)) {
-    throw refusal(`the default ACL of ${dirname(path)} could open ${path} to more accounts`, [
+    throw refusal(
+      `the default ACL of ${dirname(path)} could open ${path} to more accounts`,
       'Use a folder without a default ACL, or a file that only its owner can read.',
-    ])
+    )
   }
 }
 
@@ -241,9 +249,10 @@ async function hasAcl(path: string): Promise<boolean> {
   if (mark === '+') return true
   // A dot stands for an SELinux label.
   if (mark === ' ' || mark === '.') return false
-  throw refusal(`can't tell whether files in ${dirname(path)} have an ACL`, [
+  throw refusal(
+    `can't tell whether files in ${dirname(path)} have an ACL`,
     "lockstep needs GNU's /bin/ls for that. Or use a file that only its owner can read.",
-  ])
+  )
 }
 
 async function copyAccess(draft: FileHandle, old: Stats, path: string): Promise<void> {
@@ -252,19 +261,21 @@ async function copyAccess(draft: FileHandle, old: Stats, path: string): Promise<
   await draft.chmod(old.mode).catch(() => undefined)
   const { uid, gid, mode } = await draft.stat()
   if (uid === old.uid && gid === old.gid && mode === old.mode) return
-  throw refusal(`can't keep the owner, group and mode of ${path}`, [
+  throw refusal(
+    `can't keep the owner, group and mode of ${path}`,
     'The file is unchanged. Write it as root, or as an owner who is in its group.',
-  ])
+  )
 }
 
 /** Some file systems, such as FAT, ignore the mode that a file is created with. */
 async function requirePrivate(draft: FileHandle, path: string): Promise<void> {
   if (isPrivate(await draft.stat())) return
-  throw refusal(`the file system of ${path} can't keep a file private`, [
+  throw refusal(
+    `the file system of ${path} can't keep a file private`,
     'Name a file on another disk.',
-  ])
+  )
 }
 
-function refusal(message: string, hints: readonly Hint[] = []): LockstepError {
-  return new LockstepError('FILE_UNUSABLE', message, hints)
+function refusal(message: string, remedy?: string | Step): LockstepError {
+  return new LockstepError('FILE_UNUSABLE', message, remedy)
 }

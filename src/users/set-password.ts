@@ -1,12 +1,15 @@
 // The `users set-password` command, also called `users unlock`: writes a password that a person
 // gives, and verifies it by a login.
+
+import { userFlagOf } from '../advice/set-password-step.js'
+import type { Step } from '../advice/step.js'
 import { requireActive } from '../clusters/active.js'
 import { hsmIdsOf } from '../clusters/cluster.js'
-import { type Hint, LockstepError, Message, orError, Quotation } from '../common/errors.js'
+import { LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
-import { rerunHints } from '../common/operator.js'
+import { rerunStep } from '../common/operator.js'
 import type { Login } from '../common/password.js'
-import { formatList, shellWord } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
@@ -19,7 +22,6 @@ import {
 import { lacksUser, requireRotatable } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target } from '../hsm/target.js'
-import { formatUserFlag } from '../regions/set-password-step.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
@@ -61,13 +63,13 @@ export async function setPassword(
       return (write) => setAndVerify(clones, write, { user, password })
     },
   }).catch((error) => {
-    throw error instanceof HsmFailure ? error.withHints(...skipStep(clones, request, error)) : error
+    throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, request, error)) : error
   })
-  if (result.outcome === 'declined') return { ...result, next: [] }
+  if (result.outcome === 'declined') return { ...result, next: null }
   const hasSkipped = request.to === undefined && clones.skip.names.length > 0
   const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
-  return { ...result, outcome, next: await nextStep(clones, request, result) }
+  return { ...result, outcome, next: await stepAfterWrites(clones, request, result) }
 }
 
 async function planWrites(
@@ -94,10 +96,10 @@ async function planWrites(
   admins.requireOrdinaryUser(user, listings)
   await requireUnmanaged(clones, user, to)
   if (having[0] === undefined) {
-    throw new LockstepError('USER_NOT_FOUND', `${formatUser(user)} is missing on some HSMs`, [
-      'This command creates no user. To see where it is missing:',
-      clones.commandLine('users list', ...clones.skip.flags),
-    ])
+    throw new LockstepError('USER_NOT_FOUND', `${formatUser(user)} is missing on some HSMs`, {
+      instruction: 'This command creates no user. To see where it is missing:',
+      command: clones.command('users list', { skip: clones.skip.names }),
+    })
   }
 
   const signers: RequiredSigners[] = []
@@ -143,7 +145,7 @@ function skipStep(
   { operator, targets }: OpenClones,
   { to }: SetPasswordRequest,
   { code, where }: HsmFailure,
-): Hint[] {
+): Step | null {
   const { region, clusterId, hsmIds } = where
   const all = hsmIdsOf(targets.filter((target) => target.clusterId === clusterId))
   const names: readonly string[] =
@@ -151,11 +153,11 @@ function skipStep(
   const isNeeded =
     to?.some((name) => names.includes(name)) ||
     targets.every((target) => names.includes(target.region))
-  if (code !== 'HSM_UNREACHABLE' || isNeeded) return []
-  return rerunHints(
+  if (code !== 'HSM_UNREACHABLE' || isNeeded) return null
+  return rerunStep(
     operator,
     `To go on without ${formatList(names)}, where the password then stays as it is`,
-    `--skip ${names}`,
+    { skip: names },
   )
 }
 
@@ -201,38 +203,41 @@ async function setAndVerify(clones: OpenClones, write: Write, login: Login): Pro
   throw new LockstepError('USER_LOGGED_IN', message)
 }
 
-async function nextStep(
+async function stepAfterWrites(
   clones: OpenClones,
   { admin, to }: SetPasswordRequest,
   { plan, sent, error }: Omit<UserResult, 'next'>,
-): Promise<readonly Hint[]> {
+): Promise<Step | null> {
   const { user } = plan
   const written = writtenTargets(plan)
   const left = written.filter(({ id }) => sent[id] !== 'verified' && sent[id] !== 'accepted')
-  const adminFlag = admin ? [`--admin ${shellWord(admin.name)}`] : []
+  const flags = { user: userFlagOf(user), admin: admin?.name }
   const skipped = to === undefined ? clones.skip.names : []
   if (left.length === 0 && skipped.length > 0) {
-    return [
-      `When you can use ${formatList(skipped)} again, set the same password everywhere, which replaces the one there:`,
-      clones.commandLine('users set-password', formatUserFlag(user), ...adminFlag),
-    ]
+    return {
+      instruction: `When you can use ${formatList(skipped)} again, set the same password everywhere, which replaces the one there:`,
+      command: clones.command('users set-password', flags),
+    }
   }
   if (left.length === 0) return stepAfterAllWrites(clones, plan)
 
-  const flags = [formatUserFlag(user)]
-  if (left.length < clones.targets.length) flags.push(`--to ${left.map(({ id }) => id)}`)
+  const remaining = left.length < clones.targets.length ? left.map(({ id }) => id) : []
   const needsLogout = error?.code === 'USER_LOGGED_IN' || error?.code === 'LOGIN_REFUSED'
   const start = needsLogout
     ? `Stop whatever logs in as ${user.name}, and then set`
     : 'To finish, set'
-  return [
-    `${start} the same password on the remaining HSMs, which replaces the one there:`,
-    clones.commandLine('users set-password', ...flags, ...adminFlag, ...clones.skip.flags),
-  ]
+  return {
+    instruction: `${start} the same password on the remaining HSMs, which replaces the one there:`,
+    command: clones.command('users set-password', {
+      ...flags,
+      to: remaining,
+      skip: clones.skip.names,
+    }),
+  }
 }
 
 /** Returns the step for the targets that were to get no write. */
-async function stepAfterAllWrites(clones: OpenClones, plan: UserPlan): Promise<readonly Hint[]> {
+async function stepAfterAllWrites(clones: OpenClones, plan: UserPlan): Promise<Step | null> {
   const { user } = plan
   const written = writtenTargets(plan)
   if (written.length === clones.targets.length) return readPendingStep(clones)

@@ -1,5 +1,6 @@
 // The `users sync` command: copies a user between clones with `syncUser` or `user replicate`.
 
+import { setPasswordStep } from '../advice/set-password-step.js'
 import { requireActive } from '../clusters/active.js'
 import { LockstepError, Message, Quotation } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
@@ -17,7 +18,6 @@ import {
 import { lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, type Target } from '../hsm/target.js'
-import { setPasswordStep } from '../regions/set-password-step.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
@@ -64,7 +64,7 @@ export async function syncUser(
     prepare: async () => replicate,
   })
   const purpose = 'Only a login shows that the password has arrived. To try it on every HSM'
-  const next = result.outcome === 'declined' ? [] : verifyStep(clones, result.plan.user, purpose)
+  const next = result.outcome === 'declined' ? null : verifyStep(clones, result.plan.user, purpose)
   return { ...result, next }
 }
 
@@ -78,8 +78,8 @@ async function planSync(
   sessions: SessionPool,
   admins: ActingAdmins,
 ): Promise<{ plan: SyncPlan; session: HsmSession }> {
-  const waitHint = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
-  for (const cluster of clones.clusters) requireActive(cluster, Skip.NOTHING, waitHint)
+  const waitRemedy = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
+  for (const cluster of clones.clusters) requireActive(cluster, Skip.NOTHING, waitRemedy)
   const origins = findTargets(clones, request.from)
   const destinations = request.to?.flatMap((name) => findTargets(clones, name)) ?? clones.targets
   const targets = clones.targets.filter((target) => [...origins, ...destinations].includes(target))
@@ -139,7 +139,7 @@ async function quorumOfSync(
   throw new LockstepError(
     'APPROVAL_NEEDED',
     `${to.id} has a quorum, and ${commands.copyUser} takes no approval`,
-    ["Create the user there with AWS's utility, which takes an approval."],
+    "Create the user there with AWS's utility, which takes an approval.",
   )
 }
 

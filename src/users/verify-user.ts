@@ -1,5 +1,7 @@
 // The `users verify` command: tries a password that a person gives, once on each target.
-import { type Hint, LockstepError, orError, withoutErrors } from '../common/errors.js'
+
+import type { Step } from '../advice/step.js'
+import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Login } from '../common/password.js'
 import { formatList } from '../common/text.js'
@@ -34,7 +36,7 @@ export interface Verification {
   /** The reasons why HSMs gave no answer, or weren't tried. */
   readonly errors: readonly LockstepError[]
   /** The next step, if there is anything to do. */
-  readonly next: readonly Hint[]
+  readonly next: Step | null
 }
 
 /** A login on one target, with the users that the target listed just before it. */
@@ -75,7 +77,7 @@ export async function verifyUser(
   const right = answers.filter(({ outcome }) => outcome === 'accepted')
   const wrong = answers.filter(isWrong)
   let next = await stepForUser(clones, { user, tried: login, right, wrong })
-  if (next.length === 0 && errors.length > 0)
+  if (next === null && errors.length > 0)
     next = verifyStep(clones, user, 'Once that is fixed, verify the password again')
   return {
     user: formatUser(user),
@@ -85,7 +87,7 @@ export async function verifyUser(
     })),
     refusals: answers.flatMap(({ refusal }) => refusal ?? []),
     errors,
-    next: next.length > 0 ? next : await readPendingStep(clones),
+    next: next ?? (await readPendingStep(clones)),
   }
 }
 
@@ -131,7 +133,7 @@ function requireNoMfa(listings: readonly UserListing[], user: HsmUserRef): void 
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
     `${formatUser(user)} has MFA on ${formatTarget(withMfa.target)}`,
-    ["A password alone can't log in, so use AWS's utility for this user."],
+    "A password alone can't log in, so use AWS's utility for this user.",
   )
 }
 

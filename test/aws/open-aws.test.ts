@@ -328,7 +328,7 @@ describe('the credentials of a hook', () => {
 
 test("a printed command names a role's secret by its ARN, so that it can't reach another account's", () => {
   const secret = new AwsSecret(aws, { ...EU, roleArn: ROLE }, 'hsm/app')
-  expect(String(secret.commandLine('restore-secret'))).toContain(
+  expect(String(secret.awsCommand('restore-secret'))).toContain(
     '--secret-id arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm/app',
   )
 })

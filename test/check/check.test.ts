@@ -1,17 +1,18 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamilies, checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { RegionCheckOptions } from '../../src/check/region-health.js'
+import { readStatus } from '../../src/check/status-report.js'
 import { isoTime } from '../../src/common/clock.js'
 import { LockstepError } from '../../src/common/errors.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { Families } from '../../src/family/families.js'
 import type { PasswordSource } from '../../src/family/password-source.js'
 import type { Member } from '../../src/family/settings.js'
-import { readStatus } from '../../src/regions/read-status.js'
 import { renderCheck } from '../../src/ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
-import { commandsIn, expectScreen, textOf } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import {
   A,
@@ -318,8 +319,8 @@ describe('readiness', () => {
     for (const region of [US, EU, AP]) world.setLost(region)
     const { state, findings } = await check(world)
     expect(state).toBe('unknown')
-    expect(findings.flatMap(({ next }) => next).join()).not.toContain('failover')
-    expect((await world.run(readStatus)).next.join()).not.toContain('failover')
+    expect(findings.map(({ remedy }) => stepText(remedy)).join()).not.toContain('failover')
+    expect(stepText((await world.run(readStatus)).next)).not.toContain('failover')
   })
 
   test('a skipped Region gets no call', async () => {
@@ -382,7 +383,7 @@ describe('readiness', () => {
       `error KEYS_MISSING ${AP}`,
       'note NOT_CHECKED',
     ])
-    expect(result.next.join()).not.toContain('keys sync')
+    expect(stepText(result.next)).not.toContain('keys sync')
   })
 
   test("--keys with CMU couldn't tell", async () => {
@@ -476,7 +477,10 @@ test('in an outage, the screen and the page say first which Regions work', async
   expectScreen('check.txt', renderCheck(report))
   expectScreen(
     'check.html',
-    renderCheckPage(report).replace(/^.*<body>\n|<svg.*?<\/svg>|lockstep [\d.]+/gs, ''),
+    renderCheckPage(report, NO_REPEATED_FLAGS).replace(
+      /^.*<body>\n|<svg.*?<\/svg>|lockstep [\d.]+/gs,
+      '',
+    ),
   )
 })
 

@@ -1,7 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
+import { stepLines } from '../../src/advice/step.js'
 import { isoTime } from '../../src/common/clock.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import type { Failback } from '../../src/dr/failback.js'
@@ -85,7 +87,7 @@ function screenOfFailback(result: Failback): Line[] {
 }
 
 function runbookOf(family: OpenFamily): Promise<string> {
-  return buildRunbook([family], { isAll: false })
+  return buildRunbook([family], { isAll: false, repeated: NO_REPEATED_FLAGS })
 }
 
 function works({ regions }: Failover): (boolean | null)[] {
@@ -230,7 +232,7 @@ describe('dr failover', () => {
     const world = new World(COLD)
     world.overwriteSecret(EU, OTHER)
     const { next } = await loseSource(world, { start: [EU] })
-    expect(String(next.at(-1))).toContain('repair payments --current-password')
+    expect(commandsIn(next)[0]).toContain('repair payments --current-password')
   })
 
   test("a failover doesn't bring a leaked password back to a cluster that was cold", async () => {
@@ -328,7 +330,7 @@ describe('dr failover', () => {
     await loseSource(world)
     const failover = await loseSource(world, { retry: true })
     expect(works(failover)).toEqual([false, true])
-    expect(failover.next.map(String)).toContainEqual(
+    expect(commandsIn(failover.next)).toContainEqual(
       expect.stringMatching(/repair .*--current-password/),
     )
     expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
@@ -347,7 +349,11 @@ describe('dr failover', () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)
     expect(failover.outcome).not.toBe('done')
-    expectScreen('failover-cold.txt', [...screenOfFailover(failover), '', ...failover.next])
+    expectScreen('failover-cold.txt', [
+      ...screenOfFailover(failover),
+      '',
+      ...stepLines(failover.next),
+    ])
     world.hsms.add(B)
     expect((await loseSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
@@ -356,7 +362,11 @@ describe('dr failover', () => {
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
   const failover = await loseSource(await rotated({ secrets: 'none' }))
-  expectScreen('failover-notes.txt', [...screenOfFailover(failover), '', ...failover.next])
+  expectScreen('failover-notes.txt', [
+    ...screenOfFailover(failover),
+    '',
+    ...stepLines(failover.next),
+  ])
 })
 
 test('without a secret, a failover says which Region still has the previous password', async () => {
@@ -382,9 +392,12 @@ test("a drill's record has the time until a cold Region worked, and the backup t
     const lost = command === 'failover' ? [US] : []
     return {
       result,
-      run: recordRun({ ...facts, ...times, lost, steps }, callers, [
-        { family: 'payments', result },
-      ]),
+      run: recordRun(
+        { ...facts, ...times, lost, steps },
+        callers,
+        [{ family: 'payments', result }],
+        NO_REPEATED_FLAGS,
+      ),
     }
   }
 
@@ -430,7 +443,9 @@ describe('dr failback', () => {
     expect(outcome).toBe('partial')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
-    expect(check?.findings[0]?.next.map(String)).toContain('lockstep rotate resume payments')
+    expect(commandsIn(check?.findings[0]?.remedy ?? null)).toContain(
+      'lockstep rotate resume payments',
+    )
   })
 
   test('a failback to a Region that works sends no write, and needs no admin', async () => {
@@ -479,8 +494,8 @@ describe('dr failback', () => {
     await killInStage(world, US)
     await loseSource(world)
     world.hooks.length = 0
-    const { code, hints } = await errorOf(returnSource(world, true))
-    expect([code, commandsIn(hints), world.hooks]).toEqual([
+    const { code, remedy } = await errorOf(returnSource(world, true))
+    expect([code, commandsIn(remedy), world.hooks]).toEqual([
       'UNFINISHED_CHANGE',
       ['rollback', 'resume'].map((name) => `lockstep rotate ${name} payments --take-over`),
       [],
@@ -493,9 +508,7 @@ describe('dr failback', () => {
     await loseSource(world)
     world.calls.at({ name: 'after-change' }, 'deny')
     const { change } = await returnSource(world, true)
-    expect(commandsIn(change?.status.next ?? [])).toEqual([
-      `lockstep dr failback payments --to ${US}`,
-    ])
+    expect(commandsIn(change?.next ?? [])).toEqual([`lockstep dr failback payments --to ${US}`])
   })
 
   test.each([

@@ -107,7 +107,7 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
       const secret = await lab.create()
       await secret.put(version(1, 'first'))
       await lab.surroundings.arrange(
-        `Run this, and wait a minute:\n${secret.commandLine('put-resource-policy')} --resource-policy '${DENY_PUTS}'`,
+        `Run this, and wait a minute:\n${secret.awsCommand('put-resource-policy')} --resource-policy '${DENY_PUTS}'`,
         'action-denied --action PutSecretValue',
       )
       const isDenied = await secret.put(version(2, 'second')).then(

@@ -1,12 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { CommandLine, withoutErrors } from '../../src/common/errors.js'
+import { withoutErrors } from '../../src/common/errors.js'
 import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
 import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
 import { resumeAll } from '../../src/rotation/rotate-all.js'
 import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
-import { lastStep } from '../../src/ui/views/step.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { AP, EU, US } from '../world/layout.js'
@@ -108,22 +107,7 @@ test("a resume of all families doesn't call a skipped Region up to date", async 
     resumeAll(await open(whole, NAMES, skipping(EU)), request),
   )
   expect(ends.map(({ outcome }) => outcome)).toEqual(['partial', 'partial', 'up-to-date'])
-  expect(commandsIn(ends[0]?.status?.next ?? [])).toEqual(['lockstep repair a'])
-})
-
-test("a step for several families keeps each one's warnings", () => {
-  const command = new CommandLine('lockstep rotate resume --all')
-  const other = ['Or roll back:', new CommandLine('lockstep rotate rollback a')]
-  const steps = [
-    {
-      family: 'a',
-      next: ['Wait for the other run.', ...other, 'Resume. It stops eu-west-1:', command],
-    },
-    { family: 'b', next: ['Resume. It stops us-east-1:', command] },
-  ]
-  expect(lastStep(steps)).toEqual([
-    'For a: Wait for the other run. It stops eu-west-1.',
-    'Resume. It stops us-east-1:',
-    command,
+  expect(ends.flatMap((end) => ('next' in end ? commandsIn(end.next) : [])).slice(0, 1)).toEqual([
+    'lockstep repair a',
   ])
 })

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { stepLines } from '../../src/advice/step.js'
 import { Secret } from '../../src/common/secret.js'
 import type { StartPlan } from '../../src/dr/start-plan.js'
 import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
@@ -190,7 +191,7 @@ describe('dr failover --start', () => {
     const result = await begin(world).result()
     expect(result.outcome).toBe('partial')
     const screen = renderRecoveries([{ family: 'payments', result }], failoverView())
-    expectScreen('failover-backups.txt', [...screen, '', ...result.next])
+    expectScreen('failover-backups.txt', [...screen, '', ...stepLines(result.next)])
   })
 
   test("is a usage error for a Region that isn't cold", async () => {

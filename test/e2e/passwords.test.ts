@@ -37,7 +37,7 @@ test.each([
   // A refused password is in the state once more, and an error is about it.
   await site.fleet.fault('refuse-login', '--user=CU:app_crypto', '--region=eu-west-1')
   expect(await run(`${ROTATE} ${LOGS}`)).toBe(4)
-  await run('status --json --out status.html')
+  await run('status --json')
   await site.fleet.fault('refuse-login', '--off')
   expect(await run(`rotate resume --yes --json ${LOGS}`)).toBe(0)
   expect(await run('check --admin-login --verbose --json --out check.html')).toBe(0)
@@ -52,7 +52,6 @@ test.each([
     '/messages.txt',
     '/events.jsonl',
     '/transcript.txt',
-    '/status.html',
     '/check.html',
   ]
   expect(expected.filter((name) => !places.includes(name))).toEqual([])

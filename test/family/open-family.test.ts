@@ -158,7 +158,7 @@ describe('an open family', () => {
       state: 'secretsmanager:state',
       'admin-password': 'secretsmanager:admin',
     }
-    const family = await open(keys, { roleName: 'check', services: { aws } })
+    const family = await open(keys, { 'role-name': 'check', services: { aws } })
     await Promise.allSettled([
       family.listClusters(US),
       readAdminPasswords(family),

@@ -8,6 +8,7 @@ import { familySchema, fileSchema } from '../../src/family/yaml/schema.js'
 import { parseSettings, readSettingsFile } from '../../src/family/yaml/settings-file.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
+import { stepText } from '../helpers/screens.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const US = 'us-east-1/cluster-aaaaaaaaaaa'
@@ -126,9 +127,9 @@ describe('mistakes', () => {
     ['bakeTime', 9, 'bake-time', `${BASE}    bakeTime: 1m`],
     ['profil', 11, 'profile', `${BASE}    cold:\n    - cluster: ${EU}\n      profil: dr`],
   ])('the key %s is named with line %d and the key %s', async (key, line, meant, text) => {
-    const { message, hints } = await errorOf(() => parseSettings(text, 'a.yaml').family())
+    const { message, remedy } = await errorOf(() => parseSettings(text, 'a.yaml').family())
     expect(message).toBe(`a.yaml, line ${line}: unknown key "${key}"`)
-    expect(hints[0]).toContain(`${meant}?`)
+    expect(stepText(remedy)).toContain(`${meant}?`)
   })
 
   test.each([

@@ -1,13 +1,17 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect } from '@jest/globals'
-import { CommandLine } from '../../src/common/errors.js'
+import type { CommandName, FlagValues } from '../../src/advice/command.js'
+import { formatCommand, isCommand, LockstepCommand } from '../../src/advice/command.js'
+import type { Step } from '../../src/advice/step.js'
+import { stepLines } from '../../src/advice/step.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { drawLines, type Line } from '../../src/ui/lines.js'
 import { projectPath } from './project.js'
 
 /** Returns a screen as a pipe gets it. */
 export function textOf(lines: readonly Line[]): string {
-  return drawLines(lines).join('\n')
+  return drawLines(lines, NO_REPEATED_FLAGS).join('\n')
 }
 
 /**
@@ -24,7 +28,18 @@ export function expectScreen(file: string, screen: string | readonly Line[]): vo
   expect(text).toBe(readFileSync(path, 'utf8'))
 }
 
-/** Returns the commands among a step's or a screen's lines. */
-export function commandsIn(lines: readonly Line[]): string[] {
-  return lines.filter((line) => line instanceof CommandLine).map(String)
+/** Returns the commands of a step, or those among a screen's lines. */
+export function commandsIn(shown: readonly Line[] | Step | null): string[] {
+  const lines = shown === null || 'instruction' in shown ? stepLines(shown) : shown
+  return lines.filter(isCommand).map((command) => formatCommand(command, NO_REPEATED_FLAGS))
+}
+
+/** Returns a step as a pipe gets it. */
+export function stepText(step: Step | null | undefined): string {
+  return textOf(stepLines(step ?? null))
+}
+
+/** Stands for `Operator.rerun` outside the real program. It prints as `lockstep again`. */
+export function again(added: FlagValues = {}): LockstepCommand {
+  return new LockstepCommand('again' as CommandName, added)
 }

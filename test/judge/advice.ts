@@ -1,10 +1,12 @@
-import { readFileSync } from 'node:fs'
-import { CommandLine as Command, type Hint, LockstepError } from '../../src/common/errors.js'
+import { LockstepCommand } from '../../src/advice/command.js'
+import type { Step } from '../../src/advice/step.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import { includesLogin } from '../../src/regions/slots.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
-import { projectPath } from '../helpers/project.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
+import { again, stepText, textOf } from '../helpers/screens.js'
 import { HSM_WRITES } from '../world/calls.js'
 import { STATE } from '../world/layout.js'
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
@@ -18,10 +20,6 @@ const MAX_STEPS = 5
 /** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
 const MAX_EXTRA_STEPS = 3
 
-const MANIFEST: Record<string, { flags: object }> = JSON.parse(
-  readFileSync(projectPath('oclif.manifest.json'), 'utf8'),
-).commands
-
 const COMMANDS: Record<string, CommandLine['command']> = {
   check: 'check',
   repair: 'repair',
@@ -34,23 +32,22 @@ const COMMANDS: Record<string, CommandLine['command']> = {
   'keys sync': 'sync',
 }
 
-/** A command that a screen has suggested. `said` is null if it repeats the person's own command. */
-interface Step {
+/** A command that a screen has suggested, and that the person pastes. */
+interface Pasted {
   readonly line: CommandLine
-  readonly said: string | null
   /** Whether a key's owner has just done what the screen asked for. */
   readonly isAfterHelp?: boolean
 }
 
-/** The end of a screen, and the step that has led to that screen. */
+/** The step with which a screen ends, and the command that has shown it. */
 interface Screen {
-  readonly next: readonly Hint[]
-  readonly after: Step
+  readonly next: Step | null
+  readonly after: CommandLine
 }
 
 /**
  * Promise 10: once the faults are gone, a person pastes the next step of the last command or of
- * `check`, until the family is ready. No step may do harm that it hasn't named.
+ * `check`, until the family is ready. No step may do harm that its command's plan hasn't named.
  */
 export async function followAdvice(trial: Trial): Promise<void> {
   const { world, judge, random } = trial
@@ -69,14 +66,14 @@ export async function followAdvice(trial: Trial): Promise<void> {
     else steps += 1
     if (steps > MAX_STEPS || extraSteps > MAX_EXTRA_STEPS)
       return judge.fail(10, `${steps + extraSteps - 1} steps don't make the family ready`)
-    screen = { next: nextOf(await takeStep(trial, step)), after: step }
+    screen = { next: nextOf(await takeStep(trial, step)), after: step.line }
   }
 }
 
 /** Returns null if the family is ready, and has been rotated. */
-async function stepOfCheck(trial: Trial): Promise<Step | null> {
-  const after = { line: { command: 'check', skip: [], keys: trial.hasKeys }, said: null } as const
-  const check = await attempt(trial, after.line)
+async function stepOfCheck(trial: Trial): Promise<Pasted | null> {
+  const after = { command: 'check', skip: [], keys: trial.hasKeys } as const
+  const check = await attempt(trial, after)
   if (check === null || isRefusalHidden(trial)) return null
   const step = chooseStep(trial, { next: nextOf(check), after })
   const isReady = !(check instanceof Error) && check.summary === 'ready'
@@ -98,7 +95,7 @@ function lastScreen({ world, judge, runs }: Trial): Screen | null {
       sentAt >= since - (isAnswered ? MAX_LATENCY_MS : RESPONSE_TIMEOUT_MS),
   )
   if (hasOtherWrite || judge.lastMeddledAt >= since || hasMissedDecision(world, run)) return null
-  return { next: nextOf(end.value), after: { line: run.line, said: null } }
+  return { next: nextOf(end.value), after: run.line }
 }
 
 /** Tells whether only Regions that a run couldn't read know of the last decision. */
@@ -116,68 +113,58 @@ function hasMissedDecision(world: World, { process: { pid } }: Run): boolean {
   return lastOf(read) !== lastOf(regions)
 }
 
-function nextOf(result: Claims | Error | null): readonly Hint[] {
-  if (result instanceof LockstepError) return result.hints
-  return result === null || result instanceof Error ? [] : result.next
+function nextOf(result: Claims | Error | null): Step | null {
+  if (result instanceof LockstepError) return result.remedy
+  return result === null || result instanceof Error ? null : result.next
 }
 
-/** Of two commands, a person mostly pastes the last, but seldom one whose condition is false. */
-function chooseStep(trial: Trial, { next, after }: Screen): Step | null {
+/** Of two commands, a person mostly pastes the first, but seldom one whose condition is false. */
+function chooseStep(trial: Trial, { next, after }: Screen): Pasted | null {
   const { judge, random, log } = trial
-  for (const hint of next) log.say(`    | ${String(hint).replace(/until .* UTC/, 'until TIME')}`)
+  for (const row of stepText(next).split('\n')) log.say(`    | ${row}`)
   const isAfterHelp = helpWithKeys(trial, next)
-  const commands = next.filter((hint) => hint instanceof Command).map(String)
-  if (commands.length > 2) judge.fail(10, 'a step has more than two commands')
-  if (!commands.every(isValid)) judge.fail(10, 'a step has an unknown command or flag')
-  // A sentence that doesn't lead to a command is about all of them.
-  const common = next.filter((hint) => typeof hint === 'string' && !hint.endsWith(':'))
-  const steps = commands.flatMap((command): Step | [] => {
-    const own = next[next.findIndex((hint) => String(hint) === command) - 1]
-    const said = [...common, own].join(' ')
-    const line = parse(trial, command, after.line)
+  if (next?.alternative?.alternative) judge.fail(10, 'a step has more than two commands')
+  const choices = [next ?? [], next?.alternative ?? []].flat()
+  const steps = choices.flatMap(({ instruction, command }): Pasted | [] => {
+    const line = command instanceof LockstepCommand ? toCommandLine(trial, command, after) : null
     const isFalse =
-      (said.includes('If you have lost') && random.chance(0.7)) ||
-      (said.includes('If you have changed') &&
+      (instruction.includes('If you have lost') && random.chance(0.7)) ||
+      (instruction.includes('If you have changed') &&
         findByHand(trial).length === 0 &&
-        commands.length > 1)
-    if (line === null || isFalse) return []
-    return { line, said: command.startsWith('again') ? after.said : said, isAfterHelp }
+        choices.length > 1)
+    return line === null || isFalse ? [] : { line, isAfterHelp }
   })
-  return (random.chance(0.7) ? steps.at(-1) : steps[0]) ?? null
-}
-
-/** Tells whether lockstep has a command and its flags. Commands of other programs pass. */
-function isValid(text: string): boolean {
-  if (!text.startsWith('lockstep ')) return true
-  const id = /^lockstep (.*?)( payments| --|$)/.exec(text)?.[1]?.replace(' ', ':') ?? ''
-  const flags = text.match(/(?<= --)[\w-]+/g) ?? []
-  return id in MANIFEST && flags.every((flag) => flag in (MANIFEST[id]?.flags ?? {}))
+  return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
 }
 
 /** Returns null for a command that isn't one of `COMMANDS`, or needs a password that the person lacks. */
-function parse(trial: Trial, text: string, last: CommandLine): CommandLine | null {
-  function valuesOf(flag: string): string[] {
-    const matches = [...text.matchAll(new RegExp(`--${flag} (\\S+)`, 'g'))]
-    return matches.flatMap(([, value = '']) => value.split(','))
+function toCommandLine(
+  trial: Trial,
+  { name, flags }: LockstepCommand,
+  last: CommandLine,
+): CommandLine | null {
+  function valuesOf<Value extends string>(flag: string): Value[] {
+    return [flags[flag] || []].flat() as Value[]
   }
 
-  const command = COMMANDS[/^lockstep (.*?) payments/.exec(text)?.[1] ?? '']
-  const base: CommandLine | undefined = text.startsWith('again')
-    ? last
-    : command && { command, skip: [] }
+  const command = COMMANDS[name]
+  const base: CommandLine | undefined =
+    name === again().name ? last : command && { command, skip: [] }
+  const adminPasswords = valuesOf('admin-password')
   // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
-  const wasStranded = trial.judge.admins.hasHadStray && text.includes('--admin-password cluster-')
-  if (base === undefined || (text.includes('--admin-password') && !wasStranded)) return null
+  const wasStranded =
+    trial.judge.admins.hasHadStray && adminPasswords.some((one) => one.startsWith('cluster-'))
+  if (base === undefined || (adminPasswords.length > 0 && !wasStranded)) return null
   const line: CommandLine = {
     ...base,
     skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
-    to: base.to ?? (valuesOf('to') as RegionName[]),
-    ...(text.includes('--from') && { from: valuesOf('from') as RegionName[] }),
-    start: base.start ?? (valuesOf('start') as RegionName[]),
-    retry: text.includes('--retry') || wasStranded,
-    takeOver: base.takeOver || text.includes('--take-over'),
-    restart: base.restart || text.includes('--restart'),
-    adminLogin: base.adminLogin || text.includes('--admin-login'),
+    to: base.to ?? valuesOf<RegionName>('to'),
+    ...(flags['from'] && { from: valuesOf<RegionName>('from') }),
+    start: base.start ?? valuesOf<RegionName>('start'),
+    retry: flags['retry'] === true || wasStranded,
+    takeOver: base.takeOver || flags['take-over'] === true,
+    restart: base.restart || flags['restart'] === true,
+    adminLogin: base.adminLogin || flags['admin-login'] === true,
     // The admin's password has been corrected with the other faults.
     wrongAdmin: false,
   }
@@ -208,30 +195,32 @@ function withTyped(
   }
 }
 
-/** Runs a step, and compares what it has done with what it has said. */
-async function takeStep(trial: Trial, { line, said }: Step): Promise<Claims | Error | null> {
-  const { world, judge } = trial
+/** Runs a step, and compares what it has done with what the plans on the screen have said. */
+async function takeStep(trial: Trial, { line }: Pasted): Promise<Claims | Error | null> {
+  const { world, judge, runs } = trial
   const working = world.settings.regions
     .filter((region) => world.works(region) && !world.state(region)?.changing?.stopped)
     .map((region) => ({ region, served: world.served(region) }))
   const byHand = findByHand(trial)
-  const hooksBefore = world.hooks.length
+  const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]
   const result = await attempt(trial, line)
-  if (said === null) return result
+  const plans = runs[runsBefore]?.plans ?? []
+  const said = plans.map((plan) => textOf(renderPlan(plan, world.settings))).join('\n')
 
-  const named = /stops? the applications in (.*?) (first|for a moment)/.exec(said)?.[1] ?? ''
   for (const { region, served } of working) {
     const isStopped =
       world.hooks.slice(hooksBefore).includes(`before-change ${region}`) ||
       served.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
-    if (isStopped && !named.includes(region))
-      judge.fail(10, `a step stops ${region}, which works, without having said so`)
+    if (isStopped && !new RegExp(`^\\d+ +${region} .* (stop|must be stopped)`, 'm').test(said))
+      judge.fail(10, `a step stops ${region}, which works, and its plan hasn't said so`)
   }
   const typed = [...(line.current ?? []), ...(line.next ?? [])]
   const lost = byHand.find((login) => !includesLogin(typed, login) && !isAt(trial, login))
-  const replacesAll = line.command === 'rotate' || typed.length > 0
-  if (lost && !(replacesAll ? /replace/ : /replaces? any password that was set by hand/).test(said))
-    judge.fail(10, `a step replaces a person's password in ${lost.place}, without having said so`)
+  if (lost && !/Change the password of|replaces any password that was set by hand/.test(said))
+    judge.fail(
+      10,
+      `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,
+    )
   return result
 }
 

@@ -1,5 +1,6 @@
+import type { Step } from '../../src/advice/step.js'
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
-import type { Hint, LockstepError } from '../../src/common/errors.js'
+import type { LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Login } from '../../src/common/password.js'
 import type { Failback } from '../../src/dr/failback.js'
@@ -69,7 +70,7 @@ export interface Claims {
   readonly withKeys: readonly string[]
   readonly sync?: KeySync
   /** The step with which its screen ends. */
-  readonly next: readonly Hint[]
+  readonly next: Step | null
   /** What `--json` prints, and what `notify` sends. */
   readonly shown: unknown
 }
@@ -125,13 +126,11 @@ export async function runCommand(
       const result: ChangeResult | IdleResult = line.neighbor
         ? await rotateWithNeighbor(surroundings, family, request)
         : await rotateIfDue(family, request)
-      // While a Region is skipped, a job only starts the stopped ones, and says that others are pending.
-      const left = skip.regions.length > 0 ? ['skipped', 'pending'] : undefined
-      if (!('reason' in result)) return claimsOf(result, null, left)
+      if (!('reason' in result)) return claimsOf(result, null)
       return {
         ...claimsOf(null, null),
         summary: `${result.outcome}, ${result.reason}`,
-        next: result.outcome === 'blocked' ? result.status.next : [],
+        next: result.next,
         shown: [result, noticeOf(result)],
       }
     }
@@ -176,7 +175,7 @@ export async function runCommand(
 }
 
 /** For example `rotate --skip eu-west-1 --yes`. */
-export function formatCommand(line: CommandLine, log: Log): string {
+export function describeCommand(line: CommandLine, log: Log): string {
   const { command, skip, current = [], pauseBefore } = line
   const words = [
     command,
@@ -224,7 +223,7 @@ function claimsOf(
     // If a check follows a change, the screen shows only what the check has found.
     working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
-    next: check?.next ?? change?.status.next ?? [],
+    next: (check ?? change)?.next ?? null,
     shown: [check, change, change && noticeOf(change)],
   }
 }

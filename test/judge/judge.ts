@@ -1,4 +1,4 @@
-import { CommandLine, LockstepError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import { groupBy } from '../../src/common/maps.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import type { Login } from '../../src/common/password.js'
@@ -135,7 +135,7 @@ export class Judge {
       this.fail(4, `run ${run.process.pid} has crashed: ${result.stack}`)
       return
     }
-    if (result.summary === 'paused' && !result.next.some((hint) => hint instanceof CommandLine))
+    if (result.summary === 'paused' && !result.next?.command)
       this.fail(10, `run ${run.process.pid} pauses, and names no command`)
     if (run.command === 'admin') {
       for (const region of result.repaired) this.admins.requireRotated(region, run)

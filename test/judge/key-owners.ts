@@ -1,12 +1,13 @@
 // What lockstep leaves to the owners of keys. They do it only when a screen asks for it.
 
-import type { Hint } from '../../src/common/errors.js'
+import type { Step } from '../../src/advice/step.js'
+import { stepText } from '../helpers/screens.js'
 import { isTwin, keysSeenBy, namesWithPassword } from './keys.js'
 import type { Trial } from './trial.js'
 
 /** Does what a step asks of a key's owner, and tells whether that has changed a key. */
-export function helpWithKeys(trial: Trial, step: readonly Hint[]): boolean {
-  const text = step.join(' ')
+export function helpWithKeys(trial: Trial, step: Step | null): boolean {
+  const text = stepText(step)
   const said = trial.log.lines.length
   const asksToCompare = text.includes('Compare the keys')
   if (asksToCompare) copyByHand(trial)

@@ -79,7 +79,7 @@ function hasTrouble(world: World, pid: number, result: FamilyResult): boolean {
   const since = (calls[0]?.sentAt ?? 0) - MAX_READ_LAG_MS
   const hasJustEnded = world.calls.all.some((call) => call.pid !== pid && call.sentAt >= since)
   if (result.error?.code === 'IN_USE' && hasJustEnded) return false
-  // A family that is in use doesn't count, and neither does a Region that the job skips.
+  // A family that is in use doesn't count, and neither does a Region that the job hasn't called.
   const leftStopped = stoppedRegions(world).filter(
     (region) => !world.state(region)?.lease && calls.some((call) => call.region === region),
   )

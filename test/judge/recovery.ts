@@ -1,5 +1,6 @@
 import { LockstepError } from '../../src/common/errors.js'
 import type { Login } from '../../src/common/password.js'
+import { stepText } from '../helpers/screens.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
@@ -176,7 +177,7 @@ async function insist(trial: Trial, line: CommandLine): Promise<Claims | null> {
   const hasHelped = !(result instanceof Error) && helpWithKeys(trial, result.next)
   if (hasHelped) return insist(trial, line)
   if (error === null) return result as Claims
-  const next = error instanceof LockstepError && followHints(trial, line, error.hints.join(' '))
+  const next = error instanceof LockstepError && followRemedy(trial, line, stepText(error.remedy))
   return next ? insist(trial, next) : null
 }
 
@@ -197,18 +198,18 @@ export async function attempt(trial: Trial, line: CommandLine): Promise<Claims |
   return end === null || 'error' in end ? null : end.value
 }
 
-function followHints(trial: Trial, line: CommandLine, hints: string): CommandLine | null {
-  if (hints.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
+function followRemedy(trial: Trial, line: CommandLine, remedy: string): CommandLine | null {
+  if (remedy.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
   // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
-  const wasStranded = trial.judge.admins.hasHadStray && hints.includes('started from a backup')
-  if ((hints.includes('--retry') || wasStranded) && !line.retry) return { ...line, retry: true }
-  if (hints.includes('--current-password') && !line.current)
+  const wasStranded = trial.judge.admins.hasHadStray && remedy.includes('started from a backup')
+  if ((remedy.includes('--retry') || wasStranded) && !line.retry) return { ...line, retry: true }
+  if (remedy.includes('--current-password') && !line.current)
     return { ...line, current: currentLogins(trial, line) }
   // Exception "unknown-password": if a user's password is neither stored, served nor accepted, only a rotation helps.
   const isUnknown = line.current && line.current.length < trial.servedUsers().length
-  if (hints.includes('rotate start') && line.command !== 'rotate' && isUnknown)
+  if (remedy.includes('rotate start') && line.command !== 'rotate' && isUnknown)
     return { ...line, command: 'rotate', takeOver: true }
-  return hints.includes('Try again') ? line : null
+  return remedy.includes('Try again') ? line : null
 }
 
 /** A person gives what a Region serves, or else a password of their own that a cluster accepts. */

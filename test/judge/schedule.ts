@@ -68,9 +68,8 @@ export class Schedule {
     if (after.changing === null && !isNew) return null
     const decider = this.#deciders.get(keyOf(decision))
     if (decider?.command !== 'job') return "goes on with a person's change"
-    const hasFailedOver = [...this.#interrupted].some(
-      ([region, { key, at }]) =>
-        key === keyOf(decision) && at < run.startedAt && !run.skip.includes(region),
+    const hasFailedOver = [...this.#interrupted.values()].some(
+      ({ key, at }) => key === keyOf(decision) && at < run.startedAt,
     )
     if (hasFailedOver && after.changing?.stopped && !before?.changing?.stopped)
       return 'resumes a change that a failover has interrupted'

@@ -1,4 +1,5 @@
 import type { RunEvent } from '../../src/common/operator.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { LATE_COMMANDS } from '../../src/rotation/steps/waits.js'
 import { drawLines } from '../../src/ui/lines.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
@@ -117,7 +118,7 @@ export class Stages {
     if (down === undefined) return
     const [plan] = plans.slice(-1)
     const firstLines = plan
-      ? drawLines(renderPlan(plan, this.world.settings)).slice(1, 3).join()
+      ? drawLines(renderPlan(plan, this.world.settings), NO_REPEATED_FLAGS).slice(1, 3).join()
       : ''
     const wasTold = command !== 'job' && firstLines.includes(region) && firstLines.includes(down)
     if (!wasTold) this.fail(9, `run ${process.pid} stops ${region} unasked, while ${down} is down`)

@@ -321,7 +321,7 @@ function randomCommand(trial: Trial, onlyRegion?: string): CommandLine {
   const skip = onlyRegion
     ? world.settings.regions.filter((region) => region !== onlyRegion)
     : randomSkips(trial, command)
-  if (command === 'job') return { command, skip }
+  if (command === 'job') return { command, skip: [] }
   const line = { command, skip: command === 'admin' ? [] : skip, retry: random.chance(0.1) }
   if (command === 'check') return { ...line, ...randomCheckFlags(trial) }
   const isStaged = command === 'rotate' || command === 'repair'

@@ -1,14 +1,15 @@
-import { CommandLine as Command, LockstepError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { firstLine } from '../../src/common/text.js'
 import type { Member } from '../../src/family/settings.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
+import { again } from '../helpers/screens.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
 import { MAX_READ_LAG_MS, World } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
-import { type Claims, type CommandLine, formatCommand, type Run, runCommand } from './commands.js'
+import { type Claims, type CommandLine, describeCommand, type Run, runCommand } from './commands.js'
 import { Judge } from './judge.js'
 import { Log } from './log.js'
 import { Random } from './random.js'
@@ -72,10 +73,8 @@ export class Trial {
     const process = world.start(
       async (family) => {
         // A job takes none of the flags with which a person decides, and no run gets a second --retry.
-        family.operator.rerun = (flag) =>
-          line.command === 'job' || (line.retry && flag === '--retry')
-            ? null
-            : new Command('again', flag)
+        family.operator.rerun = (added) =>
+          line.command === 'job' || (line.retry && added?.['retry']) ? null : again(added)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
         log.say(`run ${process.pid} ends: ${formatResult(result)}`)
@@ -91,7 +90,7 @@ export class Trial {
     process.onEvent = (event) => judge.reported(event, run)
     this.runs.push(run)
     judge.keys.started(run)
-    log.say(`run ${process.pid}: lockstep ${formatCommand(line, log)}`)
+    log.say(`run ${process.pid}: lockstep ${describeCommand(line, log)}`)
     return run
   }
 

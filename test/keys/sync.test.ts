@@ -1,10 +1,11 @@
 import { describe, expect, test } from '@jest/globals'
+import { stepLines } from '../../src/advice/step.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Skip } from '../../src/common/skip.js'
 import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/keys/sync-keys.js'
 import { renderKeyPlan, renderKeySyncs } from '../../src/ui/views/keys.js'
 import { errorOf } from '../helpers/errors.js'
-import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers } from '../world/each-call.js'
 import { ADMIN_SECRET, AP, EU, type Layout, STANDBY, US, USER } from '../world/layout.js'
@@ -111,7 +112,7 @@ describe('keys sync', () => {
     })
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     const { outcome, next } = await sync(world)
-    expect([outcome, next[0]]).toEqual(['partial', expect.stringContaining('users list')])
+    expect([outcome, stepText(next)]).toEqual(['partial', expect.stringContaining('users list')])
   })
 
   test("a cluster that drops its connection doesn't stop the other", async () => {
@@ -144,7 +145,7 @@ describe('keys sync', () => {
       '',
       ...renderKeySyncs([result]),
       '',
-      ...result.next,
+      ...stepLines(result.next),
     ])
   })
 

@@ -3,8 +3,9 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import { LockstepCommand } from '../../src/advice/command.js'
 import { type Clock, systemClock } from '../../src/common/clock.js'
-import { CommandLine, Message } from '../../src/common/errors.js'
+import { Message } from '../../src/common/errors.js'
 import { openFamily } from '../../src/family/family.js'
 import type { FamilySettings } from '../../src/family/settings.js'
 import { parseSettings } from '../../src/family/yaml/settings-file.js'
@@ -135,12 +136,12 @@ test('only the family whose approvers must sign is notified of that', async () =
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   for (const name of ['payments', 'billing'])
     outbox.addFamily(openFamily({ ...settings, name }, operator), [])
-  const next = [new CommandLine('lockstep approve requests')]
+  const commands = [new LockstepCommand('approve', {}, ['requests'])]
   operator.emit('event', {
     family: 'billing',
     type: 'signatures-needed',
     message: new Message('Sign.'),
-    next,
+    commands,
   })
   await outbox.flush()
   expect(posted).toMatchObject([
@@ -177,8 +178,12 @@ test.each([
 test('a job that was taken over is critical, unlike one that has lost a race', async () => {
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   const family = openFamily(settings, new RecordingOperator())
-  const notice = failureNotice(new TakenOver('IN_USE', 'taken over').withHints('Look.'))
-  await notify(family, { command: 'rotate start', excluded: [], isWatched: false }, notice)
+  const notice = failureNotice(new TakenOver('IN_USE', 'taken over').withRemedy('Look.'))
+  await notify(
+    family,
+    { command: 'rotate start', excluded: [], isWatched: false },
+    { ...notice, lines: [] },
+  )
   expect(posted).toMatchObject([{ code: 'IN_USE', severity: 'critical' }])
 })
 

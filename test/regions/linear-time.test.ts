@@ -2,6 +2,7 @@ import { runInNewContext } from 'node:vm'
 import { expect, test } from '@jest/globals'
 import { LockstepError, Message, Quotation } from '../../src/common/errors.js'
 import { foreignText } from '../../src/common/printable.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { parseSecretText, updateSecretText } from '../../src/regions/secrets/secret-text.js'
 import { formatFor } from '../../src/ui/lines.js'
@@ -48,7 +49,7 @@ test.each([
   const screen = inTime(() => {
     const { headline, details } = new Message(text, new Quotation(text))
     const lines = [headline, ...details, ...columns([['by', foreignText(text)]])]
-    return formatFor({ isTTY: true, columns: 80 }, lines)
+    return formatFor({ isTTY: true, columns: 80 }, lines, NO_REPEATED_FLAGS)
   })
   expect(screen.length).toBeLessThan(5000)
 })

@@ -1,12 +1,13 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
+import { readStatus } from '../../src/check/status-report.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import type { Login } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
-import { readStatus } from '../../src/regions/read-status.js'
 import { withLateCommand } from '../../src/rotation/plan/late-commands.js'
 import { emptyState, MAX_REASON_LENGTH } from '../../src/state/document.js'
 import { errorOf } from '../helpers/errors.js'
+import { commandsIn } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import type { ChangeOptions } from '../world/changes.js'
 import {
@@ -475,7 +476,7 @@ describe('an obstacle comes before any hook or write', () => {
   ])('Regions that share a replicated secret, with --skip %j', async (skip) => {
     const world = new World({ secrets: 'replicated', hooks: true })
     const error = await errorOf(world.change('rotate', { skip: skipping(...skip) }))
-    expect(error.hints.map(String)).toContainEqual(
+    expect(commandsIn(error.remedy)).toContainEqual(
       expect.stringContaining(`stop-replication-to-replica --region ${EU}`),
     )
     expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
@@ -803,8 +804,8 @@ describe('with alternate', () => {
   test('a pause names a command, even if all that is left is to share keys', async () => {
     const world = new World({ alternate: true, hooks: true })
     world.calls.at({ name: 'after-change' }, 'hangup', 3)
-    const { outcome, status } = await world.change('rotate')
-    expect([outcome, String(status.next.at(-1))]).toEqual(['paused', 'lockstep check payments'])
+    const { outcome, next } = await world.change('rotate')
+    expect([outcome, commandsIn(next)[0]]).toEqual(['paused', 'lockstep check payments'])
   })
 
   test("a password that is refused for a listing of keys isn't tried again, and blocks no resume", async () => {

@@ -5,7 +5,7 @@ import { parseSettings } from '../../src/family/yaml/settings-file.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen, textOf } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
 import { change } from '../world/changes.js'
 import { A, ADMIN_SECRET, AP, B, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
@@ -35,8 +35,8 @@ describe('secrets as people have them', () => {
     ['the password inside a URL', secretWith({ url: `https://hsm?p=${FIRST_PASSWORD.reveal()}` })],
   ])('a secret with %s stops the plan, and names a recipe', async (_, text) => {
     const world = worldWith(text)
-    const { code, hints } = await errorOf(world.change('rotate', { confirm: async () => false }))
-    expect([code, hints.join()]).toEqual([
+    const { code, remedy } = await errorOf(world.change('rotate', { confirm: async () => false }))
+    expect([code, stepText(remedy)]).toEqual([
       'SECRET_UNUSABLE',
       expect.stringContaining('applications.md'),
     ])
@@ -46,9 +46,9 @@ describe('secrets as people have them', () => {
 
   test("a placeholder gets AWS's command that empties it, and is then filled", async () => {
     const world = worldWith('CHANGE_ME')
-    const { hints } = await errorOf(world.change('rotate'))
+    const { remedy } = await errorOf(world.change('rotate'))
     const [, empty = ''] =
-      /put-secret-value .* --secret-string '(.*)'$/.exec(String(hints.at(-1))) ?? []
+      /put-secret-value .* --secret-string '(.*)'$/.exec(commandsIn(remedy).join()) ?? []
     for (const region of ALL) world.cloud.write(region, world.secretOf(), empty)
     await world.change('rotate')
     expect(world.works(EU)).toBe(true)
@@ -157,7 +157,7 @@ test("a hook that would have to ask for the state's passphrase stops the plan", 
       return change(family, 'rotate', { confirm: world.confirm })
     }),
   )
-  expect([error.hints.join(), world.hooks]).toEqual([expect.stringContaining('state-key'), []])
+  expect([stepText(error.remedy), world.hooks]).toEqual([expect.stringContaining('state-key'), []])
 })
 
 function secretWith(values: object): string {

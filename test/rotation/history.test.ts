@@ -1,9 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
+import { readStatus } from '../../src/check/status-report.js'
 import { Secret } from '../../src/common/secret.js'
-import { readStatus } from '../../src/regions/read-status.js'
 import { historyRows } from '../../src/ui/views/status.js'
 import { errorOf } from '../helpers/errors.js'
+import { commandsIn, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import type { ChangeOptions } from '../world/changes.js'
 import { AP, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
@@ -80,8 +81,8 @@ test('without a rollback, the next step brings back a password that a secret sti
   const world = new World({ hooks: true })
   world.hsms.lock(USER)
   await world.change('rotate', { pauseBefore: AP })
-  const { hints } = await errorOf(world.change('rollback'))
-  expect(String(hints.at(-1))).toBe('lockstep repair payments --current-password prompt')
+  const { remedy } = await errorOf(world.change('rollback'))
+  expect(commandsIn(remedy).join()).toBe('lockstep repair payments --current-password prompt')
   await world.change('repair', {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
   })
@@ -91,11 +92,11 @@ test('without a rollback, the next step brings back a password that a secret sti
 test("an unfinished repair doesn't make the last rotation unfinished, or suggest rolling it back", async () => {
   const world = await rotated({ hooks: true })
   world.calls.at({ name: 'after-change', region: US }, 'deny')
-  const { status } = await world.change('repair', { restart: true })
+  const result = await world.change('repair', { restart: true })
   expect(world.state(US)?.changing?.kind).toBe('repair')
-  expect([status, await world.run(readStatus)].flatMap(({ next }) => next).join()).not.toContain(
-    'rollback',
-  )
+  expect(
+    [result, await world.run(readStatus)].map(({ next }) => stepText(next)).join(),
+  ).not.toContain('rollback')
   expect((await historyOf(world)).join()).not.toContain('unfinished')
 })
 
@@ -144,5 +145,5 @@ async function expectRefusal(
 }
 
 async function historyOf(world: World): Promise<unknown[]> {
-  return historyRows(await world.run(readStatus)).map(([, what]) => what)
+  return historyRows((await world.run(readStatus)).history).map(([, what]) => what)
 }

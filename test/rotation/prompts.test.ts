@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
 import { errorOf } from '../helpers/errors.js'
+import { stepText } from '../helpers/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import { ADMIN, ADMIN_PASSWORD, FIRST_PASSWORD, STANDBY, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
@@ -14,7 +15,9 @@ const AT_A_TERMINAL = { asksForCurrent: true }
 test("the admin's password gets two tries at a prompt, and typos don't block a job", async () => {
   const world = await rotated()
   world.typed.push(TYPO, new Secret('TEST-mistyped-too'), ADMIN_PASSWORD)
-  expect((await errorOf(changeAtPrompt(world))).hints.join()).not.toMatch(/admin-password|retry/)
+  expect(stepText((await errorOf(changeAtPrompt(world))).remedy)).not.toMatch(
+    /admin-password|retry/,
+  )
   expect((await world.change('repair')).outcome).toBe('done')
 })
 
@@ -72,13 +75,15 @@ test("a user that is locked everywhere isn't taken for a typo", async () => {
   const world = new World({ secrets: 'none' })
   for (const region of world.settings.regions) world.hsms.lock(USER, region)
   world.typed.push(FIRST_PASSWORD)
-  expect((await errorOf(world.change('rotate', AT_A_TERMINAL))).hints[0]).toContain('locked')
+  expect(stepText((await errorOf(world.change('rotate', AT_A_TERMINAL))).remedy)).toContain(
+    'locked',
+  )
 })
 
 test("if a secret's password is locked everywhere, a repair names the flag that adopts it", async () => {
   const world = new World()
   for (const region of world.settings.regions) world.hsms.lock(USER, region)
-  expect((await errorOf(world.change('repair'))).hints.join()).toContain('--current-password')
+  expect(stepText((await errorOf(world.change('repair'))).remedy)).toContain('--current-password')
 })
 
 test.each([
@@ -88,8 +93,8 @@ test.each([
   const world = new World({ alternate })
   world.typed.push(TYPO, TYPO)
   const currentPasswords = [{ user: USER, source: PROMPT }]
-  const { hints } = await errorOf(world.change('repair', { currentPasswords }))
-  expect(hints.join().includes('--new-password')).toBe(!alternate)
+  const { remedy } = await errorOf(world.change('repair', { currentPasswords }))
+  expect(stepText(remedy).includes('--new-password')).toBe(!alternate)
 })
 
 test('a typo stays out of the state, but an earlier refusal stays in it', async () => {

@@ -16,7 +16,6 @@ import {
   EU,
   FIRST_PASSWORD,
   type Layout,
-  STANDBY,
   US,
   USER,
 } from '../world/layout.js'
@@ -165,28 +164,11 @@ describe('--due', () => {
     expect(world.calls.hsmWrites).toEqual([])
   })
 
-  test('a silent Region stops a job, which stops no other Region even if it skips that one', async () => {
+  test("a job changes nothing while a Region doesn't answer", async () => {
     const world = await due({ hooks: true })
     world.setLost(US)
     expect(await runJob(world)).toBe('AWS_UNREACHABLE')
-    expect(await runJob(world, { skip: skipping(US) })).toBe('blocked')
     expect([world.hooks, world.calls.matching({ name: 'PutSecretValue' })]).toEqual([[], []])
-  })
-
-  test('while a Region is skipped, a job still rotates alternating users', async () => {
-    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
-    const world = await due({ hooks: true, alternate: true, keys })
-    expect(await runJob(world, { skip: skipping(US) })).toBe('partial')
-  })
-
-  test('while a Region is skipped, a job starts a Region that it had stopped, and leaves the rest', async () => {
-    const world = await due({ hooks: true })
-    world.calls.at({ name: 'after-change' }, 'deny')
-    expect(await runJob(world)).toBe('paused')
-    world.hooks.length = 0
-    expect(await runJob(world, { skip: skipping(AP) })).toBe('partial')
-    expect(await runJob(world, { skip: skipping(AP) })).toBe('blocked')
-    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
   })
 
   test("without a secret, a job doesn't stop the Regions that work to finish one that is stopped", async () => {

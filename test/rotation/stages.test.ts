@@ -4,6 +4,7 @@ import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import { errorOf } from '../helpers/errors.js'
+import { commandsIn } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { change } from '../world/changes.js'
 import { A, AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
@@ -131,10 +132,10 @@ describe('the stages', () => {
   test('a stage ends although another Region is lost, and the pause ends with the failover', async () => {
     const world = new World({ hooks: true, settings: { bakeTimeMs: 20 * MINUTE } })
     world.calls.at({ name: 'before-change' }, () => world.setLost(AP))
-    const { working, stopped, status } = await world.change('rotate')
+    const { working, stopped, status, next } = await world.change('rotate')
     expect([stops(world), working, stopped]).toEqual([[US], [US, EU], []])
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'unknown'])
-    expect(String(status.next.at(-1))).toBe(`lockstep dr failover payments --lost ${AP}`)
+    expect(commandsIn(next)[0]).toBe(`lockstep dr failover payments --lost ${AP}`)
   })
 
   test("a Region whose HSM has gone silent during an earlier stage isn't stopped", async () => {
@@ -235,9 +236,9 @@ describe('the last contact', () => {
   ])("if the first Region's HSMs stop answering during stage %d, the rotation pauses after that", async (nth, stopped) => {
     const world = new World({ hooks: true })
     world.calls.at({ name: 'before-change' }, () => world.hsms.setReachable(US, false), nth)
-    const { error, working, status } = await world.change('rotate')
+    const { error, working, next } = await world.change('rotate')
     expect([error?.code, stops(world), working]).toEqual(['HSM_UNREACHABLE', stopped, [EU, AP]])
-    expect(String(status.next.at(-1))).toBe(`lockstep dr failover payments --lost ${US}`)
+    expect(commandsIn(next)[0]).toBe(`lockstep dr failover payments --lost ${US}`)
   })
 
   test("a connection that was dropped while it was idle doesn't hide a lock", async () => {

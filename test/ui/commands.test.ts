@@ -212,7 +212,7 @@ describe('disaster recovery', () => {
     )
     await writeFile(out, damaged)
     expect((await run(failover, '--out', out)).stderr).toMatch(/^Error: .* is a damaged record/)
-    expect((await run('status payments --out', out)).stderr).toContain('is the record of a drill')
+    expect((await run('check payments --out', out)).stderr).toContain('is the record of a drill')
     await writeFile(out, '')
     await run('repair payments -y')
     await fleet.fault('failures', '--user=CU:app_crypto', '--count=5', '--region=eu-west-1')
@@ -221,7 +221,7 @@ describe('disaster recovery', () => {
     const events = join(fleet.dir, 'drill.jsonl')
     const { stdout } = await run(drill, '--json', '--events', events)
 
-    expect((await run('status payments --out', out)).exitCode).toBe(3)
+    expect((await run('check payments --out', out)).exitCode).toBe(3)
     expect((await run('dr:failback payments --to us-east-2 -y --out', out)).exitCode).toBe(2)
     expect(await readFile(out, 'utf8')).toBe(stdout)
     expect(JSON.parse(stdout)).toMatchObject({
@@ -299,19 +299,18 @@ test('check --role-name asks STS for that role in the account of role-arn', asyn
   expect(stdout).toContain('on resource: arn:aws:iam::999999999999:role/audit')
 })
 
-describe('status', () => {
+describe('--out', () => {
   test.each([
     ['a.html', '', /^<!doctype html>/],
     ['b.json', '', /^\{/],
-    ['c.html', '--format=table', /^! lockstep/],
+    ['c.html', '--format=table', /payments is/],
   ])('--out %s %s chooses the format', async (name, flag, start) => {
-    await run(`status payments ${flag} --out`, join(fleet.dir, name))
+    await run(`check payments ${flag} --out`, join(fleet.dir, name))
     expect(await readFile(join(fleet.dir, name), 'utf8')).toMatch(start)
   })
 
   test.each([
-    'status payments --out a.pdf',
-    'status payments --out a.prom',
+    'check payments --out a.pdf',
     'dr:runbook payments --out a.json',
     'dr:failback payments -y --out a.txt',
   ])("%s is refused, since the command can't write that", async (line) => {
@@ -426,7 +425,7 @@ describe('a misplaced password', () => {
     'repair payments --skip hunter22',
     'repair payments --admin-password hunter22',
     'repair payments --current-password app_crypto=hunter22',
-    'status --format hunter22 --json',
+    'check --format hunter22 --json',
   ])('"%s" is a usage error that does not repeat it', async (line) => {
     const { exitCode, stdout, stderr } = await run(line)
     expect(exitCode).toBe(2)

@@ -9,18 +9,21 @@ import {
   SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import { ExternalCommand } from '../../src/advice/command.js'
 import type { Aws } from '../../src/aws/aws.js'
 import { awsError } from '../../src/aws/errors.js'
 import { AwsSecret } from '../../src/aws/secret.js'
-import { CommandLine, LockstepError, Message } from '../../src/common/errors.js'
+import { LockstepError, Message } from '../../src/common/errors.js'
 import { foreignText } from '../../src/common/printable.js'
 import { encodingsOf } from '../../src/common/redactor.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { renderError } from '../../src/ui/errors.js'
 import { formatFor } from '../../src/ui/lines.js'
 import { errorOf } from '../helpers/errors.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { commandsIn } from '../helpers/screens.js'
 import { accessTo, fleetFixture, simulate } from '../helpers/simulator.js'
 import { US } from '../world/layout.js'
 
@@ -73,7 +76,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     for (const command of [
       'status --verbose',
       'status --json',
-      'status --format html',
+      'check --format html',
       'check',
       'check --format html',
       `rotate:start --due -y --events ${events}`,
@@ -113,7 +116,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     const error = awsError(new Error(hostile.replaceAll('\n', ' '.repeat(70))), 'Put', {
       region: US,
     })
-    const screen = formatFor({ isTTY: true, columns: 40 }, renderError(error))
+    const screen = formatFor({ isTTY: true, columns: 40 }, renderError(error), NO_REPEATED_FLAGS)
     expectHarmless(screen)
     for (const line of screen.split('\n').slice(1, -2)) expect(line).toMatch(/^ {2}\| /)
   })
@@ -135,8 +138,11 @@ describe('masking', () => {
   test('an error masks every form of a known password, also where it is cut', () => {
     const password = new Secret('TEST-"quo/ted\\-1').reveal()
     for (const form of encodingsOf(password)) {
-      const error = new LockstepError('USAGE', new Message(form, form), [form])
-      expect(error.toJSON()).toMatchObject({ message: '[secret]\n[secret]', hints: ['[secret]'] })
+      const error = new LockstepError('USAGE', new Message(form, form), form)
+      expect(error.toJSON()).toMatchObject({
+        message: '[secret]\n[secret]',
+        remedy: { instruction: '[secret]' },
+      })
     }
     expect(foreignText(`ab ${password}`, 10)).toBe('ab [secret]...')
   })
@@ -163,8 +169,9 @@ describe('masking', () => {
 
   test("a password can't blank out a part of a command", () => {
     new Secret('CU:some_user')
-    const { hints } = new LockstepError('USAGE', 'wrong', [new CommandLine('sync CU:some_user')])
-    expect(String(hints)).toBe('sync CU:some_user')
+    const command = ExternalCommand.of('sync CU:some_user')
+    const { remedy } = new LockstepError('USAGE', 'wrong', { instruction: 'Sync:', command })
+    expect(commandsIn(remedy)).toEqual(['sync CU:some_user'])
   })
 
   test("a hook's syntax error quotes no word that may be a password", async () => {

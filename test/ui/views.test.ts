@@ -1,9 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { beforeEach, describe, expect, jest, test } from '@jest/globals'
-import { CommandLine, ERROR_CODES, LockstepError } from '../../src/common/errors.js'
+import { LockstepCommand } from '../../src/advice/command.js'
+import { stepLines } from '../../src/advice/step.js'
+import type { StatusWithStep } from '../../src/check/status-report.js'
+import { readStatus } from '../../src/check/status-report.js'
+import { ERROR_CODES, LockstepError } from '../../src/common/errors.js'
 import type { RunEvent } from '../../src/common/operator.js'
-import { readStatus } from '../../src/regions/read-status.js'
-import type { Status } from '../../src/regions/status.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { exitCodeOf, renderError } from '../../src/ui/errors.js'
 import { formatFor, paragraphs } from '../../src/ui/lines.js'
@@ -14,12 +17,11 @@ import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline, planQuestion } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
-import { renderStatusPage } from '../../src/ui/views/status-page.js'
-import { renderStep } from '../../src/ui/views/step.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { pageOf } from '../hsm/cloudhsm-cli/printed.js'
 import { AP, B, EU } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
@@ -69,20 +71,12 @@ describe('screens', () => {
     expectScreen('status-joined.txt', screenOf(await world.run(readStatus)))
   })
 
-  test('the status and the report show a Region that is behind, and the history', async () => {
+  test('the status shows a Region that is behind, and the history', async () => {
     const world = new World()
     await world.change('rotate')
     await world.change('rotate', { skip: skipping(EU), reason: 'CHG-1234' })
     const status = await world.run(readStatus)
     expectScreen('status.txt', screenOf(status, true))
-    expectScreen(
-      'status-page.txt',
-      pageOf(status)
-        .replace(/<head>.*<\/head>|(<[^>]+> *)+/gs, ' ')
-        .replace(/ *\n\s*/g, '\n')
-        .replace(/lockstep \d\S+/, 'lockstep VERSION')
-        .trim(),
-    )
   })
 
   test('a running stage is a task with its commands under it, and the later stages follow', async () => {
@@ -122,16 +116,18 @@ describe('text', () => {
   test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {
     const line = joinText([paint('ok', 'a'), '\x1b[32mb\x1b[39m'])
     process.env['FORCE_COLOR'] = '1'
-    expect(formatFor(TERMINAL, [line])).toBe('\x1b[32ma\x1b[39m \\x1b[32mb\\x1b[39m\n')
+    expect(formatFor(TERMINAL, [line], NO_REPEATED_FLAGS)).toBe(
+      '\x1b[32ma\x1b[39m \\x1b[32mb\\x1b[39m\n',
+    )
     process.env['NO_COLOR'] = '1'
-    expect(formatFor(TERMINAL, [line])).toBe('a \\x1b[32mb\\x1b[39m\n')
+    expect(formatFor(TERMINAL, [line], NO_REPEATED_FLAGS)).toBe('a \\x1b[32mb\\x1b[39m\n')
   })
 
   test('a narrow terminal wraps sentences, but no command', () => {
-    const command = new CommandLine('lockstep repair payments --skip eu-west-1')
-    const hints = ['lockstep can continue without that Region:', command]
-    expect(formatFor({ isTTY: true, columns: 30 }, hints)).toBe(
-      `lockstep can continue without\nthat Region:\n  ${command}\n`,
+    const command = new LockstepCommand('repair', { skip: 'eu-west-1' }, ['payments'])
+    const remedy = ['lockstep can continue without that Region:', command]
+    expect(formatFor({ isTTY: true, columns: 30 }, remedy, NO_REPEATED_FLAGS)).toBe(
+      'lockstep can continue without\nthat Region:\n  lockstep repair payments --skip eu-west-1\n',
     )
   })
 
@@ -188,21 +184,13 @@ function screenOfRun(world: World, result: ChangeResult): string {
   progress.setPlan(lastPlan(world))
   const steps = world.events.flatMap((event) => progress.apply(event))
   const plan = renderPlan(lastPlan(world), world.settings)
-  return formatFor(TERMINAL, [
-    ...plan,
-    '',
-    ...steps,
-    ...progress.stop(),
-    '',
-    ...paragraphs([end, renderStep(result.status.next)]),
-  ])
+  return formatFor(
+    TERMINAL,
+    [...plan, '', ...steps, ...progress.stop(), '', ...paragraphs([end, stepLines(result.next)])],
+    NO_REPEATED_FLAGS,
+  )
 }
 
-function screenOf(status: Status, verbose = false): string {
-  return textOf(paragraphs([renderStatus(status, { verbose }), status.next]))
-}
-
-function pageOf(status: Status): string {
-  const readAt = '2027-02-01T12:00:00.000Z'
-  return renderStatusPage({ readAt, simulated: true, families: [status], errors: [] })
+function screenOf(status: StatusWithStep, verbose = false): string {
+  return textOf(paragraphs([renderStatus(status, { verbose }), stepLines(status.next)]))
 }

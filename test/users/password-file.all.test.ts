@@ -6,6 +6,7 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
 import { errorOf } from '../helpers/errors.js'
 import { isInstalled, isRoot } from '../helpers/installed.js'
+import { stepText } from '../helpers/screens.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const statfs = jest.fn((path: string): Promise<{ type: number }> => fs.statfs(path))
@@ -248,7 +249,7 @@ async function expectRefused(...[, script, relative, reason]: RefusedScene): Pro
   const before = shell(listAll, folder)
   const error = await errorOf(writePasswordFile(join(folder, relative), PASSWORD))
   expect([error.code, error.message]).toEqual(['FILE_UNUSABLE', expect.stringContaining(reason)])
-  expect(error.hints.join('\n')).toContain('--to command:')
+  expect(stepText(error.remedy)).toContain('--to command:')
   expect(shell(listAll, folder)).toBe(before)
 }
 

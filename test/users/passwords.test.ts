@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { stepLines } from '../../src/advice/step.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../src/ui/views/user-change.js'
@@ -7,7 +8,7 @@ import { openClones } from '../../src/users/clones.js'
 import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
 import { verifyUser } from '../../src/users/verify-user.js'
 import { errorOf } from '../helpers/errors.js'
-import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import {
   ADMIN,
@@ -105,7 +106,10 @@ describe('users verify', () => {
     await world.change('rotate')
     world.hsms.setPassword(USER, OTHER)
     const { next } = await verify(world, OTHER, OWN_USER)
-    expect([world.works(US), ...next]).toEqual([true, expect.stringContaining('only a rotation')])
+    expect([world.works(US), stepText(next)]).toEqual([
+      true,
+      expect.stringContaining('only a rotation'),
+    ])
   })
 
   test("a family's user who is locked everywhere leads to a repair", async () => {
@@ -128,7 +132,7 @@ describe('users verify', () => {
     world.hsms.setPassword(BATCH.name, OTHER, EU)
     const { errors, next } = await verify(world, FIRST_PASSWORD)
     expect(errors[0]?.message).toContain('Twas brillig')
-    expect(String(next.at(-1))).toContain('users verify')
+    expect(commandsIn(next)[0]).toContain('users verify')
   })
 
   test('a user who has MFA gets no login', async () => {
@@ -154,7 +158,7 @@ describe('users set-password', () => {
       ...renderPasswordPlan(result.plan),
       '',
       ...renderPasswordResult(result),
-      ...result.next,
+      ...stepLines(result.next),
     ])
   })
 
@@ -192,7 +196,7 @@ describe('users set-password', () => {
     const { outcome, sent, next } = await set(world)
     expect([outcome, ...Object.values(sent)]).toEqual(['partial', 'verified', 'verified', known])
     expect(accepts(world, FIRST_PASSWORD, AP)).toBe(true)
-    expect(String(next.at(-1))).toMatch(/set-password .* --to hsm-b\w+,hsm-c\w+$/)
+    expect(commandsIn(next)[0]).toMatch(/set-password .* --to hsm-b\w+,hsm-c\w+$/)
   })
 
   test("a reported success doesn't count if the login is refused", async () => {

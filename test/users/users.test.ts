@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
+import { stepLines } from '../../src/advice/step.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
 import { renderSyncPlan, renderSyncResult } from '../../src/ui/views/user-change.js'
@@ -7,7 +8,7 @@ import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { type SyncRequest, syncUser } from '../../src/users/sync-user.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen } from '../helpers/screens.js'
+import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import {
   ADMIN,
@@ -64,7 +65,7 @@ describe('users sync', () => {
       ...renderSyncPlan(result.plan),
       '',
       ...renderSyncResult(result),
-      ...result.next,
+      ...stepLines(result.next),
     ])
   })
 
@@ -223,7 +224,7 @@ describe("users sync of a family's user", () => {
     const error = await errorOf(
       sync(world, { user: { type: 'CU', name: 'APP_crypto' }, from, to: [to] }),
     )
-    expect(error.hints.map(String)).toContain('lockstep repair payments')
+    expect(commandsIn(error.remedy)).toContain('lockstep repair payments')
     expect(world.works(US)).toBe(true)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })

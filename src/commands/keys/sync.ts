@@ -1,5 +1,7 @@
 import type { Interfaces } from '@oclif/core'
-import { CommandLine, type Hint } from '../../common/errors.js'
+import { LockstepCommand } from '../../advice/command.js'
+import type { Step } from '../../advice/step.js'
+import { stepLines } from '../../advice/step.js'
 import type { Families } from '../../family/families.js'
 import { hasSentKeys, type KeySync, syncKeys } from '../../keys/sync-keys.js'
 import { byOutcome, ChangeCommand } from '../../ui/change-command.js'
@@ -64,7 +66,7 @@ export default class Sync extends ChangeCommand {
     canceled: ['Canceled. The keys that were copied so far stay where they are.'],
     exited: [
       'Exited. To see which keys are still missing:',
-      new CommandLine('lockstep check --keys'),
+      new LockstepCommand('check', { keys: true }),
     ],
   }
 
@@ -86,7 +88,7 @@ export default class Sync extends ChangeCommand {
     this.print(
       ...paragraphs([
         renderKeySyncs(results),
-        step.length > 0 ? step : this.#finalStep(families, flags),
+        step.length > 0 ? step : stepLines(this.#finalStep(families, flags)),
       ]),
     )
     await recorder?.finish(
@@ -112,7 +114,7 @@ export default class Sync extends ChangeCommand {
     return isConfirmed
   }
 
-  #finalStep(families: Families, flags: SyncFlags): Hint[] {
-    return process.exitCode || flags['dry-run'] ? [] : this.failbackStep(families)
+  #finalStep(families: Families, flags: SyncFlags): Step | null {
+    return process.exitCode || flags['dry-run'] ? null : this.failbackStep(families)
   }
 }

@@ -1,5 +1,6 @@
 import { Flags, type Interfaces } from '@oclif/core'
-import { type CommandLine, LockstepError } from '../../common/errors.js'
+import type { FlagValues, LockstepCommand } from '../../advice/command.js'
+import { LockstepError } from '../../common/errors.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
 import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
@@ -23,6 +24,9 @@ type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
  */
 const FOR_ONE_ROTATION = ['new-password', 'current-password', 'pause-before', 'retry', 'take-over']
 
+/** A Region that a job left out might be down, and then only a person may stop another. */
+const NOT_FOR_JOBS = [...FOR_ONE_ROTATION, 'skip']
+
 export default class Start extends ChangeCommand {
   static override summary = "Change the passwords of a family's users on every HSM."
   static override description =
@@ -39,7 +43,7 @@ export default class Start extends ChangeCommand {
     ...changeFlags,
     due: Flags.boolean({
       summary: 'For a scheduled job: rotate only if the password is older than "every"',
-      relationships: [{ type: 'none', flags: FOR_ONE_ROTATION }],
+      relationships: [{ type: 'none', flags: NOT_FOR_JOBS }],
     }),
     all: Flags.boolean({
       summary: 'Rotate every family; needs --yes or --dry-run',
@@ -54,12 +58,11 @@ export default class Start extends ChangeCommand {
     reason: reasonFlag,
   }
 
-  /** Whether `--all` or `--due` was given. Hints must then not suggest `FOR_ONE_ROTATION` flags. */
-  #isRepeated = false
+  #flags: StartFlags | undefined
 
   async run(): Promise<ChangeOutput | IdleResult | AllOutput> {
     const { args, flags } = await this.parse(Start)
-    this.#isRepeated = flags.all || flags.due
+    this.#flags = flags
     if (flags.all) return this.#rotateAll(args.family, flags)
     if (flags.due) return this.#rotateIfDue(args.family, flags)
     const kind = rotationKind({
@@ -69,9 +72,12 @@ export default class Start extends ChangeCommand {
     return this.change(args.family, flags, kind, { asksForCurrent: hasTerminal() })
   }
 
-  protected override rerun(flag?: string): CommandLine | null | undefined {
-    const isRefused = this.#isRepeated && FOR_ONE_ROTATION.some((name) => flag === `--${name}`)
-    return isRefused ? null : super.rerun(flag)
+  protected override rerun(added: FlagValues = {}): LockstepCommand | null | undefined {
+    const { all, due } = this.#flags ?? {}
+    const refused = due ? NOT_FOR_JOBS : FOR_ONE_ROTATION
+    if ((all || due) && refused.some((name) => name in added)) return null
+    // `--all` needs `--yes`, which no step has.
+    return all ? undefined : super.rerun(added)
   }
 
   async #rotateIfDue(
@@ -79,9 +85,7 @@ export default class Start extends ChangeCommand {
     flags: StartFlags,
   ): Promise<ChangeOutput | IdleResult> {
     const { families, request } = await this.prepareChange(name, flags)
-    const result = await families.single((family, skip) =>
-      rotateIfDue(family, { ...request, skip }),
-    )
+    const result = await families.single((family) => rotateIfDue(family, request))
     if (!('reason' in result)) return this.finishChange(result, families)
     this.print(...renderIdle(result))
     this.outbox.send(noticeOf(result))

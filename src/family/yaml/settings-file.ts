@@ -4,7 +4,8 @@ import { lstat, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import * as z from 'zod'
-import { CommandLine, LockstepError, Message, tryOrNull } from '../../common/errors.js'
+import { LockstepCommand } from '../../advice/command.js'
+import { LockstepError, Message, tryOrNull } from '../../common/errors.js'
 import { othersMay, readText } from '../../common/files.js'
 import { packagePath } from '../../common/package-path.js'
 import { nearest } from '../../common/text.js'
@@ -46,6 +47,9 @@ const outlineSchema = fileSchema.extend({
     .refine((families) => Object.keys(families).length > 0, 'must have a family'),
 })
 
+/** The command that writes a first family, with placeholders for its name and its user. */
+export const INIT_EXAMPLE = new LockstepCommand('init', { user: 'USER' }, ['NAME'])
+
 /**
  * Reads the file at `path`, or else the file that LOCKSTEP_FILE names, or else lockstep.yaml in the
  * current folder.
@@ -55,11 +59,11 @@ export async function readSettingsFile(path?: string): Promise<SettingsFile> {
   const named = namedFile(path)
   const file = named || SETTINGS_FILE
   const text = await readText(file).catch((error: LockstepError) => {
-    const hints = [
-      'Name your settings with --file, or create them:',
-      new CommandLine('lockstep init NAME --user USER'),
-    ]
-    throw new LockstepError('SETTINGS_INVALID', error.text, hints, error.cause)
+    const remedy = {
+      instruction: 'Name your settings with --file, or create them:',
+      command: INIT_EXAMPLE,
+    }
+    throw new LockstepError('SETTINGS_INVALID', error.text, remedy, error.cause)
   })
   if (!named) await requireTrusted(file)
   return parseSettings(text, file)
@@ -106,9 +110,11 @@ export function parseSettings(text: string, path: string): SettingsFile {
       const family = families.get(name ?? '')
       if (family === undefined) {
         const fault = name === undefined ? 'has several families' : 'has no family of that name'
-        throw new LockstepError('USAGE', `${path} ${fault}`, [
+        throw new LockstepError(
+          'USAGE',
+          `${path} ${fault}`,
           `Name one of these: ${names.join(', ')}`,
-        ])
+        )
       }
       if (family instanceof LockstepError) throw family
       const conflict = findConflict(family, wellFormed)
@@ -129,9 +135,11 @@ async function requireTrusted(path: string): Promise<void> {
   const [link, file] = await Promise.all([lstat(path), stat(path)])
   const isOwn = [link, file].every(({ uid }) => uid === 0 || uid === process.getuid?.())
   if (isOwn && !othersMay('write', file)) return
-  throw new LockstepError('SETTINGS_INVALID', `another account owns or can write ${path}`, [
+  throw new LockstepError(
+    'SETTINGS_INVALID',
+    `another account owns or can write ${path}`,
     `It can run commands as you. If you trust it, add --file ${path}.`,
-  ])
+  )
 }
 
 /** Supplies a message for the issues for which the schema has none. */
@@ -163,10 +171,10 @@ function issueToError(
     // YAML can turn a password with a colon or a comma into a key. So show the key only if it looks
     // like the name of a setting.
     const shown = similar || /^[a-z_-]+$/.test(key) ? ` "${key}"` : ''
-    let hint = similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
+    let remedy = similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
     if (path.length === 0 && key in familySchema.shape)
-      hint = "Indent it like your family's other keys."
-    return yaml.mistakeAt([...path, key], `unknown key${shown}`, hint)
+      remedy = "Indent it like your family's other keys."
+    return yaml.mistakeAt([...path, key], `unknown key${shown}`, remedy)
   }
   const key = path.findLast((part) => typeof part === 'string') ?? 'the file'
   return yaml.mistakeAt(path, `${key} ${issue.input === undefined ? 'is missing' : issue.message}`)
@@ -194,9 +202,9 @@ export class SettingsMistake extends LockstepError {
   constructor(
     place: string,
     readonly mistake: Message,
-    hint: string,
+    remedy: string,
   ) {
-    super('SETTINGS_INVALID', mistake.withPrefix(`${place}: `), [hint])
+    super('SETTINGS_INVALID', mistake.withPrefix(`${place}: `), remedy)
   }
 }
 
@@ -219,8 +227,8 @@ class YamlFile {
     // Don't use the parser's own message: it quotes the text, which may contain a password.
     if (error) {
       const reason = error.code.toLowerCase().replaceAll('_', ' ')
-      const hint = 'Check the indentation, and quote a value with special characters.'
-      throw this.#mistake(error.pos[0], `invalid YAML (${reason})`, hint)
+      const remedy = 'Check the indentation, and quote a value with special characters.'
+      throw this.#mistake(error.pos[0], `invalid YAML (${reason})`, remedy)
     }
     this.value = tryOrNull(() => this.#document.toJS() ?? {})
     if (this.value === null) {
@@ -247,12 +255,12 @@ class YamlFile {
   mistakeAt(
     keys: KeyPath,
     message: string | Message,
-    hint = `The keys are described in ${REFERENCE}`,
+    remedy = `The keys are described in ${REFERENCE}`,
   ): LockstepError {
-    if (keys.length === 0) return this.#mistake(0, message, hint)
+    if (keys.length === 0) return this.#mistake(0, message, remedy)
     const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
-    if (offset === undefined) return this.mistakeAt(keys.slice(0, -1), message, hint)
-    return this.#mistake(offset, message, hint)
+    if (offset === undefined) return this.mistakeAt(keys.slice(0, -1), message, remedy)
+    return this.#mistake(offset, message, remedy)
   }
 
   #offsetOf(keys: KeyPath): number | undefined {
@@ -263,8 +271,8 @@ class YamlFile {
     return isNode(node) ? node.range?.[0] : undefined
   }
 
-  #mistake(offset: number, message: string | Message, hint: string): LockstepError {
+  #mistake(offset: number, message: string | Message, remedy: string): LockstepError {
     const { line } = this.#lines.linePos(offset)
-    return new SettingsMistake(`${this.path}, line ${line || 1}`, Message.from(message), hint)
+    return new SettingsMistake(`${this.path}, line ${line || 1}`, Message.from(message), remedy)
   }
 }

@@ -48,7 +48,7 @@ export async function approveRequests(
       throw new LockstepError(
         'FILE_UNUSABLE',
         `the token in ${paths.request} doesn't match the request`,
-        ["Don't sign it. Tell the person who runs lockstep, and delete the file."],
+        "Don't sign it. Tell the person who runs lockstep, and delete the file.",
       )
     }
     const { publicKey } = request
@@ -74,9 +74,11 @@ async function readRequests(folder: string, name: string) {
     if (data && Date.parse(data.expiresAt) > Date.now()) requests.push(data)
   }
   if (requests.length > 0) return requests
-  throw new LockstepError('FILE_UNUSABLE', `${folder} has no open signing request for ${name}`, [
+  throw new LockstepError(
+    'FILE_UNUSABLE',
+    `${folder} has no open signing request for ${name}`,
     'The request may have expired, or enough other approvers have already signed.',
-  ])
+  )
 }
 
 /**

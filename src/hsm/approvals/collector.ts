@@ -1,18 +1,13 @@
 import { access, constants, mkdir, unlink } from 'node:fs/promises'
+import { LockstepCommand } from '../../advice/command.js'
 import { type Clock, isoTime } from '../../common/clock.js'
-import {
-  CommandLine,
-  LockstepError,
-  Message,
-  orError,
-  throwIfInterrupted,
-} from '../../common/errors.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../../common/errors.js'
 import { fileError, writeFileAtomically } from '../../common/files.js'
 import { cached } from '../../common/maps.js'
 import type { Operator } from '../../common/operator.js'
 import { formatJson } from '../../common/printable.js'
 import type { runShell } from '../../common/shell.js'
-import { formatMinute, shellWord } from '../../common/text.js'
+import { formatMinute } from '../../common/text.js'
 import type { UnsignedToken } from '../hsm-client.js'
 import { codeOf, pathsOf, readUntrusted, type SigningRequest } from './folder.js'
 import { areSignatures, readPrivateKey, readPublicKey, SIGNATURE_BYTES, signDigest } from './rsa.js'
@@ -128,9 +123,9 @@ export class SignatureCollector {
         `${formatSigners(required)} must sign ${codeOf(request)} by ${formatMinute(request.expiresAt)}`,
         request.purpose,
       ),
-      next: people.map(
+      commands: people.map(
         ({ name, value }) =>
-          new CommandLine(`lockstep approve ${shellWord(value)} --as ${name} --key ${name}.key`),
+          new LockstepCommand('approve', { as: name, key: `${name}.key` }, [value]),
       ),
     })
   }

@@ -39,9 +39,11 @@ export function requireMfaSigner(
   const signer = all?.adminMfa.find(({ name }) => sameName(name, admin.name))
   if (signer) return { kind: 'mfa', count: 1, signers: [signer] }
   const message = `${formatUser(admin)} needs MFA on ${formatTarget(target)}`
-  throw new LockstepError('APPROVAL_NEEDED', message, [
+  throw new LockstepError(
+    'APPROVAL_NEEDED',
+    message,
     `In lockstep.yaml, add ${admin.name} to admin-mfa, with a public-key and a signer.`,
-  ])
+  )
 }
 
 /**
@@ -60,10 +62,11 @@ export function requireQuorumSigners(
   )
   if (signers.length >= count) return { kind: 'quorum', count, signers }
   const message = `${formatTarget(target)} needs a quorum of ${count} admins`
-  throw new LockstepError('APPROVAL_NEEDED', message, [
-    `Admins with a registered quorum key: ${registered.map(({ name }) => name).join(', ') || 'none'}.`,
-    `In lockstep.yaml, list at least ${count} of these admins under approvers, each with a public-key and a signer.`,
-  ])
+  throw new LockstepError(
+    'APPROVAL_NEEDED',
+    message,
+    `Admins with a registered quorum key: ${registered.map(({ name }) => name).join(', ') || 'none'}. In lockstep.yaml, list at least ${count} of these admins under approvers, each with a public-key and a signer.`,
+  )
 }
 
 /** Returns `alice and bob`, or `2 of alice, bob and carol`. */

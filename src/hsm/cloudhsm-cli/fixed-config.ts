@@ -1,7 +1,7 @@
+import { LockstepCommand } from '../../advice/command.js'
 import type { HostConfig } from '../../client-config/host-config.js'
 import { formatCluster, hasAddress } from '../../clusters/cluster.js'
-import { CommandLine, LockstepError, Message } from '../../common/errors.js'
-import { shellWord } from '../../common/text.js'
+import { LockstepError, Message } from '../../common/errors.js'
 import type { Target } from '../target.js'
 
 /**
@@ -23,10 +23,11 @@ export function requireFixedConfig(
         `the host's client config doesn't match ${formatCluster(target)}`,
         `CloudHSM CLI rejected or ignored --config, so it only reads ${path}. ${difference}`,
       ),
-      [
-        'If the updated file lists several clusters, your other scripts that run CloudHSM CLI must pass --cluster-id. To update the file:',
-        new CommandLine(`lockstep config generate --utility cloudhsm-cli --out ${shellWord(path)}`),
-      ],
+      {
+        instruction:
+          'If the updated file lists several clusters, your other scripts that run CloudHSM CLI must pass --cluster-id. To update the file:',
+        command: new LockstepCommand('config generate', { utility: 'cloudhsm-cli', out: path }),
+      },
     )
   }
 }

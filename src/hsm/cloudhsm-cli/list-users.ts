@@ -40,9 +40,11 @@ export function typedUser(user: HsmUserRef): TypedUser {
   const name = requireOneWord(user.name)
   if (user.type === 'CU') return { name, role: 'crypto-user' }
   if (user.type === 'CO' || user.type === 'PCO') return { name, role: 'admin' }
-  throw new LockstepError('USAGE', `CloudHSM CLI doesn't accept the user ${formatUser(user)}`, [
+  throw new LockstepError(
+    'USAGE',
+    `CloudHSM CLI doesn't accept the user ${formatUser(user)}`,
     'Name an admin (CO) or a crypto user (CU).',
-  ])
+  )
 }
 
 /** AWS's guide always shows flags as strings. Booleans are accepted too, in case that changes. */

@@ -110,6 +110,6 @@ export function tooOldFor(
   return new LockstepError(
     'UTILITY_FAILED',
     `CloudHSM CLI is version ${version}, but "${feature}" needs ${since} or newer`,
-    [`Upgrade ${path} with AWS's package.`],
+    `Upgrade ${path} with AWS's package.`,
   )
 }

@@ -186,9 +186,7 @@ export class CliSession implements UtilitySession {
         return new LockstepError(
           'APPROVAL_NEEDED',
           `${target.clusterId} didn't generate a quorum token`,
-          [
-            `An open quorum token of ${other?.username ?? 'another admin'} may be blocking a new one. Wait until that token is used or expires.`,
-          ],
+          `An open quorum token of ${other?.username ?? 'another admin'} may be blocking a new one. Wait until that token is used or expires.`,
           error,
         )
       }

@@ -61,7 +61,7 @@ export class CmuClient implements HsmClient {
     throw new LockstepError(
       'UTILITY_FAILED',
       "this host's CMU doesn't ask for a password after loginHSM -hpswd",
-      ['CMU must be version 3.2.0 or newer. Upgrade cloudhsm_mgmt_util, or use CloudHSM CLI.'],
+      'CMU must be version 3.2.0 or newer. Upgrade cloudhsm_mgmt_util, or use CloudHSM CLI.',
     )
   }
 

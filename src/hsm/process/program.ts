@@ -28,10 +28,11 @@ export async function findProgram({
   const path = resolve(programPath(utility, utilityPath))
   await access(path, constants.X_OK).catch((error) => {
     const { program, programVariable } = LOCATIONS[utility]
-    throw new LockstepError('UTILITY_FAILED', fileError(error, 'run', path).text, [
-      `Install ${basename(program)} from AWS's package.`,
-      `If it's elsewhere, set utility-path in lockstep.yaml, or ${programVariable}.`,
-    ])
+    throw new LockstepError(
+      'UTILITY_FAILED',
+      fileError(error, 'run', path).text,
+      `Install ${basename(program)} from AWS's package. If it's elsewhere, set utility-path in lockstep.yaml, or ${programVariable}.`,
+    )
   })
   return { path, transcript }
 }
@@ -66,8 +67,9 @@ export function notStartedError<Name extends string>(
     `${path} ${ending}.`,
     ...driver.lastLines(),
   )
-  return new LockstepError('UTILITY_FAILED', message, [
-    "Check that AWS's package for this system and processor is installed.",
-    'If you use a wrapper script, it must not ask for input. It gets only a few environment variables, such as PATH and HOME.',
-  ])
+  return new LockstepError(
+    'UTILITY_FAILED',
+    message,
+    "Check that AWS's package for this system and processor is installed. If you use a wrapper script, it must not ask for input. It gets only a few environment variables, such as PATH and HOME.",
+  )
 }

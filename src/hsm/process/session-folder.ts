@@ -49,7 +49,7 @@ function inTempFolder<T>(write: () => T): T {
   try {
     return write()
   } catch (error) {
-    throw fileError(error, 'write temporary files in', tmpdir()).withHints(
+    throw fileError(error, 'write temporary files in', tmpdir()).withRemedy(
       'Set TMPDIR to a writable folder.',
     )
   }

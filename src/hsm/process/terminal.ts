@@ -117,9 +117,11 @@ export function cursorAnswers(): (piece: string) => string {
  */
 function shellFor(script: string): [shell: string, ...args: string[]] {
   if (!existsSync(BASH)) {
-    throw new LockstepError('UTILITY_FAILED', `this host has no ${BASH}`, [
+    throw new LockstepError(
+      'UTILITY_FAILED',
+      `this host has no ${BASH}`,
       "lockstep runs AWS's utility and your hooks in Bash. Install it, or link that path to it.",
-    ])
+    )
   }
   const closings = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
   return [BASH, '-p', '-c', `${closings}${script}`]
@@ -142,7 +144,7 @@ function spawnShell(script: string, args: string[], cwd: string) {
     throw new LockstepError(
       'UTILITY_FAILED',
       `can't open a terminal for AWS's utility: ${(error as Error).message}`,
-      ['Check that /dev/pts is mounted, and the limits on processes and open files.'],
+      'Check that /dev/pts is mounted, and the limits on processes and open files.',
     )
   }
 }

@@ -1,7 +1,7 @@
 import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
-import { type Hint, LockstepError, Message, orError } from '../../common/errors.js'
+import { LockstepError, Message, orError } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
-import { type Operator, rerunHints } from '../../common/operator.js'
+import { type Operator, rerunStep } from '../../common/operator.js'
 import type { Login } from '../../common/password.js'
 import { MistypedPassword } from '../../common/second-try.js'
 import type { Secret } from '../../common/secret.js'
@@ -68,10 +68,9 @@ export class AdminGuard {
     const refused = family.adminPasswords.refusedOn(cluster.clusterId)
     const hasJustFailed = refused.some(({ user }) => sameUser(user, cluster.admin))
     if (hasJustFailed) {
-      const hints = [
-        "Another family has just tried this admin's password, so lockstep didn't try it again.",
-      ]
-      throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), hints)
+      const remedy =
+        "Another family has just tried this admin's password, so lockstep didn't try it again."
+      throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), remedy)
     }
     if (isAdminRefused(cluster) && !this.retry && !family.adminPasswords.isTyped(cluster))
       throw adminRefusedError({ family, operator: family.operator }, cluster, false)
@@ -231,8 +230,8 @@ export function describeAdminRefusal(cluster: AdminLoginCluster): string {
 }
 
 /**
- * Builds the error for a refused admin. If the password was typed, the hints only suggest typing it
- * again. Otherwise they also say how to retry the stored password.
+ * Builds the error for a refused admin. If the password was typed, the remedy only suggests typing it
+ * again. Otherwise it also says how to retry the stored password.
  */
 export function adminRefusedError(
   { family, operator }: LoginScope,
@@ -243,23 +242,26 @@ export function adminRefusedError(
   const warning =
     "The admin's password is wrong, or is a different one there. About five failed logins lock the admin."
   if (isTyped) {
-    const hints = [warning, ...rerunHints(operator, 'To type it again')]
-    return new MistypedPassword('ADMIN_REFUSED', message, hints)
+    const again = rerunStep(operator, 'To type it again')
+    return new MistypedPassword('ADMIN_REFUSED', message, warning).withRemedy(again)
   }
   const scope = family?.adminPasswords.wasGiven(cluster.clusterId) ? `${cluster.clusterId}=` : ''
-  const hints: Hint[] = [
-    cluster.state ? `${warning} lockstep won't try that password again by itself.` : warning,
-    ...rerunHints(operator, 'To type the password instead', `--admin-password ${scope}prompt`),
-  ]
-  const retry = operator.rerun?.('--retry')
+  const typeIt = rerunStep(operator, 'To type the password instead', {
+    'admin-password': `${scope}prompt`,
+  })
+  const command = operator.rerun?.({ retry: true })
   // The `users` commands have no --retry, and a typed password that works clears the refusal.
-  if (family && retry !== null) {
-    hints.push(
-      "After you have corrected the admin's password, try it once more:",
-      retry ?? family.commandLine('check', '--admin-login --retry'),
-    )
-  }
-  return new LockstepError('ADMIN_REFUSED', message, hints)
+  const retry =
+    family && command !== null
+      ? {
+          instruction: "After you have corrected the admin's password, try it once more:",
+          command: command ?? family.command('check', { 'admin-login': true, retry: true }),
+        }
+      : null
+  const lead = cluster.state
+    ? `${warning} lockstep won't try that password again by itself.`
+    : warning
+  return new LockstepError('ADMIN_REFUSED', message, lead).withRemedy(retry).withRemedy(typeIt)
 }
 
 function noAdminError(
@@ -274,10 +276,9 @@ function noAdminError(
       `no admin can log in on ${formatCluster(cluster)} with a password that lockstep has`,
       ...quoteFailures(failures),
     ),
-    [
-      `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
-      ...rerunHints(operator, 'To type a password', `--admin-password ${cluster.clusterId}=prompt`),
-    ],
+    `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
+  ).withRemedy(
+    rerunStep(operator, 'To type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
   )
 }
 

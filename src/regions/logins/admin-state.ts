@@ -36,9 +36,7 @@ export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
       `${settings.name} has no second-admin and admin-state`,
       `Two admins change each other's passwords, which lockstep keeps in a state of their own.`,
     ),
-    [
-      `In lockstep.yaml, add "second-admin: admin2" and "admin-state: ${settings.state.kind}:hsm-admin/${settings.name}/state".`,
-    ],
+    `In lockstep.yaml, add "second-admin: admin2" and "admin-state: ${settings.state.kind}:hsm-admin/${settings.name}/state".`,
   )
 }
 
@@ -62,7 +60,7 @@ export async function readAdminState(
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
     if (family.adminPasswords.wasGiven(cluster.clusterId)) return null
-    throw error.withHints(
+    throw error.withRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
     )
   }

@@ -116,7 +116,7 @@ export function refusedError(
   return new LockstepError(
     'LOGIN_REFUSED',
     describeFailedLogins(formatTarget(target), user, failure ? [failure] : []),
-    ['Applications that still use the previous password may have locked the user.'],
+    'Applications that still use the previous password may have locked the user.',
   )
 }
 
@@ -126,10 +126,11 @@ export function refusedError(
  * could fix the problem.
  */
 export function noKeysError(user: string, cluster: Member): LockstepError {
-  return new LockstepError('KEYS_MISSING', `${user} sees no key on ${formatCluster(cluster)}`, [
-    'Applications can log in there, but they have no key to use. The cluster may come from a backup that is older than this user or its shares.',
-    'If the other alternating user owns the keys, the next rotation switches to that user. Otherwise their owner must share them in CloudHSM CLI.',
-  ])
+  return new LockstepError(
+    'KEYS_MISSING',
+    `${user} sees no key on ${formatCluster(cluster)}`,
+    'Applications can log in there, but they have no key to use. The cluster may come from a backup that is older than this user or its shares. If the other alternating user owns the keys, the next rotation switches to that user. Otherwise their owner must share them in CloudHSM CLI.',
+  )
 }
 
 /** A cluster, with the state that records its refusals, if there is one. */

@@ -1,6 +1,8 @@
 // Tells an admin's password that is outdated on some HSMs from a typo. Asking again would only cost
 // another failed login, so these errors aren't `MistypedPassword`s.
 
+import type { CommandScope } from '../../advice/set-password-step.js'
+import { setPasswordStep, userFlagOf } from '../../advice/set-password-step.js'
 import { chooseUtility } from '../../client-config/installation.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { LockstepError, type Message, orError } from '../../common/errors.js'
@@ -13,7 +15,6 @@ import type { OpenFamily } from '../../family/family.js'
 import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
 import { targetIdsOf } from '../../hsm/listed-users.js'
 import { formatTarget, type Target } from '../../hsm/target.js'
-import { type CommandScope, formatUserFlag, setPasswordStep } from '../set-password-step.js'
 import { includesLogin } from '../slots.js'
 import type { FailedLogin } from './login.js'
 
@@ -48,8 +49,8 @@ export function scopeOfRun(
     hsmIdsOf(own).filter((hsmId) => !hsmIdsOf(targets).includes(hsmId)),
   )
   const utility = chooseUtility(settings, own)
-  const commandLine = family.commandLine.bind(family)
-  return { family, operator, adminPasswords, utility, skip, commandLine }
+  const command = family.command.bind(family)
+  return { family, operator, adminPasswords, utility, skip, command }
 }
 
 /**
@@ -96,10 +97,13 @@ export function requireOtherPassword(
   throw new LockstepError(
     'ADMIN_REFUSED',
     failure.withDetails("You typed the same password twice, so lockstep didn't try it again."),
-    [
-      "To see whether other HSMs accept it, at one failed login on each that doesn't:",
-      scope.commandLine('users verify', formatUserFlag(login.user), ...scope.skip.flags),
-    ],
+    {
+      instruction: "To see whether other HSMs accept it, at one failed login on each that doesn't:",
+      command: scope.command('users verify', {
+        user: userFlagOf(login.user),
+        skip: scope.skip.names,
+      }),
+    },
   )
 }
 

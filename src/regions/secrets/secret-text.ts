@@ -299,12 +299,16 @@ function nameFor(written: string, { user }: Login): string {
 
 function noLoginError(label: string, name: string | undefined, hasLogin: boolean): LockstepError {
   if (!hasLogin) {
-    return new LockstepError('SECRET_UNUSABLE', `${label} has no username and password, or PIN`, [
+    return new LockstepError(
+      'SECRET_UNUSABLE',
+      `${label} has no username and password, or PIN`,
       `lockstep understands {"username": "${name}", "password": "..."} and ${name}:PASSWORD.`,
-    ])
+    )
   }
   // The secret's own user isn't shown, since that could be a misplaced password.
-  return new SecretInUse('SECRET_UNUSABLE', `${label} names another user`, [
+  return new SecretInUse(
+    'SECRET_UNUSABLE',
+    `${label} names another user`,
     `If ${name} is a typo, correct "users" in lockstep.yaml.`,
-  ])
+  )
 }

@@ -19,7 +19,7 @@ import { includesLogin, slotsOf, type UserSlot } from '../slots.js'
 import { adminSecretsOf } from './admin-secret.js'
 import { APPLICATION_FORMAT, type SecretFormat, SecretInUse } from './secret-text.js'
 
-const OTHER_FORM_HINT =
+const OTHER_FORM_REMEDY =
   'To keep its form, remove "secret" from lockstep.yaml, and let after-change write it with "password get". The recipe is "A secret of another form" in docs/applications.md.'
 
 /** A secret that lockstep.yaml names, not yet read. `format` is set only for an admin's secret. */
@@ -49,7 +49,7 @@ export async function readSecret({ secret, slot, format }: NamedSecret): Promise
     if (format || !(error instanceof MissingSecret)) throw error
     // Creating the missing secret wouldn't help if the applications read a secret of another name.
     const otherName = `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml.`
-    throw new MissingSecret(error.code, error.text, [otherName, ...error.hints])
+    throw new MissingSecret(error.code, error.text, otherName).withRemedy(error.remedy)
   })
   const served = new ServedSecret(secret, slot, description, format)
   await served.refresh()
@@ -108,12 +108,11 @@ export class ServedSecret {
       this.#version = version
     } catch (error) {
       if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
-      if (error instanceof SecretInUse) throw error.withHints(OTHER_FORM_HINT)
-      throw (error as LockstepError).withHints(
-        OTHER_FORM_HINT,
-        "If it's only a placeholder that no application reads, empty it, and lockstep fills it:",
-        this.secret.commandLine('put-secret-value', { value: '{}' }),
-      )
+      if (error instanceof SecretInUse) throw error.withRemedy(OTHER_FORM_REMEDY)
+      throw (error as LockstepError).withRemedy({
+        instruction: `${OTHER_FORM_REMEDY} If it's only a placeholder that no application reads, empty it, and lockstep fills it:`,
+        command: this.secret.awsCommand('put-secret-value', { value: '{}' }),
+      })
     }
   }
 
@@ -162,7 +161,7 @@ export class ServedSecret {
         `${this.secret.label} would keep the previous password in ${formatList(keys)}`,
         `lockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
       ),
-      ['Remove the password there, or make it a value of its own.', OTHER_FORM_HINT],
+      `Remove the password there, or make it a value of its own. ${OTHER_FORM_REMEDY}`,
     )
   }
 
@@ -197,10 +196,10 @@ export class ServedSecret {
         `${secret.label} ${fact}`,
         `Regions change their passwords one after the other, so each needs a secret of its own.`,
       ),
-      [
-        'To make a replica independent, which keeps its ARN and its value:',
-        ...toPromote.map((region) => secret.commandLine('stop-replication-to-replica', { region })),
-      ],
+      {
+        instruction: 'To make a replica independent, which keeps its ARN and its value:',
+        command: secret.promoteReplicasCommand(toPromote),
+      },
     )
   }
 

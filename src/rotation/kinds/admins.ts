@@ -1,7 +1,6 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
 // It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
 
-import { Message } from '../../common/errors.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
@@ -59,8 +58,8 @@ const ADMINS_KIND: ChangeKind = {
       ? ['This finishes an earlier run, with the passwords that it has generated.']
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
-  hintsForUnusableRegion: () => [],
-  rerun: () => null,
+  remedyForUnusableRegion: () => null,
+  toRepeat: null,
 }
 
 /**
@@ -78,13 +77,13 @@ export async function rotateAdmins(
   })
   const outdated = unpublishedSources(family.settings)
   if (result.outcome === 'done' && outdated.length > 0) {
-    const command = family.commandLine('password get', '--admin', '--to', 'file:admin-password')
     family.operator.report({
       type: 'warning',
-      message: new Message(
-        `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin. To get the new one:`,
-        command,
-      ),
+      message: `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin.`,
+      remedy: {
+        instruction: 'To get the new one:',
+        command: family.command('password get', { admin: true, to: 'file:admin-password' }),
+      },
     })
   }
   return result

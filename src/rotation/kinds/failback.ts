@@ -7,10 +7,10 @@ import { formatList } from '../../common/text.js'
 import { servedLogins } from '../../regions/region.js'
 import { isUpToDate } from '../../regions/status.js'
 import { wantedGeneration } from '../../state/history.js'
-import { familyStep, skipOrFailoverHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { hasStages, regionNames } from '../plan/stages.js'
 import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import { failOverIfLost, familyStep } from '../remedies.js'
 import { type Situation, storedHistory } from '../situation.js'
 import { repairKind } from './repair.js'
 
@@ -25,29 +25,16 @@ export function failbackKind(to: readonly RegionName[]): ChangeKind {
       requireNoSplit(situation, to)
     },
     leavesAlone: (situation, listed) => isLeftAlone(situation, listed, to),
-    hintsForUnusableRegion(situation, unusable) {
+    remedyForUnusableRegion(situation, unusable) {
       const { name, isSilent } = unusable
-      if (!isSilent || !to.includes(name)) return skipOrFailoverHints(situation, unusable)
-      return [
-        `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`,
-      ]
+      if (!isSilent || !to.includes(name)) return failOverIfLost(situation, unusable)
+      return {
+        instruction: `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`,
+      }
     },
     // `rotate resume` would also stop the Regions that have the traffic.
-    rerun: () => ({
-      advice: 'Fail back again.',
-      command: 'dr failback',
-      flags: to.map((region) => `--to ${region}`),
-      only: to,
-    }),
+    toRepeat: { kind: 'failback', to },
   }
-}
-
-/**
- * What a scheduled job does while a Region is skipped: like a failback to no Region, it repairs only
- * those that are cold or down.
- */
-export function repairWhereDownKind(): ChangeKind {
-  return { ...repairKind(), leavesAlone: (situation, listed) => isLeftAlone(situation, listed, []) }
 }
 
 /** A Region that has returned, or is cold, is left alone only if it needs nothing. */

@@ -1,8 +1,9 @@
 // The change that `dr failover` makes, if it needs one: it gets the Regions running again that are
 // stopped or refuse their password, each with a password from its own state. It decides nothing.
 
-import type { Hint } from '../../common/errors.js'
+import type { Step } from '../../advice/step.js'
 import type { RegionName } from '../../common/ids.js'
+import { rerunStep } from '../../common/operator.js'
 import { loginsSetByHand, type Region, servedLogins } from '../../regions/region.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
@@ -12,9 +13,9 @@ import {
   generationById,
   wantedGeneration,
 } from '../../state/history.js'
-import { skipRegionHints, type UnusableRegion } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import type { UnusableRegion } from '../remedies.js'
 import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
 import { HsmWriter } from '../steps/hsm-writer.js'
 
@@ -45,8 +46,8 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
     // `--retry` may show that a Region works after all.
     leavesAlone: (situation, listed) => !needsFailover(situation, listed, started),
     notes: notesOnJob,
-    hintsForUnusableRegion,
-    rerun: () => null,
+    remedyForUnusableRegion,
+    toRepeat: null,
   }
 }
 
@@ -104,6 +105,9 @@ function notesOnJob({ regions }: Situation): string[] {
 }
 
 /** A failover stops no Region that works, so it's always safe to skip one. */
-function hintsForUnusableRegion(situation: Situation, { name, others }: UnusableRegion): Hint[] {
-  return others === 'none' ? [] : skipRegionHints(situation, name)
+function remedyForUnusableRegion(
+  { family }: Situation,
+  { name, hasOthers }: UnusableRegion,
+): Step | null {
+  return hasOthers ? rerunStep(family.operator, `To go on without ${name}`, { skip: name }) : null
 }

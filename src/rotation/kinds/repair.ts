@@ -13,7 +13,6 @@ import {
   newGeneration,
   wantedGeneration,
 } from '../../state/history.js'
-import { setAsNewHints, skipOrFailoverHints, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -23,6 +22,7 @@ import {
   tryCurrentPassword,
   wasTyped,
 } from '../current-passwords.js'
+import { failOverIfLost, stepForRefusedPassword, stepForUnknownPassword } from '../remedies.js'
 import {
   type Choice,
   type GivenPasswords,
@@ -36,7 +36,7 @@ import {
 import { HsmWriter } from '../steps/hsm-writer.js'
 
 const SURE =
-  "If you're sure of this password, keep it, and leave the prompt for the current one empty."
+  "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:"
 
 export interface RepairOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
@@ -65,8 +65,8 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     choose,
     leavesAlone: () => false,
     notes: () => [],
-    hintsForUnusableRegion: skipOrFailoverHints,
-    rerun: () => null,
+    remedyForUnusableRegion: failOverIfLost,
+    toRepeat: null,
   }
 }
 
@@ -92,12 +92,7 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
       plain.requireReady(situation, given)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
-    rerun: ({ family }) => ({
-      advice: 'Rehearse again.',
-      command: 'repair',
-      flags: ['--restart'],
-      ...(family.settings.hooks['before-change'] && { sets: 'any' }),
-    }),
+    toRepeat: { kind: 'rehearsal' },
   }
 }
 
@@ -116,7 +111,7 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `lockstep doesn't know the password of ${formatUser(user)} yet`,
-      unknownPasswordHints(situation, user),
+      stepForUnknownPassword(situation, user),
     )
   }
   requireNotSetByHand(situation, given, 'repair', logins)
@@ -124,9 +119,11 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
 
 function requireAfterChange({ family: { settings } }: Situation): void {
   if (settings.hooks['after-change'] !== undefined) return
-  throw new LockstepError('USAGE', `--restart needs after-change, which ${settings.name} lacks`, [
+  throw new LockstepError(
+    'USAGE',
+    `--restart needs after-change, which ${settings.name} lacks`,
     'docs/applications.md has hooks for the usual kinds of application.',
-  ])
+  )
 }
 
 /**
@@ -146,8 +143,8 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
     const otherWay = wasTyped(given, login)
-      ? setAsNewHints(situation, login.user, SURE)
-      : unknownPasswordHints(situation, login.user)
+      ? stepForRefusedPassword(situation, login.user, SURE)
+      : stepForUnknownPassword(situation, login.user)
     throw currentRefusedError(situation, given, { login, message, otherWay })
   }
   return unknown

@@ -1,11 +1,20 @@
 // A rollback, `rotate rollback`: sets the password from before the last rotation in every Region.
 
-import { type Hint, LockstepError } from '../../common/errors.js'
+import { typeCurrentPassword } from '../../advice/changes.js'
+import type { Step } from '../../advice/step.js'
+import { LockstepError } from '../../common/errors.js'
+import { formatMinute } from '../../common/text.js'
 import { emptySlots, loginsOf } from '../../regions/slots.js'
-import { isKnown, isUnfinished, rollbackTarget, wantedGeneration } from '../../state/history.js'
-import { setAsNewHints, skipOrFailoverHints, typeItHints } from '../advice.js'
+import {
+  isKnown,
+  isUnfinished,
+  lastRotation,
+  rollbackTarget,
+  wantedGeneration,
+} from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import { requireNotSetByHand, servedAnywhere } from '../current-passwords.js'
+import { failOverIfLost, inputsOf, stepForRefusedPassword } from '../remedies.js'
 import {
   type Choice,
   type GivenPasswords,
@@ -40,9 +49,9 @@ export function rollbackKind(): ChangeKind {
     confirmCurrent: async () => [],
     choose,
     leavesAlone: () => false,
-    notes: notesOnRepetition,
-    hintsForUnusableRegion: skipOrFailoverHints,
-    rerun: () => null,
+    notes: notesOnRollback,
+    remedyForUnusableRegion: failOverIfLost,
+    toRepeat: null,
   }
 }
 
@@ -53,25 +62,23 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `${family.settings.name} has no previous password to roll back to`,
-      hintsWithoutTarget(situation),
+      remedyWithoutTarget(situation),
     )
   }
   requireNotSetByHand(situation, given, 'rollback', logins)
 }
 
 /** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
-function hintsWithoutTarget(situation: Situation): Hint[] {
+function remedyWithoutTarget(situation: Situation): Step | null {
   const history = storedHistory(situation)
   const served = servedAnywhere(situation).find((login) => !isKnown(history, login))
-  if (served)
-    return typeItHints(
-      situation,
-      served.user,
-      'If a secret still has the previous password, return to it.',
-    )
+  if (served) {
+    const instruction = 'If a secret still has the previous password, type it:'
+    return typeCurrentPassword(inputsOf(situation), served.user, instruction)
+  }
   const { alternate, users } = situation.family.settings
-  if (alternate) return []
-  return setAsNewHints(situation, users[0], 'If you know the previous password, return to it.')
+  const instruction = 'If you know the previous password, type it as the new one:'
+  return alternate ? null : stepForRefusedPassword(situation, users[0], instruction)
 }
 
 function choose(situation: Situation): Choice {
@@ -82,11 +89,16 @@ function choose(situation: Situation): Choice {
   return wantedEverywhere(situation, decided)
 }
 
-function notesOnRepetition(situation: Situation): string[] {
+/** Says which rotation is undone, since a person may have pasted this command without knowing that. */
+function notesOnRollback(situation: Situation): string[] {
   const isUnderWay = situation.regions.some(({ region }) => isUnfinished(region.state.document))
   const history = storedHistory(situation)
-  if (isUnderWay || rollbackTarget(history)?.id !== wantedGeneration(history)?.id) return []
-  return [
-    'You have already rolled back. This sets the same password again, and goes no further back.',
-  ]
+  const rotation = lastRotation(history)
+  if (rotation === undefined) return []
+  if (!isUnderWay && rotation.previous === wantedGeneration(history)?.id)
+    return [
+      'You have already rolled back. This sets the same password again, and goes no further back.',
+    ]
+  const undone = `This undoes the rotation of ${formatMinute(rotation.at)}`
+  return [rotation.reason ? `${undone}, whose reason was: ${rotation.reason}` : `${undone}.`]
 }

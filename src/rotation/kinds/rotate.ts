@@ -10,7 +10,6 @@ import type { FamilySettings } from '../../family/settings.js'
 import { servedLogins } from '../../regions/region.js'
 import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
-import { familyStep, skipOrFailoverHints, unknownPasswordHints } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -19,6 +18,7 @@ import {
   loginsInUse,
   tryCurrentPassword,
 } from '../current-passwords.js'
+import { failOverIfLost, familyStep, stepForUnknownPassword } from '../remedies.js'
 import {
   type Choice,
   type GivenPasswords,
@@ -61,8 +61,8 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     choose,
     leavesAlone: () => false,
     notes: notesOnRollback,
-    hintsForUnusableRegion: skipOrFailoverHints,
-    rerun: () => null,
+    remedyForUnusableRegion: failOverIfLost,
+    toRepeat: null,
   }
 }
 
@@ -124,7 +124,7 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       "the current password is refused, so a job's first rotation couldn't be rolled back",
-      unknownPasswordHints(situation, family.settings.users[0]),
+      stepForUnknownPassword(situation, family.settings.users[0]),
     )
   }
   return []
@@ -146,9 +146,10 @@ async function sourceAccepts(
     const message = await tryCurrentPassword(situation, given, [source], login)
     if (message === null) continue
     if (includesLogin(given.current, login)) {
-      const otherWay = [
-        'A rotation also works if you give no current password, but then you may have no rollback.',
-      ]
+      const otherWay = {
+        instruction:
+          'A rotation also works if you give no current password, but then you may have no rollback.',
+      }
       throw currentRefusedError(situation, given, { login, message, otherWay })
     }
     const warning = message.withDetails("So you can't roll back to the current password.")

@@ -53,6 +53,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     users: [...new Set(users.map(formatUser))],
     password: describePassword(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
+    setsKnownPassword: obstacle === null && kind.rules.password !== 'new',
     maySet: obstacle === null && logins.length > 0,
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: stages.map((stage) =>
@@ -167,7 +168,7 @@ function notesOnDryRun({ request, sources }: Plan): string[] {
 }
 
 function describeWait(plan: Plan): string | null {
-  const { family, request, regions } = plan
+  const { family, regions } = plan
   const { rules } = plan.kind
   const now = family.clock.now()
   const wanted = loginsOf(family.settings, wantedGeneration(storedHistory(plan)))
@@ -185,8 +186,7 @@ function describeWait(plan: Plan): string | null {
   const note = `lockstep first waits ${duration}, because a command of an earlier run may still reach ${formatList(where)}.`
   const canResume = regions.some(({ region }) => region.state.document.changing)
   if (!canResume || waits.some(({ resumeMs }) => resumeMs > 0)) return note
-  const resume = family.commandLine('rotate resume', ...request.skip.flags)
-  return `${note} "${resume}" would finish that run's change without waiting.`
+  return `${note} "rotate resume" would finish that run's change without waiting.`
 }
 
 function notesOnKeys({ family, choice, regions }: Plan, changed: readonly RegionPlan[]): string[] {

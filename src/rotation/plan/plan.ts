@@ -1,11 +1,11 @@
 // Works out what a password change would do, and what prevents it (its obstacles), before any
 // prompt for an HSM's password.
 
+import type { Step } from '../../advice/step.js'
 import { findCaller, findCallerBehindRole } from '../../aws/aws.js'
 import { requireClones } from '../../clusters/clones.js'
 import { activeHsms, requireDistinctAddresses } from '../../clusters/cluster.js'
 import {
-  type Hint,
   hasCode,
   LockstepError,
   Message,
@@ -14,7 +14,7 @@ import {
   withoutErrors,
 } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { rerunHints } from '../../common/operator.js'
+import { rerunStep } from '../../common/operator.js'
 import { generatePassword, type Login } from '../../common/password.js'
 import { formatList, formatMinute } from '../../common/text.js'
 import type { GivenLogin, UserSource } from '../../family/given-passwords.js'
@@ -48,10 +48,10 @@ import {
 import { unlessExpired } from '../../state/document.js'
 import { hasUser, isUnfinished } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
-import { familyStep, type UnusableRegion } from '../advice.js'
 import type { ChangeKind } from '../change-kind.js'
 import { usersInUse } from '../current-passwords.js'
 import { isUp, type ListedRegion, mustStop } from '../region-condition.js'
+import { familyStep } from '../remedies.js'
 import {
   type Choice,
   type GivenPasswords,
@@ -128,7 +128,7 @@ export async function planChange(input: PlanInput): Promise<Plan> {
   const obstacles = new Map<RegionName, LockstepError>()
   for (const { name, result } of planned) {
     if (!(result instanceof LockstepError)) continue
-    obstacles.set(name, result.withHints(...hintsForObstacle(draft, regions, name, result)))
+    obstacles.set(name, result.withRemedy(remedyForObstacle(draft, regions, name, result)))
   }
   // What to do about a Region that may be lost comes before any other advice.
   const errors = [...obstacles.values()]
@@ -234,17 +234,17 @@ function requireIdle(draft: Draft, { state }: Region): void {
   const lease = unlessExpired(state.document.lease, family.clock.now())
   const mustFinish = isUnfinished(state.document) && kind.rules.refusesUnfinished
   if (lease && !request.asksPerson && !kind.rules.takesLeases) {
-    const takeOver = [
-      'Wait until that run has ended.',
-      ...rerunHints(family.operator, 'If it was killed, take over from it', '--take-over'),
-    ]
+    const wait = 'Wait until that run has ended.'
+    const takeOver = rerunStep(family.operator, `${wait} If it was killed, take over from it`, {
+      'take-over': true,
+    })
     throw new LockstepError(
       'IN_USE',
       new Message(
         `${family.settings.name} is in use by ${lease.holder}`,
         `If that run was killed, it blocks others until ${formatMinute(lease.until)}.`,
       ),
-      mustFinish ? familyStep(draft) : takeOver,
+      mustFinish ? familyStep(draft) : (takeOver ?? wait),
     )
   }
   if (mustFinish) {
@@ -303,7 +303,7 @@ function requireNoPromptInHook(settings: FamilySettings): void {
   throw new LockstepError(
     'USAGE',
     `"password get" in after-change can't ask for the state's passphrase`,
-    ['In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.'],
+    'In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.',
   )
 }
 
@@ -320,51 +320,43 @@ function requireUsersExist(plan: Plan): void {
 }
 
 /**
- * Returns the hints for a Region that doesn't answer, or whose cluster can't be changed.
+ * Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed.
  * @param others the Regions without an obstacle
  */
-function hintsForObstacle(
+function remedyForObstacle(
   draft: Draft,
   others: readonly RegionPlan[],
   name: RegionName,
   error: LockstepError,
-): Hint[] {
+): Step | null {
   const isSilent = isSilence(error)
-  if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return []
+  if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return null
   const read = readableRegions(draft.allRegions).find((region) => region.name === name)
-  const skipHsms = read ? hintsForSilentHsms(draft, read, error) : []
-  if (skipHsms.length > 0) return skipHsms
-  return draft.kind.hintsForUnusableRegion(draft, {
-    name,
-    isSilent,
-    mayBeLost: isSilent || read === undefined || !hasActiveHsm(read),
-    others: effectOn(draft, others),
-  })
+  const mayBeLost = isSilent || read === undefined || !hasActiveHsm(read)
+  const unusable = { name, isSilent, mayBeLost, hasOthers: others.length > 0 }
+  return (
+    (read && remedyForSilentHsms(draft, read, error)) ??
+    draft.kind.remedyForUnusableRegion(draft, unusable)
+  )
 }
 
 function isSilence(error: LockstepError): boolean {
   return hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
 }
 
-function effectOn(draft: Draft, regions: readonly RegionPlan[]): UnusableRegion['others'] {
-  if (regions.length === 0) return 'none'
-  if (regions.every(({ clusters }) => clusters.length === 0)) return 'cold'
-  return workingToStop(draft, regions).length > 0 ? 'stop' : 'keep-running'
-}
-
-/** Returns the hints for HSMs that don't answer, if their cluster has others that may. */
-function hintsForSilentHsms(
+/** Returns the remedy for HSMs that don't answer, if their cluster has others that may. */
+function remedyForSilentHsms(
   { family, request }: PlanInput,
   region: Region,
   error: LockstepError,
-): Hint[] {
-  if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return []
+): Step | null {
+  if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return null
   const { clusterId, hsmIds } = error.where
   const cluster = region.clusters.find((one) => one.clusterId === clusterId)
   const active = cluster ? activeHsms(cluster, request.skip) : []
-  if (hsmIds.length === 0 || hsmIds.length >= active.length) return []
+  if (hsmIds.length === 0 || hsmIds.length >= active.length) return null
   const purpose = `If the other HSMs work, go on without ${formatList(hsmIds)}`
-  return rerunHints(family.operator, purpose, `--skip ${hsmIds}`)
+  return rerunStep(family.operator, purpose, { skip: hsmIds })
 }
 
 function hasActiveHsm({ clusters }: Region): boolean {

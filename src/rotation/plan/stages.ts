@@ -49,10 +49,11 @@ export function requirePausable(
     later.length > 0
       ? `You can pause before ${formatList(later.flat(), 'or')}.`
       : 'This change has only one stage.'
-  throw new LockstepError('USAGE', `can't pause before ${pauseBefore}, which ${fault}`, [
-    choice,
-    `To choose the order of the Regions, set "stages" for ${settings.name} in lockstep.yaml. A Region that is stopped or refuses its password always comes first.`,
-  ])
+  throw new LockstepError(
+    'USAGE',
+    `can't pause before ${pauseBefore}, which ${fault}`,
+    `${choice} To choose the order of the Regions, set "stages" for ${settings.name} in lockstep.yaml. A Region that is stopped or refuses its password always comes first.`,
+  )
 }
 
 export function regionNames(stage: readonly Pick<ListedRegion, 'region'>[]): RegionName[] {

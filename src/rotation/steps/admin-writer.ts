@@ -82,6 +82,6 @@ async function requireNoNewHsm(family: OpenFamily, cluster: ActiveClusterWithSta
   throw new LockstepError(
     'CLUSTER_UNUSABLE',
     `AWS has added ${added.hsmId} to ${formatCluster(cluster)}`,
-    ['Wait until the new HSM is ACTIVE.'],
+    'Wait until the new HSM is ACTIVE.',
   )
 }

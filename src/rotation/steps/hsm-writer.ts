@@ -159,7 +159,7 @@ export class HsmWriter {
         const failure = await this.guard.verifyLogin(cluster, target, login)
         if (failure === null) continue
         this.#forgetVerified(cluster)
-        throw refusedError(target, login, failure).withHints(
+        throw refusedError(target, login, failure).withRemedy(
           "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
         )
       }
@@ -423,7 +423,7 @@ function writeError(
     return new LockstepError(
       'USER_LOGGED_IN',
       new Message(`${user} is logged in on ${where}`, new Quotation(failure.text)),
-      [logoutHint(settings, login)],
+      logoutRemedy(settings, login),
     )
   }
   return new LockstepError(
@@ -432,7 +432,7 @@ function writeError(
   )
 }
 
-function logoutHint({ alternate, hooks }: FamilySettings, { user }: Login): string {
+function logoutRemedy({ alternate, hooks }: FamilySettings, { user }: Login): string {
   if (user.type !== 'CU') return "End its sessions of AWS's utility, on every host."
   if (alternate)
     return 'Restart the applications that still have this user, so that they read the secret again.'

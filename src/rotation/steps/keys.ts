@@ -81,9 +81,11 @@ async function shareOnCluster(
       ),
       ...refusals.map((words) => new Quotation(words)),
     )
-    throw new LockstepError('KEYS_MISSING', message, [
+    throw new LockstepError(
+      'KEYS_MISSING',
+      message,
       `Only a key's owner can share it. Ask the owner to share each with ${next.user.name}, on every cluster.`,
-    ])
+    )
   }
   if (needed.length > 0) progress.bothSeeKeys.add(cluster.clusterId)
 }

@@ -71,6 +71,9 @@ async function awaitLogin(family: OpenFamily, served: ServedSecret, login: Login
   throw new LockstepError(
     'SECRET_UNUSABLE',
     `${secret.label} doesn't show the password after a minute`,
-    [secret.commandLine('describe-secret')],
+    {
+      instruction: 'To see its versions:',
+      command: secret.awsCommand('describe-secret'),
+    },
   )
 }

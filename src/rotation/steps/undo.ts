@@ -1,7 +1,7 @@
 // After a stage has failed, this gets its applications running again with the password that they
 // had. Whatever made the stage fail may still be there, so an undo needs as little as possible.
 
-import { distinctHints, LockstepError, orError } from '../../common/errors.js'
+import { LockstepError, orError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { Login } from '../../common/password.js'
 import type { Target } from '../../hsm/target.js'
@@ -40,7 +40,7 @@ export async function undoOrThrow(stage: StageRun, failure: LockstepError): Prom
       `When lockstep tried to undo the stage, there was another error: ${further.text.headline}`,
       ...further.text.details,
     )
-    throw new LockstepError(code, both, distinctHints([failure, further]))
+    throw new LockstepError(code, both, failure.remedy ?? further.remedy)
   }
   if (errors.length > 0 || goals.length < stage.goals.length) throw failure
 }

@@ -1,15 +1,17 @@
+import { stepLines } from '../../advice/step.js'
 import type { FamilyCheck } from '../../check/check-family.js'
 import { readinessOf } from '../../check/findings.js'
+import type { RepeatedFlags } from '../../common/repeated-flags.js'
 import { formatMinute } from '../../common/text.js'
 import {
   type Content,
   type Fact,
   factList,
   heading,
-  hintList,
   label,
   legend,
   markup,
+  prose,
   renderReport,
   section,
   table,
@@ -26,10 +28,11 @@ import {
   SEVERITIES,
   type ShownFinding,
   verdictOnRegion,
-  withOwnAdvice,
+  withOwnRemedies,
   workingRegions,
   worstLast,
 } from './check.js'
+import { historyRows } from './status.js'
 
 const TERMS: readonly Fact[] = [
   [
@@ -47,16 +50,23 @@ const TERMS: readonly Fact[] = [
     "A login on each of the Region's clusters, with the password that its applications get.",
   ],
   ['Keys', 'How many private and secret keys the users saw.'],
+  [
+    'finished',
+    'The last change has ended in every Region. Of earlier ones, lockstep keeps only the decision.',
+  ],
 ]
 
 /** Renders a check as one HTML file. For several families, it begins with an overview. */
-export function renderCheckPage({ checkedAt, families }: CheckReport): string {
+export function renderCheckPage(
+  { checkedAt, families }: CheckReport,
+  repeated: RepeatedFlags,
+): string {
   const sorted = worstLast(families).reverse()
   const simulated = families.some((family) => family.simulated)
   const names = families.map(({ family }) => family).join(', ')
   return renderReport({ kind: 'readiness check', names, at: checkedAt, simulated }, [
     families.length > 1 && overviewArticle(sorted),
-    sorted.map((family) => familyArticle(family, checkedAt)),
+    sorted.map((family) => familyArticle(family, checkedAt, repeated)),
     legend(TERMS),
   ])
 }
@@ -74,8 +84,8 @@ function overviewArticle(families: readonly FamilyCheck[]): Content {
 ${section('families', 'Families', table(['Family', 'State', 'Works in', 'Why'], rows))}</article>\n`
 }
 
-function familyArticle(check: FamilyCheck, checkedAt: string): Content {
-  const { family, state, users, password, regions, findings, next, notChecked } = check
+function familyArticle(check: FamilyCheck, checkedAt: string, repeated: RepeatedFlags): Content {
+  const { family, state, users, password, regions, findings, next, notChecked, history } = check
   const facts = factList([
     ['Checked', formatMinute(checkedAt)],
     ['Users', users.join(', ') || 'not known'],
@@ -87,6 +97,7 @@ function familyArticle(check: FamilyCheck, checkedAt: string): Content {
     ...cellsOf(region),
   ])
   const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']
+  const decisions = table(['When', 'What', 'By', 'Reason'], historyRows(history).toReversed())
   const working = workingRegions(check)
   const remark =
     working === '' ? 'No Region was seen to work.' : `Every login succeeded in ${working}.`
@@ -94,19 +105,20 @@ function familyArticle(check: FamilyCheck, checkedAt: string): Content {
 <p class="remarks">${remark}</p>
 ${facts}</header>
 ${rows.length > 0 && section(`${family}-regions`, 'Regions', table(head, rows))}
-${section(`${family}-findings`, 'Findings', findingList(withOwnAdvice(findings, next, true)))}
-${next.length > 0 && section(`${family}-next`, 'What to do next', hintList(next))}
+${section(`${family}-findings`, 'Findings', findingList(withOwnRemedies(findings, next, true), repeated))}
+${next !== null && section(`${family}-next`, 'What to do next', prose(stepLines(next), repeated))}
+${history.length > 0 && section(`${family}-history`, 'Who decided what, and when', decisions)}
 ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join(', ')}</p>`}
 </article>\n`
 }
 
 /** Lists findings with what to do about them. */
-export function findingList(findings: readonly ShownFinding[]): Content {
+export function findingList(findings: readonly ShownFinding[], repeated: RepeatedFlags): Content {
   if (findings.length === 0) return markup`<p>The check found nothing wrong.</p>`
-  const items = groupFindings(findings).map(({ severity, code, headlines, message, next }) => {
+  const items = groupFindings(findings).map(({ severity, code, headlines, message, remedy }) => {
     const paragraphs = [
       headlines.map((line) => markup`<p><b>${line}</b></p>`),
-      hintList([...message.details, ...next]),
+      prose([...message.details, ...stepLines(remedy)], repeated),
       markup`<p class="note">${code}</p>`,
     ]
     return markup`<li><div>${label(SEVERITIES[severity], severity)}</div>\n<div>${paragraphs}</div></li>\n`

@@ -1,8 +1,10 @@
 // The screen of `check`, and the wording that its HTML page and the `dr` screens share with it.
 
+import { isDeepStrictEqual } from 'node:util'
+import type { Step } from '../../advice/step.js'
+import { stepLines } from '../../advice/step.js'
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import type { Finding, Readiness } from '../../check/findings.js'
-import type { Hint } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatDay, formatList, formatMinute } from '../../common/text.js'
 import { indented, type Line, marked, paragraphs } from '../lines.js'
@@ -76,7 +78,7 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
 
   // A refused login is an outage. So hide the notes, and print the refusal last, where the operator
   // sees it first.
-  const shown = withOwnAdvice(findings, check.next, verbose)
+  const shown = withOwnRemedies(findings, check.next, verbose)
   const refusals = shown.filter(({ code }) => code === 'LOGIN_REFUSED')
   const notes = shown.filter(({ severity }) => severity === 'note')
   const hidden = refusals.length > 0 && !verbose ? notes : []
@@ -87,30 +89,29 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
 }
 
 /**
- * Takes the advice out of findings, since a screen has only one next step. With `verbose`, they keep
- * any advice other than that step.
+ * Takes the remedies out of findings, since a screen has only one next step. With `verbose`, they keep
+ * any remedy other than that step.
  */
-export function withOwnAdvice(
+export function withOwnRemedies(
   findings: readonly Finding[],
-  step: readonly Hint[],
+  step: Step | null,
   verbose: boolean,
 ): Finding[] {
-  return findings.map((finding) => {
-    const isOwn = finding.next.some((hint) => !step.includes(hint))
-    return verbose && isOwn ? finding : { ...finding, next: [] }
-  })
+  return findings.map((finding) =>
+    verbose && !isDeepStrictEqual(finding.remedy, step) ? finding : { ...finding, remedy: null },
+  )
 }
 
-/** Renders findings as lines. Details and advice that several findings share are printed once. */
+/** Renders findings as lines. Details and remedies that several findings share are printed once. */
 export function renderFindings(findings: readonly Finding[]): Line[] {
-  return groupFindings(findings).flatMap(({ severity, headlines, message, next }) => [
+  return groupFindings(findings).flatMap(({ severity, headlines, message, remedy }) => [
     ...headlines.map((headline) => marked(SEVERITIES[severity], headline)),
-    ...indented([...message.details, ...next]),
+    ...indented([...message.details, ...stepLines(remedy)]),
   ])
 }
 
 /** What is shown of a finding. One from a stored record may have a code of a later release. */
-export type ShownFinding = Pick<Finding, 'severity' | 'message' | 'next'> & {
+export type ShownFinding = Pick<Finding, 'severity' | 'message' | 'remedy'> & {
   readonly code: string
 }
 
@@ -118,8 +119,8 @@ export type ShownFinding = Pick<Finding, 'severity' | 'message' | 'next'> & {
 export function groupFindings(
   findings: readonly ShownFinding[],
 ): (ShownFinding & { headlines: string[] })[] {
-  const groups = groupBy(findings, ({ severity, code, message, next }) =>
-    JSON.stringify([severity, code, message.details, next]),
+  const groups = groupBy(findings, ({ severity, code, message, remedy }) =>
+    JSON.stringify([severity, code, message.details, remedy]),
   )
   return [...groups.values()].map((alike) => ({
     ...alike[0],

@@ -1,16 +1,19 @@
+import { ExternalCommand, LockstepCommand } from '../../advice/command.js'
+import type { Step } from '../../advice/step.js'
+import { stepLines } from '../../advice/step.js'
 import {
   activeHsms,
   type Cluster,
-  clusterArguments,
+  flagsForClones,
   formatCluster,
   isCold,
 } from '../../clusters/cluster.js'
 import { type Discovery, formatFailures } from '../../clusters/discover.js'
-import { CommandLine, distinctHints, type Hint } from '../../common/errors.js'
 import { counted, formatMinute, shortenList } from '../../common/text.js'
 import { indented, type Line, labeled, marked } from '../lines.js'
 import { joinText, paint, type Text } from '../style.js'
 import { columns, type Row } from '../table.js'
+import { renderRemedies } from './step.js'
 
 /**
  * Renders `clusters list`: each group of clones, then the clusters without clones, then warnings
@@ -48,9 +51,9 @@ export function renderClusters(
     ...formatFailures(failures).flatMap((failure) =>
       labeled(paint('warning', 'Incomplete:'), failure),
     ),
-    ...distinctHints(failures.map(({ error }) => error)),
+    ...renderRemedies(failures.map(({ error }) => error)),
     `Searched ${shortenList(searched)}. Other accounts weren't searched.`,
-    ...nextSteps(discovery, knownIds),
+    ...stepLines(stepAfterSearch(discovery, knownIds)),
   ]
 }
 
@@ -67,22 +70,22 @@ export function clustersJson(discovery: Discovery): object {
 }
 
 /** Suggests `init` for the largest group of clones that isn't in lockstep.yaml yet. */
-function nextSteps({ groups }: Discovery, knownIds: readonly string[]): Hint[] {
+function stepAfterSearch({ groups }: Discovery, knownIds: readonly string[]): Step | null {
   if (groups.length === 0) {
-    return [
-      'For another account, add --profile NAME. To see your default one:',
-      new CommandLine('aws sts get-caller-identity'),
-    ]
+    return {
+      instruction: 'For another account, add --profile NAME. To see your default one:',
+      command: ExternalCommand.of('aws sts get-caller-identity'),
+    }
   }
   const largest = groups.find(({ clusters }) =>
     clusters.every(({ clusterId }) => !knownIds.includes(clusterId)),
   )
-  if (largest === undefined) return []
+  if (largest === undefined) return null
   const name = largest.clusters[0]?.nameTag ?? 'main'
-  return [
-    'To write a family to lockstep.yaml:',
-    new CommandLine(`lockstep init ${name} ${clusterArguments(largest.clusters)}`),
-  ]
+  return {
+    instruction: 'To write a family to lockstep.yaml:',
+    command: new LockstepCommand('init', flagsForClones(largest.clusters), [name]),
+  }
 }
 
 /** Returns one line for each cluster. `verbose` adds one for each HSM. */

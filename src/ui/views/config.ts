@@ -1,6 +1,7 @@
+import { stepLines } from '../../advice/step.js'
 import { hostnameOf } from '../../client-config/addresses.js'
 import type { Installation } from '../../client-config/installation.js'
-import { usageHints } from '../../client-config/merged-config.js'
+import { stepsToTry } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/maps.js'
 import { counted } from '../../common/text.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
@@ -28,7 +29,11 @@ export function renderConfig(
   )
   if (changed) {
     lines.push(marked('ok', `${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`), ...rows)
-    lines.push('', describeOrigin(result), ...usageHints(result, out, installation))
+    lines.push(
+      '',
+      describeOrigin(result),
+      ...stepsToTry(result, out, installation).flatMap((step) => stepLines(step)),
+    )
   } else {
     lines.push(marked('failed', `${out} is ${isNew ? 'missing or empty' : 'out of date'}`))
     lines.push('Without --check, lockstep writes these HSMs:', ...rows)

@@ -1,5 +1,7 @@
+import { stepLines } from '../../advice/step.js'
 import { counted } from '../../common/text.js'
-import { type Diagnosis, initStepOf } from '../../doctor/diagnose.js'
+import type { Diagnosis } from '../../doctor/diagnose.js'
+import { needsInit } from '../../doctor/diagnose.js'
 import type { DoctorCheck } from '../../doctor/doctor-check.js'
 import { Hanging, indented, type Line } from '../lines.js'
 import { joinText, marks, paint } from '../style.js'
@@ -19,17 +21,17 @@ export function renderDiagnosis({ checks, next }: Diagnosis): Line[] {
   const problems = checks.filter(({ code }) => code !== null)
   const gaps = checks.every(({ checked }) => checked) ? '' : " Lines with a ? weren't checked."
   const found = problems.length === 0 ? 'no problem' : counted(problems.length, 'problem')
-  return [...lines, '', `Found ${found}.${gaps}`, ...next]
+  return [...lines, '', `Found ${found}.${gaps}`, ...stepLines(next)]
 }
 
 function renderCheck(check: DoctorCheck): Line[] {
-  const { topic, code, checked, message, hints } = check
+  const { topic, code, checked, message, remedy } = check
   const tone = code === null ? 'ok' : 'failed'
   const lead = joinText([
     marks()[checked ? tone : 'unknown'],
     `${topic.padEnd('certificate'.length)}  `,
   ])
-  const advice = hints.slice(0, hints.length - initStepOf(check).length)
+  const advice = needsInit(check) ? [] : stepLines(remedy)
   return indented([
     new Hanging(lead, message.headline),
     ...indented([...message.details, ...advice], 4),

@@ -1,7 +1,10 @@
 // The HTML page for auditors that a recorded command, such as `dr failover`, writes to `--out`.
-import { CommandLine, Message } from '../../common/errors.js'
+
+import { ExternalCommand } from '../../advice/command.js'
+import { Message } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatJson } from '../../common/printable.js'
+import { NO_REPEATED_FLAGS } from '../../common/repeated-flags.js'
 import {
   counted,
   formatDuration,
@@ -23,11 +26,11 @@ import {
   type Fact,
   factList,
   heading,
-  hintList,
   label,
   legend,
   Markup,
   markup,
+  prose,
   renderReport,
   section,
   table,
@@ -223,10 +226,10 @@ function caveatsOf(results: readonly FamilyRecord[], when: string): Content {
 function auditLogSection({ auditLog }: DrillRecord): Content {
   const lead =
     "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run these with each cluster's account:"
-  const commands = auditLog.map((command) => new CommandLine(command))
+  const commands = auditLog.map((command) => ExternalCommand.of(command))
   return (
     commands.length > 0 &&
-    section('audit-log', "The HSMs' audit log", hintList([lead, ...commands]))
+    section('audit-log', "The HSMs' audit log", prose([lead, ...commands], NO_REPEATED_FLAGS))
   )
 }
 
@@ -278,8 +281,9 @@ function familyResult({ family, outcome, error, regions, findings }: FamilyRecor
         findings.map((finding) => ({
           ...finding,
           message: Message.fromJSON(finding.message),
-          next: [],
+          remedy: null,
         })),
+        NO_REPEATED_FLAGS,
       ),
   ]
 }

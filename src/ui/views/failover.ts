@@ -1,5 +1,6 @@
 // The final screens of `dr failover` and `dr failback`.
 
+import { stepLines } from '../../advice/step.js'
 import { LockstepError, withoutErrors } from '../../common/errors.js'
 import { distinctBy, groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
@@ -11,7 +12,7 @@ import type { FamilyOutcome } from '../../family/families.js'
 import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
 import { type Row, renderTable } from '../table.js'
-import { renderFamilyCheck, renderFindings, withOwnAdvice, workingRegions } from './check.js'
+import { renderFamilyCheck, renderFindings, withOwnRemedies, workingRegions } from './check.js'
 import { renderPause } from './results.js'
 
 /** The parts of the final screen that differ between a failover and a failback. */
@@ -56,7 +57,7 @@ export function renderRecoveries<Result extends Recovery>(
   return paragraphs([...distinct, [...verdict, ...caveats]])
 }
 
-/** @param verbose whether to show each finding's advice, and how to create a cluster that isn't needed */
+/** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
 export function failoverView(verbose = false): RecoveryView<Failover> {
   return {
     details: (failover, isOneOfSeveral) => detailsOfFailover(failover, isOneOfSeveral, verbose),
@@ -64,7 +65,7 @@ export function failoverView(verbose = false): RecoveryView<Failover> {
   }
 }
 
-/** @param verbose whether to show each finding's advice */
+/** @param verbose whether to show each finding's remedy */
 export function failbackView(verbose = false): RecoveryView<Failback> {
   return {
     details: (failback, isOneOfSeveral) =>
@@ -138,7 +139,7 @@ function detailsOfFailover(
 ): Line[][] {
   const { family, regions, needsCluster, findings, error, change, next } = failover
   const prefix = isOneOfSeveral ? `${family}: ` : ''
-  const shown = withOwnAdvice(findings, next, verbose)
+  const shown = withOwnRemedies(findings, next, verbose)
     .filter(({ code }) => code !== error?.code)
     .map((finding) => ({ ...finding, message: finding.message.withPrefix(prefix) }))
   const label = change?.error ? paint('warning', 'Paused:') : paint('failed', 'Error:')
@@ -147,7 +148,9 @@ function detailsOfFailover(
     .map(({ region }) => region)
   const offersStart = !isOneOfSeveral && unused.length > 0 && unused.length < regions.length
   return [
-    ...(needsCluster || verbose ? regions.map(({ create }) => [...create]) : []),
+    ...(needsCluster || verbose
+      ? regions.map(({ create }) => create.flatMap((step) => stepLines(step)))
+      : []),
     renderFindings(shown),
     error ? labeled(label, error.text.withPrefix(prefix)) : [],
     offersStart && !needsCluster
@@ -179,7 +182,7 @@ function renderFailback(
     return renderFindings(
       findings
         .filter(({ severity }) => severity !== 'note')
-        .map((one) => ({ ...one, message: one.message.withPrefix(`${family}: `), next: [] })),
+        .map((one) => ({ ...one, message: one.message.withPrefix(`${family}: `), remedy: null })),
     )
   const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
   if (change && error) return [...heading, ...renderPause(change, error)]

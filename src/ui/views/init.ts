@@ -1,5 +1,7 @@
 // The screens of `init`, in the order in which they appear.
-import { CommandLine, type LockstepError } from '../../common/errors.js'
+
+import { stepLines } from '../../advice/step.js'
+import type { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { counted, formatList, shortenList } from '../../common/text.js'
 import type { AddedFamily } from '../../setup/add-family.js'
@@ -56,11 +58,11 @@ export function renderPreparedSecrets(family: string, prepared: PreparedSecrets)
     ...placesOf(created).map((place) => marked('ok', `Created ${place}`)),
     ...placesOf(filled).map((place) => marked('ok', `Stored the admin's password in ${place}`)),
     ...problems.flatMap((error) =>
-      error.code === 'INTERRUPTED' ? canceled : renderProblem(error),
+      error.code === 'INTERRUPTED' ? canceled : renderSecretProblem(error),
     ),
   ]
   if (lines.length === 0) lines.push(marked('ok', `No secret of ${family} is missing`))
-  return [...lines, '', ...next]
+  return [...lines, '', ...stepLines(next)]
 }
 
 /** Returns a phrase for each name, such as `hsm/app in us-east-1 and eu-west-1`. */
@@ -70,9 +72,8 @@ function placesOf(secrets: PreparedSecrets['filled']): string[] {
   )
 }
 
-/** Leaves out an error's own next step, which may be `--yes`, since the screen ends with the only one. */
-function renderProblem({ code, text, hints }: LockstepError): Line[] {
-  const hasStep = code === 'USAGE' || hints.at(-1) instanceof CommandLine
-  const advice = hasStep ? hints.slice(0, -2) : hints
+/** Leaves out a remedy that has a command, since the screen ends with the only one. */
+function renderSecretProblem({ text, remedy }: LockstepError): Line[] {
+  const advice = remedy?.command ? [] : stepLines(remedy)
   return [marked('failed', text.headline), ...indented([...text.details, ...advice])]
 }

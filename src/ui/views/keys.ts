@@ -93,7 +93,13 @@ export function renderKeySyncs(results: readonly KeySync[]): Line[] {
 /** Returns a finding for the users and keys that a sync has left out, for the screen and the record. */
 export function findingsOfSync({ outcome, keys, notChecked }: KeySync): Finding[] {
   const findings = new Findings(null)
-  for (const sentence of notChecked) findings.add('unknown', 'NOT_CHECKED', sentence)
+  for (const sentence of notChecked)
+    findings.add(
+      'unknown',
+      'NOT_CHECKED',
+      sentence,
+      'Sync again once lockstep can list those keys.',
+    )
   // The plan has just shown those keys.
   if (outcome === 'planned' || outcome === 'declined') return findings.all
   const open = keys.filter((key) => !hasArrived(key))
@@ -111,6 +117,7 @@ export function findingsOfSync({ outcome, keys, notChecked }: KeySync): Finding[
       'error',
       'KEYS_MISSING',
       new Message(describeOpen(first, what), new Listing('Keys', alike.map(formatKey)), why),
+      'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.',
     )
   }
   return findings.all

@@ -12,6 +12,10 @@ import { KIND_VIEWS, planHeadline, startHeadline } from './plan-wording.js'
 
 type Settings = Pick<FamilySettings, 'hooks'>
 
+/** A plan makes no login, so it can't know whether a person has changed the password. */
+const REPLACES_BY_HAND =
+  'This replaces any password that was set by hand, and stops a Region that refuses its password.'
+
 /** Renders a plan on one screen. With `verbose`, it names every cluster and HSM. */
 export function renderPlan(plan: PlanSummary, settings: Settings, verbose = false): Line[] {
   const rows = plan.stages.flatMap((stage, index) =>
@@ -32,6 +36,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
       ...facts,
       accountRow([plan]),
       ['Stored in', plan.storedIn],
+      ...(plan.setsKnownPassword ? [[paint('warning', 'Note'), REPLACES_BY_HAND]] : []),
       ...[...plan.notes, ...(plan.wait ? [plan.wait] : [])].map((note) => [
         paint('warning', 'Note'),
         note,
@@ -184,7 +189,7 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
     const place =
       secrets.length > 0
         ? `It will be in the secret ${shortenList(secrets)} in ${namesOf(publishing)}.`
-        : `It will be in the state, where "lockstep ${get}" finds it.`
+        : `It will be in the state, where "${get}" finds it.`
     rows.unshift(['Password', `lockstep generates it, and doesn't show it. ${place}`])
   } else if (secrets.length > 0)
     rows.push(['Secret', `${shortenList(secrets)} gets the password in ${namesOf(publishing)}`])
@@ -199,7 +204,10 @@ function describeDowntime(plan: PlanSummary, hooks: Settings['hooks']): string {
   const [first, second] = stages
   if (first === undefined && plan.restartsAll)
     return 'only as long as your after-change hook takes to restart the applications'
-  if (first === undefined) return 'none, unless an HSM refuses the current password'
+  if (first === undefined)
+    return plan.setsKnownPassword
+      ? 'none expected'
+      : 'none, unless an HSM refuses the current password'
   if (isDowntimeUnknown(plan))
     return 'none in Regions whose applications already work with the password that you give'
   if (hooks['before-change']) {

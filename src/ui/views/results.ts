@@ -1,9 +1,9 @@
 // How a change ended, worded for the final screen and for notifications.
 
-import type { Detail, Hint, LockstepError } from '../../common/errors.js'
+import { stepLines } from '../../advice/step.js'
+import type { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
-import type { Notice } from '../../notify/notify.js'
 import type { RegionStatus, Status } from '../../regions/status.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import type { FamilyResult } from '../../rotation/rotate-all.js'
@@ -11,6 +11,7 @@ import type { IdleResult } from '../../rotation/schedule.js'
 import { TakenOver } from '../../state/stored-state.js'
 import { reportOf } from '../errors.js'
 import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
+import type { NoticeView } from '../outbox.js'
 import { joinText, marks, paint, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
 import { nameOf, renderStatus, verdictOn } from './status.js'
@@ -25,9 +26,9 @@ export function renderChange(result: ChangeResult, verbose = false): Line[] {
  * Renders a paused change, without the next step: which Regions are stopped, which work and with
  * which password, and then why the change has paused.
  */
-export function renderPause(result: ChangeResult, { text, hints }: LockstepError): Line[] {
+export function renderPause(result: ChangeResult, { text, remedy }: LockstepError): Line[] {
   const regions = describeRegions(result).map(withMark)
-  return [...regions, ...labeled(paint('warning', 'Paused:'), text), ...hints]
+  return [...regions, ...labeled(paint('warning', 'Paused:'), text), ...stepLines(remedy)]
 }
 
 /** Returns one sentence for all Regions that are in the same condition, the worst first. */
@@ -93,13 +94,14 @@ function verdictOnChange({ issues, status }: ChangeResult): Verdict {
 /**
  * Renders why `rotate start --due` didn't rotate and, if it's blocked, what the operator can do.
  */
-export function renderIdle({ outcome, reason, status }: IdleResult): Line[] {
+export function renderIdle(result: IdleResult): Line[] {
+  const { outcome, reason, status } = result
   if (outcome === 'not-due') return [marked('ok', `${status.family} isn't due: ${reason}`)]
   const headline = marked(
     'warning',
     `${status.family} wasn't rotated, and needs your help: ${reason}`,
   )
-  return [headline, ...adviceOn(status)]
+  return [headline, ...describeStopped(status), ...stepLines(result.next)]
 }
 
 /**
@@ -110,10 +112,9 @@ export function renderResults(results: readonly FamilyResult[]): Line[] {
   const details: Line[][] = []
   const rows = results.map((result) => {
     const { family, outcome } = result
-    const notice = noticeOf(result)
+    const notice = noticeWithoutStep(result)
     if (notice === null) return [family, ...describeIdle(result)]
-    const { next } = familyStepOf(result)
-    const [first = '', ...rest] = notice.lines.filter((line) => !next.some((hint) => hint === line))
+    const [first = '', ...rest] = notice.lines
     const tone = outcome === 'done' ? 'ok' : 'warning'
     if (tone !== 'ok') details.push([joinText([marks()[tone], `${family}: ${first}`]), ...rest])
     return [family, paint(tone, outcome), result.error?.text.headline ?? String(first)]
@@ -124,32 +125,38 @@ export function renderResults(results: readonly FamilyResult[]): Line[] {
 /** Returns the next step of one family of `renderResults`. */
 export function familyStepOf(result: FamilyResult): FamilyStep {
   const { family } = result
-  if (result.outcome === 'failed') return { family, next: result.error.hints }
-  return { family, next: noticeOf(result) === null ? [] : (result.status?.next ?? []) }
+  if (result.outcome === 'failed') return { family, next: result.error.remedy }
+  return { family, next: 'next' in result && noticeWithoutStep(result) ? result.next : null }
 }
 
 /**
  * Builds the notification for a run's result. Returns null if there was nothing to do, or the plan
  * was declined.
  */
-export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Notice | null {
+export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): NoticeView | null {
+  if (result.outcome === 'failed') return failureNotice(result.error)
+  const notice = noticeWithoutStep(result)
+  const step = stepLines('next' in result ? result.next : null)
+  return notice && { ...notice, lines: [...notice.lines, ...step] }
+}
+
+function noticeWithoutStep(result: ChangeResult | IdleResult | FamilyResult): NoticeView | null {
   switch (result.outcome) {
     case 'failed':
-      return failureNotice(result.error)
+      return { outcome: 'failed', code: result.error.code, lines: result.error.text.lines }
     case 'blocked':
       return {
         outcome: 'blocked',
         code: null,
-        lines: [result.reason, ...adviceOn(result.status)],
+        lines: [result.reason, ...describeStopped(result.status)],
       }
     case 'done':
     case 'partial':
     case 'paused': {
-      const { outcome, error, status } = result
-      const lines: Detail[] = error
+      const { outcome, error } = result
+      const lines = error
         ? [...describeRegions(result).map(({ text }) => text), ...failureNotice(error).lines]
         : [verdictOnChange(result).text]
-      lines.push(...status.next)
       return { outcome, code: (error ?? result.issues[0])?.code ?? null, lines }
     }
     case 'not-due':
@@ -162,16 +169,15 @@ export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): Noti
 }
 
 /** Builds the notification for an error that a run has thrown. */
-export function failureNotice(error: unknown): Notice {
-  const { code, message, hints } = reportOf(error)
+export function failureNotice(error: unknown): NoticeView {
+  const { code, message, remedy } = reportOf(error)
   const wasTakenOver = error instanceof TakenOver
-  return { outcome: 'failed', code, lines: [...message.lines, ...hints], wasTakenOver }
+  return { outcome: 'failed', code, lines: [...message.lines, ...stepLines(remedy)], wasTakenOver }
 }
 
-function adviceOn({ regions, next }: Status): readonly Hint[] {
+function describeStopped({ regions }: Status): string[] {
   const stopped = formatList(regions.filter((one) => one.stopped).map(({ region }) => region))
-  const warning = `Applications in ${stopped} may be down until the change is finished.`
-  return stopped ? [warning, ...next] : next
+  return stopped ? [`Applications in ${stopped} may be down until the change is finished.`] : []
 }
 
 function describeIdle(result: FamilyResult): string[] {

@@ -1,6 +1,6 @@
-// A family's status as text, for `status` and the end of a change. The HTML page shares the
-// wording.
+// A family's status as text, for `status` and the end of a change.
 
+import type { StatusWithStep } from '../../check/status-report.js'
 import type { Message } from '../../common/errors.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { distinctBy } from '../../common/maps.js'
@@ -19,7 +19,7 @@ import { paint, type Verdict } from '../style.js'
 import { type Row, renderTable } from '../table.js'
 
 /** How screens show the state of a Region. */
-export const STATES: Record<RegionStatus['state'], Verdict> = {
+const STATES: Record<RegionStatus['state'], Verdict> = {
   current: { tone: 'ok', text: 'up to date' },
   empty: { tone: 'warning', text: 'not rotated' },
   behind: { tone: 'warning', text: 'behind' },
@@ -52,7 +52,7 @@ export function renderStatus(
   { verbose = false, verdict = verdictOn(status) } = {},
 ): Line[] {
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
-  const history = verbose ? historyRows(status) : []
+  const history = verbose ? historyRows(status.history) : []
   return [
     withMark(verdict),
     ...renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
@@ -66,13 +66,13 @@ export function renderStatus(
 }
 
 /** Sorts families so that the one whose step is the most urgent comes last. */
-export function byUrgency(families: readonly Status[]): Status[] {
+export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
   const order = ['current', ...WORST_FIRST.toReversed()]
   return families.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))
 }
 
 /** Returns why Regions couldn't be read, without duplicates. */
-export function errorsOf({ regions }: Status): Message[] {
+function errorsOf({ regions }: Status): Message[] {
   const messages = regions.flatMap(({ error }) => error?.text ?? [])
   return distinctBy(messages, String)
 }
@@ -116,7 +116,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
 }
 
 /** Says which password a cluster accepted at its last recorded login, or why that isn't known. */
-export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdict {
+function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdict {
   const { hsms, verified, refused } = cluster
   if (hsms.length === 0) return { tone: 'unknown', text: 'cold' }
   if (refused.length > 0) return { tone: 'failed', text: `refused ${summarizeUsers(refused)}` }
@@ -138,7 +138,7 @@ export function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdic
 }
 
 /** Returns the sentences below the table of clusters: the password's dates, and remarks on Regions. */
-export function remarksOn(status: Status): string[] {
+function remarksOn(status: Status): string[] {
   const { wanted, dueAt, regions } = status
   if (wanted === null) return []
   const due =
@@ -155,7 +155,7 @@ export function remarksOn(status: Status): string[] {
 }
 
 /** Returns the rows of the history, oldest first: when a decision was made, what, by whom, and why. */
-export function historyRows({ history }: Status): string[][] {
+export function historyRows(history: readonly DecisionStatus[]): string[][] {
   const seen = new Set<string>()
   return history.map((decision) => {
     const { at, generation, by, reason } = decision

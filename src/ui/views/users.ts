@@ -1,6 +1,7 @@
 // The screens of `users list` and `users verify`.
 
-import { distinctHints, type LockstepError } from '../../common/errors.js'
+import { stepLines } from '../../advice/step.js'
+import type { LockstepError } from '../../common/errors.js'
 import { canonicalUser, findUser, formatUser, type HsmUser } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { counted, shortenList } from '../../common/text.js'
@@ -11,7 +12,7 @@ import { isWrong, type LoginOutcome, type Verification } from '../../users/verif
 import { indented, type Line, marked } from '../lines.js'
 import { joinText, marks, paint, type Text, type Tone } from '../style.js'
 import { columns, type Row, renderTable } from '../table.js'
-import { renderStep } from './step.js'
+import { renderRemedies } from './step.js'
 
 /** The most users for which a listing names the HSMs that disagree. */
 const MAX_DETAILS = 10
@@ -63,7 +64,7 @@ export function renderUsers({ listings, differing, errors, remarks, next }: User
     verdictOn(differing, errors.length === 0),
     ...columns(details),
     ...remarks,
-    ...renderStep(next),
+    ...stepLines(next),
   ]
 }
 
@@ -83,7 +84,7 @@ export function renderVerification({ user, logins, refusals, errors, next }: Ver
     ...new Map(words.map((line) => [String(line), line])).values(),
     ...renderErrors(errors, 'Not verified'),
     ...(clusters.some(({ target }) => hasSeveralHsms(target)) ? [caveat] : []),
-    ...renderStep(next),
+    ...stepLines(next),
   ]
 }
 
@@ -93,7 +94,7 @@ function renderErrors(errors: readonly LockstepError[], label: string): Line[] {
       marked('failed', `${label}: ${text.headline}`),
       ...indented(text.details),
     ]),
-    ...distinctHints(errors),
+    ...renderRemedies(errors),
   ]
 }
 

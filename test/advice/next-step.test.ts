@@ -1,21 +1,24 @@
-// Promise 10: a screen ends with one next step, which does no harm that it hasn't named.
+// Promise 10: a screen ends with one next step, which does no harm that its plan hasn't named.
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
+import { stepLines } from '../../src/advice/step.js'
 import { checkFamily } from '../../src/check/check-family.js'
+import { readStatus } from '../../src/check/status-report.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
-import { readStatus } from '../../src/regions/read-status.js'
 import { drawLines, type Line, paragraphs } from '../../src/ui/lines.js'
 import { renderCheck } from '../../src/ui/views/check.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
 import { byUrgency } from '../../src/ui/views/status.js'
-import { lastStep, renderStep } from '../../src/ui/views/step.js'
+import { lastStep } from '../../src/ui/views/step.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
-import { commandsIn, textOf } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { AP, EU, STATE, US, USER } from '../world/layout.js'
+import { AP, EU, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -27,13 +30,12 @@ const SIX_HSMS = [US, EU, AP].map((region) => ({ region, hsms: 2 }))
 test.each([
   ['the HSMs and the secrets', [US, EU, AP], [TYPE_IT]],
   ['the HSMs and one secret', [US], [TYPE_IT]],
-  ['only the HSMs', [], [REPAIR, TYPE_IT]],
-])('after a change by hand on %s, the last command of check keeps that password', async (_, secrets, commands) => {
+  ['only the HSMs', [], [TYPE_IT, REPAIR]],
+])('after a change by hand on %s, the first command of check keeps that password', async (_, secrets, commands) => {
   const world = await rotated({ utility: 'cmu', clusters: SIX_HSMS })
   world.hsms.setPassword(USER, BY_HAND)
   for (const region of secrets) world.overwriteSecret(region, BY_HAND)
-  const screen = await screenOfCheck(world)
-  expect([commandsIn(screen), String(screen.at(-1))]).toEqual([commands, TYPE_IT])
+  expect(commandsIn(await screenOfCheck(world))).toEqual(commands)
 
   const currentPasswords = [{ user: null, source: world.sourceOf(BY_HAND) }]
   await world.change('repair', { currentPasswords })
@@ -45,7 +47,7 @@ test("a lock on some HSMs doesn't hide that the password was changed by hand", a
   const world = await rotated({ utility: 'cmu', clusters: SIX_HSMS })
   world.hsms.setPassword(USER, BY_HAND)
   for (const region of [US, EU, AP]) world.hsms.lock(USER, world.hsms.in(region)[0]?.hsmId)
-  expect(commandsIn(await screenOfCheck(world)).at(-1)).toBe(TYPE_IT)
+  expect(commandsIn(await screenOfCheck(world))[0]).toBe(TYPE_IT)
 })
 
 test("no rotation is offered that would refuse the secret's other alternating user", async () => {
@@ -54,14 +56,6 @@ test("no rotation is offered that would refuse the secret's other alternating us
   expect(commandsIn(await screenOfCheck(world))).toEqual([
     `${REPAIR} --current-password ${USER}=prompt`,
   ])
-})
-
-test('a step names a Region that it may stop, even if AWS has denied reading it', async () => {
-  const world = await rotated()
-  world.overwriteSecret(EU, BY_HAND)
-  world.hsms.setPassword(USER, BY_HAND, EU)
-  world.calls.at({ region: AP, secret: STATE }, 'deny')
-  expect(textOf(await screenOfCheck(world))).toContain(`applications in ${US}, ${EU} and ${AP}`)
 })
 
 test("a failover that is interrupted after its repair doesn't go by what it saw before", async () => {
@@ -81,7 +75,7 @@ test('a failover warns of scheduled jobs, also if it is not complete', async () 
   const { outcome, next } = await world.run((family) =>
     failOverOne(family, { lost: [US], confirm: world.confirm }),
   )
-  expect([outcome, next[0]]).toEqual([
+  expect([outcome, stepText(next)]).toEqual([
     'partial',
     expect.stringContaining('Turn scheduled rotations off'),
   ])
@@ -90,30 +84,30 @@ test('a failover warns of scheduled jobs, also if it is not complete', async () 
 test("a mistyped user gets no command that would empty the applications' secret", async () => {
   const world = new World({ settings: { secret: `hsm/payments/${USER}` } })
   world.settings = { ...world.settings, users: [{ type: 'CU', name: 'app_crytpo' }] }
-  const { hints } = await errorOf(world.change('rotate'))
-  expect([hints[0], commandsIn(hints)]).toEqual([expect.stringContaining('typo'), []])
+  const { remedy } = await errorOf(world.change('rotate'))
+  expect([stepText(remedy), commandsIn(remedy)]).toEqual([expect.stringContaining('typo'), []])
 })
 
 test('if one user is locked and another was changed by hand, the step asks for the second', async () => {
   const world = await rotated({ users: [USER, 'app_second'] })
   world.hsms.lock(USER)
   world.hsms.setPassword('app_second', BY_HAND)
-  const [, last] = commandsIn(await screenOfCheck(world))
-  expect(last).toBe(`${REPAIR} --current-password app_second=prompt`)
+  const [first] = commandsIn(await screenOfCheck(world))
+  expect(first).toBe(`${REPAIR} --current-password app_second=prompt`)
 })
 
 test('for a secret that a tool has overwritten, one choice needs no password', async () => {
   const world = await rotated()
   world.overwriteSecret(EU, BY_HAND)
   expect(commandsIn(await screenOfCheck(world))).toEqual([
-    'lockstep rotate start payments',
     TYPE_IT,
+    'lockstep rotate start payments',
   ])
 })
 
 test.each([
   ['in one Region', EU, [REPAIR]],
-  ['everywhere', undefined, ['lockstep rotate start payments --new-password prompt', REPAIR]],
+  ['everywhere', undefined, [REPAIR, 'lockstep rotate start payments --new-password prompt']],
 ])("for a user who is locked %s, no step has a password that couldn't be tried", async (_, place, commands) => {
   const world = await rotated()
   world.hsms.lock(USER, place)
@@ -124,17 +118,17 @@ test("a refused password that is typed twice costs one login, and the step doesn
   const world = await rotated()
   world.typed.push(BY_HAND, BY_HAND)
   const currentPasswords = [{ user: null, source: PROMPT }]
-  const { hints } = await errorOf(world.change('repair', { currentPasswords }))
+  const { remedy } = await errorOf(world.change('repair', { currentPasswords }))
   expect(
     world.calls.matching({ name: 'login', region: EU, outcome: 'login-refused' }),
   ).toHaveLength(1)
-  expect(commandsIn(hints)).toEqual(['lockstep rotate start payments --new-password prompt'])
+  expect(commandsIn(remedy)).toEqual(['lockstep rotate start payments --new-password prompt'])
 })
 
 test('if two users were changed by hand, one command asks for both', async () => {
   const world = await rotated({ users: [USER, 'app_second'] })
   for (const user of [USER, 'app_second']) world.overwriteSecret(EU, BY_HAND, user)
-  expect(commandsIn((await errorOf(world.change('repair'))).hints)).toEqual([
+  expect(commandsIn((await errorOf(world.change('repair'))).remedy)).toEqual([
     `${REPAIR} --current-password ${USER}=prompt --current-password app_second=prompt`,
   ])
 })
@@ -143,7 +137,7 @@ test("the status of several families ends with a paused family's step, not with 
   const paused = await rotated()
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
-  expect(commandsIn(lastStep(byUrgency(families))).at(-1)).toBe('lockstep rotate resume payments')
+  expect(commandsIn(lastStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
 })
 
 test('a family with only one Region is ready, with a note', async () => {
@@ -154,17 +148,28 @@ test('a family with only one Region is ready, with a note', async () => {
   })
 })
 
-test('for a user who is locked during a pause, check names the resume and its password, and no repair', async () => {
+test('for a user who is locked during a pause, check names the resume, whose plan names the stops', async () => {
   const world = await rotated({ hooks: true })
   await world.change('rotate', { pauseBefore: EU })
   world.hsms.lock(USER, EU)
   const screen = await screenOfCheck(world)
   expect(commandsIn(screen)).toEqual(
-    ['rollback', 'resume'].map((name) => `lockstep rotate ${name} payments`),
+    ['resume', 'rollback'].map((name) => `lockstep rotate ${name} payments`),
   )
-  expect(String(screen.at(-2))).toMatch(
-    /new password.* stops the applications in eu-west-1 and ap-southeast-2/,
-  )
+  await world.change('resume', { dryRun: true })
+  const stops = world.plans
+    .at(-1)
+    ?.stages.flat()
+    .filter((region) => region.stops)
+  expect(stops?.map(({ region }) => region)).toEqual([EU, AP])
+})
+
+test("a rollback's plan names the rotation that it undoes, and what it may replace", async () => {
+  const world = await rotated({ hooks: true })
+  await world.change('rotate', { reason: 'CHG-1234' })
+  await world.change('rollback', { dryRun: true })
+  const screens = world.plans.map((plan) => textOf(renderPlan(plan, world.settings)))
+  expectScreen('plan-rollback.txt', screens.at(-1) ?? '')
 })
 
 test('the plan of a repair calls its password what the status calls it', async () => {
@@ -203,12 +208,12 @@ test('a locked user comes before a missing backup, which is the step after that'
   const world = await rotated({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
   world.hsms.allBackups = []
   world.hsms.lock(USER, EU)
-  expect(commandsIn(await screenOfCheck(world)).at(-1)).toBe(REPAIR)
+  expect(commandsIn(await screenOfCheck(world))[0]).toBe(REPAIR)
   await world.change('repair')
   expect(textOf((await screenOfCheck(world)).slice(-3))).toContain('restore-backup')
 })
 
-test("--verbose adds each finding's own advice, and still ends with the one step", async () => {
+test("--verbose adds each finding's own remedy, and still ends with the one step", async () => {
   const world = new World({ secrets: 'none' })
   const [plain, verbose] = [await screenOfCheck(world), await screenOfCheck(world, true)]
   expect([textOf(plain).includes(TYPE_IT), textOf(verbose).includes(TYPE_IT)]).toEqual([
@@ -231,7 +236,7 @@ test.each([
   world.calls.at({ name, region: EU }, 'deny', 'always')
   const result = await world.change('rotate')
   const lines = result.error ? renderPause(result, result.error) : []
-  const rows = drawLines(paragraphs([lines, renderStep(result.status.next)]), {
+  const rows = drawLines(paragraphs([lines, stepLines(result.next)]), NO_REPEATED_FLAGS, {
     isTTY: true,
     columns: 80,
   })

@@ -1,17 +1,23 @@
+import { nextStep } from '../advice/next-step.js'
+import type { Step } from '../advice/step.js'
 import { hasCode, LockstepError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { nextStep } from './next-step/choose.js'
-import { type RunFacts, stepInputs } from './next-step/inputs.js'
-import { type RegionsByName, readRegions } from './region.js'
-import type { Status } from './status.js'
+import { readRegions } from '../regions/region.js'
+import type { Status } from '../regions/status.js'
+import { describeFamily } from '../regions/status.js'
+
+/** A family's status, with its one next step. */
+export interface StatusWithStep extends Status {
+  readonly next: Step | null
+}
 
 /** The result of the `status` command. `readAt` is UTC, ISO 8601. */
 export interface StatusReport {
   readonly readAt: string
   readonly simulated: boolean
-  readonly families: readonly Status[]
+  readonly families: readonly StatusWithStep[]
   /** One error for each family that couldn't be opened or read. */
   readonly errors: readonly LockstepError[]
 }
@@ -39,22 +45,9 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
  * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
  * @throws {LockstepError} `USAGE` for a wrong `skip`
  */
-export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<Status> {
-  return statusOf(family, await readRegions(family, skip), skip)
-}
-
-/**
- * Computes a family's status and its next step from Regions that were already read.
- * @param facts what else the command has found out
- */
-export function statusOf(
-  family: OpenFamily,
-  allRegions: RegionsByName,
-  skip: Skip,
-  facts: RunFacts = {},
-): Status {
-  const inputs = stepInputs(family, allRegions, skip, facts)
-  return { ...inputs.status, next: nextStep(inputs) }
+export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<StatusWithStep> {
+  const allRegions = await readRegions(family, skip)
+  return { ...describeFamily(family, allRegions), next: nextStep(family, allRegions, skip) }
 }
 
 async function isSimulated(family: OpenFamily, { regions }: Status): Promise<boolean> {

@@ -1,11 +1,10 @@
-// Promise 9: while a Region may be down, no hint leads to stopping another one.
+// Promise 9: while a Region may be down, no step leads to stopping another one.
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { CommandLine } from '../../src/common/errors.js'
-import { readStatus } from '../../src/regions/read-status.js'
+import { readStatus } from '../../src/check/status-report.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { commandsIn, expectScreen, textOf } from '../helpers/screens.js'
+import { again, commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { type ChangeName, change } from '../world/changes.js'
 import { TWO_REGIONS } from '../world/each-call.js'
@@ -18,20 +17,20 @@ test.each<[string, (world: World) => unknown]>([
   ["doesn't answer", (world) => world.setLost(US)],
   ["has HSMs that don't answer", (world) => world.hsms.setReachable(US, false)],
   ['has no HSMs left', (world) => world.hsms.remove(US)],
-])('for a Region that %s, --skip is offered only to a command that would stop no other', async (_, harm) => {
+])('for a Region that %s, the step is the failover, and never --skip', async (_, harm) => {
   const world = await rotated({ hooks: true })
   harm(world)
   expect(await commandsAfterObstacle(world, 'rotate')).toEqual([FAILOVER])
-  expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`, FAILOVER])
+  expect(await commandsAfterObstacle(world, 'repair')).toEqual([FAILOVER])
 })
 
-test('for one HSM that is down, the first hint skips only that, and the repair is left for later', async () => {
+test('for one HSM that is down, the step skips only that, and the repair is left for later', async () => {
   const world = await rotated({ hooks: true })
   const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
   world.hsms.setReachable(hsmId, false)
-  expect((await commandsAfterObstacle(world, 'rotate'))[0]).toBe(`again --skip ${hsmId}`)
-  const { status } = await world.change('rotate', { skip: skipping(hsmId) })
-  expect(commandsIn(status.next)).toEqual(['lockstep repair payments'])
+  expect((await commandsAfterObstacle(world, 'rotate'))[0]).toBe(`lockstep again --skip ${hsmId}`)
+  const { next } = await world.change('rotate', { skip: skipping(hsmId) })
+  expect(commandsIn(next)).toEqual(['lockstep repair payments'])
 })
 
 test('no failover is suggested for a Region that only has an HSM that is starting', async () => {
@@ -40,11 +39,11 @@ test('no failover is suggested for a Region that only has an HSM that is startin
   expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
 })
 
-test('for a DEGRADED cluster, --skip is offered only to a command that would stop no other Region', async () => {
+test('no step skips the Region of a DEGRADED cluster', async () => {
   const world = await rotated({ hooks: true })
   world.hsms.clusterStates.set(A, 'DEGRADED')
   expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
-  expect(await commandsAfterObstacle(world, 'repair')).toEqual([`again --skip ${US}`])
+  expect(await commandsAfterObstacle(world, 'repair')).toEqual([])
 })
 
 test('for a locked user, a check names no command that would stop a pending Region now', async () => {
@@ -52,7 +51,7 @@ test('for a locked user, a check names no command that would stop a pending Regi
   await world.change('rotate', { pauseBefore: EU })
   world.hsms.lock(USER, EU)
   const { next } = await world.run((family) => checkFamily(family, { skip: skipping(US) }))
-  expect(commandsIn(next)).toEqual(['lockstep rotate resume payments', FAILOVER])
+  expect(commandsIn(next)).toEqual([FAILOVER, 'lockstep rotate resume payments'])
 })
 
 test("the status and a check don't offer to finish a rotation without a Region that may be down", async () => {
@@ -62,11 +61,9 @@ test("the status and a check don't offer to finish a rotation without a Region t
   for (const skip of [skipping(), skipping(US)]) {
     const { next } = await world.run((family) => readStatus(family, skip))
     const { findings } = await world.run((family) => checkFamily(family, { skip }))
-    const commands = commandsIn([...next, ...findings.flatMap((finding) => finding.next)])
-    // A rollback would stop nothing, since the remaining Regions still have the previous password.
-    const withSkip = commands.filter((command) => /(?<!rollback payments) --skip/.test(command))
-    const last = skip.regions.length > 0 ? 'lockstep rotate resume payments' : FAILOVER
-    expect([commandsIn(next).at(-1), withSkip]).toEqual([last, []])
+    const commands = [next, ...findings.map(({ remedy }) => remedy)].flatMap(commandsIn)
+    const first = skip.regions.length > 0 ? 'lockstep rotate resume payments' : FAILOVER
+    expect([commands[0], commands.filter((one) => one.includes('--skip'))]).toEqual([first, []])
   }
 })
 
@@ -81,27 +78,27 @@ test('if a Region is stopped while another is skipped, the status names the fail
   world.calls.at({ name: 'after-change', region: EU }, 'deny')
   await world.change('rotate')
   const { next } = await world.run((family) => readStatus(family, skipping(US)))
-  expect(commandsIn(next)).toEqual(['lockstep rotate resume payments', FAILOVER])
+  expect(commandsIn(next)).toEqual([FAILOVER, 'lockstep rotate resume payments'])
 })
 
-test('a plan that stops a Region while another is skipped says so first, and no hint repeats that', async () => {
+test('a plan that stops a Region while another is skipped says so first, and no step repeats that', async () => {
   const world = new World({ hooks: true })
-  const { status } = await world.change('rotate', { skip: skipping(US), pauseBefore: AP })
+  const { next } = await world.change('rotate', { skip: skipping(US), pauseBefore: AP })
   expectScreen(
     'plan-skip.txt',
     world.plans.map((plan) => textOf(renderPlan(plan, world.settings))).join(),
   )
-  expect(commandsIn(status.next).at(-1)).toBe('lockstep rotate resume payments')
+  expect(commandsIn(next)[0]).toBe('lockstep rotate resume payments')
 })
 
 test.each([
   ['before-change', ['lockstep repair payments --restart']],
-  ['after-change', ['lockstep repair payments --restart', FAILOVER]],
+  ['after-change', [FAILOVER, 'lockstep repair payments --restart']],
 ])('a rehearsal that pauses in %s is repeated only with the skipped Region', async (name, commands) => {
   const world = await rotated({ hooks: true })
   world.calls.at({ name }, 'deny')
-  const { status } = await world.change('repair', { restart: true, skip: skipping(US) })
-  expect(commandsIn(status.next)).toEqual(commands)
+  const { next } = await world.change('repair', { restart: true, skip: skipping(US) })
+  expect(commandsIn(next)).toEqual(commands)
 })
 
 test('a failback that leaves its Region stopped names a way to start it without the lost one', async () => {
@@ -111,8 +108,8 @@ test('a failback that leaves its Region stopped names a way to start it without 
   world.setLost(US)
   world.calls.at({ name: 'setPassword', region: EU }, () => world.hsms.setReachable(EU, false))
   const failback = { to: [EU], skip: skipping(US) }
-  const { status, stopped } = await world.change('failback', failback)
-  expect([stopped, commandsIn(status.next)]).toEqual([
+  const { next, stopped } = await world.change('failback', failback)
+  expect([stopped, commandsIn(next)]).toEqual([
     [EU],
     [`lockstep dr failback payments --to ${EU} --skip ${US}`],
   ])
@@ -122,19 +119,19 @@ test('a failback that leaves its Region stopped names a way to start it without 
   expect(world.runs(EU)).toBe(true)
 })
 
-test("the hints after a pause keep an HSM's --skip", async () => {
+test("the step after a pause keeps an HSM's --skip", async () => {
   const world = new World({ hooks: true })
   const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
-  const { status } = await world.change('rotate', { skip: skipping(hsmId), pauseBefore: EU })
-  expect(commandsIn(status.next).at(-1)).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
+  const { next } = await world.change('rotate', { skip: skipping(hsmId), pauseBefore: EU })
+  expect(commandsIn(next)[0]).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
 })
 
 async function commandsAfterObstacle(world: World, action: ChangeName): Promise<string[]> {
   const run = world.run((family) => {
-    family.operator.rerun = (flag) => new CommandLine('again', flag)
+    family.operator.rerun = again
     return change(family, action, { confirm: world.confirm })
   })
-  const { hints } = await errorOf(run)
-  expect(hints.filter((hint) => typeof hint === 'string').join()).not.toContain(`--skip ${US}`)
-  return commandsIn(hints)
+  const { remedy } = await errorOf(run)
+  expect(stepText(remedy)).not.toContain(`--skip ${US}`)
+  return commandsIn(remedy)
 }

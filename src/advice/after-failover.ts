@@ -1,0 +1,83 @@
+// The next step after a failover. The Regions that work have the traffic now, so it names another
+// change only if a failover can't help.
+
+import type { RegionName } from '../common/ids.js'
+import { formatList } from '../common/text.js'
+import { verifiedLogins } from '../regions/keys.js'
+import { canRotate, keepPasswordSetByHand, rotate, typeCurrentPassword } from './changes.js'
+import type { EndedFailover, StepInputs } from './facts.js'
+import { followedBy, type Step } from './step.js'
+
+export const CHECK_NETWORK =
+  "No Region answers, so check this host's network and HTTPS_PROXY first."
+
+/** A failover asks nothing unless it must change something, so its step says what it does. */
+export const FAILOVER_COST = 'That logs in to the other Regions, and asks before any change:'
+
+export function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): Step | null {
+  const step = failover.isDone ? failBack(inputs, failover) : completeFailover(inputs, failover)
+  // Once the lost Region answers, a job that is due would stop the Regions that have the traffic.
+  const hasJobs = inputs.family.settings.everyMs !== undefined && failover.lost.length > 0
+  const instruction = 'Turn scheduled rotations off until you have failed back.'
+  return step && hasJobs ? followedBy({ instruction }, step) : step
+}
+
+function failBack({ family }: StepInputs, { lost }: EndedFailover): Step | null {
+  if (lost.length === 0) return null
+  return {
+    instruction: `When you have ${formatList(lost)} back, fail back before applications start there:`,
+    command: family.command('dr failback', { to: lost }),
+  }
+}
+
+function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
+  const { family, skip, silent, blocker = null } = inputs
+  const { again, startable } = failover
+  if (skip.regions.length + silent.length === family.settings.regions.length)
+    return { instruction: `${CHECK_NETWORK} Also check which Regions you have named in --lost.` }
+
+  const command = family.command('dr failover', { ...again, lost: [...again.lost, ...silent] })
+  if (silent.length > 0)
+    return { instruction: `If you have lost ${formatList(silent)} too, say so:`, command }
+  if (startable.length > 0) {
+    const instruction = `Start ${formatList(startable)}, and keep the applications there stopped meanwhile:`
+    return { instruction, command }
+  }
+  const instruction = "Fail over again. Start a Region's applications only once it works:"
+  // After a signal, the Regions weren't read again, so a repair may have cured what they showed.
+  if (family.operator.signal.aborted) return { instruction, command }
+  return (
+    keepPasswordSetByHand(inputs) ??
+    typeIfUnknown(inputs, failover) ??
+    stepForKeyless(inputs, failover.keyless) ??
+    followedBy(blocker, { instruction, command })
+  )
+}
+
+function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): Step | null {
+  const instruction = 'Type the password that your applications use:'
+  const [user] = inputs.family.settings.users
+  return lacksPassword ? typeCurrentPassword(inputs, user, instruction) : null
+}
+
+/** The other alternating user probably owns the keys. With its password, lockstep can share them. */
+function stepForKeyless(inputs: StepInputs, keyless: readonly RegionName[]): Step | null {
+  const { family, regions, skip } = inputs
+  if (keyless.length === 0) return null
+  const hasBothPasswords = regions
+    .filter(({ name }) => keyless.includes(name))
+    .every(({ clusters, state }) =>
+      clusters.every(
+        ({ clusterId }) => verifiedLogins(family.settings, state.document, clusterId).length > 1,
+      ),
+    )
+  if (hasBothPasswords) {
+    return {
+      instruction: "Share the other user's keys, and then fail over again:",
+      command: family.command('keys sync', { from: keyless, to: keyless, skip: skip.names }),
+    }
+  }
+  const instruction =
+    'The other user probably owns the keys. To give it to the applications, rotate:'
+  return canRotate(inputs) ? rotate(inputs, instruction) : null
+}

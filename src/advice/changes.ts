@@ -1,0 +1,193 @@
+// The steps that name a change of the family's passwords. A function that may return null does so if
+// its change isn't called for.
+
+import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { formatList } from '../common/text.js'
+import { loginsSetByHand, refusedLogins, servedByAny } from '../regions/region.js'
+import { loginFor, loginsOf, slotsOf } from '../regions/slots.js'
+import type { RegionStatus } from '../regions/status.js'
+import {
+  awaitsDecidedChange,
+  isUnfinished,
+  rollbackToSuggest,
+  wantedGeneration,
+} from '../state/history.js'
+import type { FlagsOf } from './command.js'
+import type { ChangeCommandName, ChangeStep, StepInputs } from './facts.js'
+
+const FINISH = {
+  rotate: 'Finish the rotation:',
+  rollback: 'Finish the rollback:',
+  adopt: 'Finish the change:',
+}
+
+/** A person may have changed the password after a leak, so neither command brings a previous one back. */
+export function keepPasswordSetByHand(inputs: StepInputs): ChangeStep | null {
+  const { family, regions, history, refusing } = inputs
+  const region = regions.find((one) => loginsSetByHand(family.settings, one, history).length > 0)
+  const user =
+    inputs.unknownPasswordOf ??
+    (region && loginsSetByHand(family.settings, region, history)[0]?.user)
+  if (user === undefined) return null
+  if (region === undefined || !refusing.includes(region.name))
+    return typeCurrentPassword(inputs, user, 'To keep the password that was set by hand, type it:')
+
+  // The HSMs don't have the secret's password, so perhaps no person knows it.
+  const keep = 'If you have changed the secret on purpose, type its password:'
+  if (!canRotate(inputs)) {
+    const restore = 'If a tool has overwritten the secret, restore its previous version in AWS.'
+    return typeCurrentPassword(inputs, user, `${restore} ${keep}`)
+  }
+  return {
+    ...typeCurrentPassword(inputs, user, keep),
+    alternative: rotate(inputs, 'If a tool has overwritten the secret, rotate:'),
+  }
+}
+
+/** With `alternate`, a rotation refuses Regions whose applications have different users. */
+export function canRotate({ family, regions }: StepInputs): boolean {
+  const served = servedByAny(family.settings, regions)
+  return !family.settings.alternate || new Set(served.map(({ user }) => user.name)).size <= 1
+}
+
+/** Runs a paused failback or rehearsal again. */
+export function repeatPausedChange(inputs: StepInputs): ChangeStep | null {
+  const { toRepeat } = inputs
+  if (!toRepeat) return null
+  return toRepeat.kind === 'failback'
+    ? changeStep(inputs, 'Fail back again:', 'dr failback', { to: toRepeat.to })
+    : changeStep(inputs, 'Rehearse again:', 'repair', { restart: true })
+}
+
+/** Resumes a rotation or a rollback that is unfinished. */
+export function finishChange(inputs: StepInputs): ChangeStep | null {
+  const { family, regions, history } = inputs
+  const last = history.decisions.at(-1)
+  if (!last || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
+  const traffic = family.isInIncident ? 'If you have moved traffic, move it back first. ' : ''
+  const resume = changeStep(inputs, traffic + FINISH[last.kind], 'rotate resume')
+  if (rollbackToSuggest(history) === undefined) return resume
+  const back = 'If you want to keep the previous password, roll back:'
+  return { ...resume, alternative: changeStep(inputs, back, 'rotate rollback') }
+}
+
+/** Repairs the Regions that refuse their password, are behind, or have a new HSM. */
+export function repairRegions(inputs: StepInputs): ChangeStep | null {
+  const { family, regions, status, refusing } = inputs
+  if (!canRepair(inputs) || !status.regions.some((one) => needsRepairNow(inputs, one))) return null
+  const [refused] = regions.flatMap((region) => refusedLogins(family.settings, region))
+  if (refused === undefined) return repair(inputs)
+
+  // A refused password may also mean that a person has changed it.
+  const keep = 'If you have changed the password on purpose, type it:'
+  const isEverywhere = regions
+    .filter(({ clusters }) => clusters.some(({ hsms }) => hsms.length > 0))
+    .every(({ name }) => refusing.includes(name))
+  const [testable] = inputs.testable ?? [refused.user]
+  if (testable === undefined) {
+    const asNew = isEverywhere ? typeNewPassword(inputs, refused.user, keep) : null
+    return { ...repair(inputs), alternative: asNew ?? undefined }
+  }
+  const typed = typeCurrentPassword(inputs, testable, keep)
+  if (!isEverywhere) return { ...repair(inputs), alternative: typed }
+  const unchanged = "If you haven't changed the password, repair the family:"
+  return { ...typed, alternative: changeStep(inputs, unchanged, 'repair') }
+}
+
+/** Tells whether lockstep has a password that a repair could set. The first repair takes a secret's. */
+export function canRepair({ family, history, regions }: StepInputs): boolean {
+  return history.decisions.length > 0 || servedByAny(family.settings, regions).length > 0
+}
+
+export function repair(inputs: StepInputs): ChangeStep {
+  const instruction =
+    inputs.refusing.length > 0
+      ? 'Repair the family, which also unlocks or creates the user:'
+      : 'Repair the family:'
+  return changeStep(inputs, instruction, 'repair')
+}
+
+/** Returns a rotation, which needs no password of the user. */
+export function rotate(
+  inputs: StepInputs,
+  instruction: string,
+  flags: FlagsOf<'rotate start'> = {},
+): ChangeStep {
+  const isUnderWay = inputs.regions.some(({ state }) => isUnfinished(state.document))
+  return changeStep(inputs, instruction, 'rotate start', { ...flags, 'take-over': isUnderWay })
+}
+
+/**
+ * Returns the repair that asks for a user's password. It also asks for those of the other users that
+ * lockstep lacks or didn't set, since it couldn't go on without them.
+ */
+export function typeCurrentPassword(
+  inputs: StepInputs,
+  user: HsmUserRef,
+  instruction: string,
+): ChangeStep {
+  const { family, regions, history } = inputs
+  const { settings } = family
+  const byHand = regions.flatMap((region) => loginsSetByHand(settings, region, history))
+  const known = [
+    ...loginsOf(settings, wantedGeneration(history)),
+    ...servedByAny(settings, regions),
+  ]
+  const users = slotsOf(settings).flatMap((slot) => {
+    if (slot.some((one) => sameUser(one, user))) return user
+    return loginFor(slot, byHand) || !loginFor(slot, known) ? slot[0] : []
+  })
+  const prompts = users.map((one) => promptFor(inputs, one))
+  return changeStep(inputs, instruction, 'repair', { 'current-password': prompts })
+}
+
+/**
+ * Returns the rotation to a person's own password, for one that no HSM accepts. A repair can't store
+ * such a password. With `alternate`, a rotation can't set it either, and the result is null.
+ */
+export function typeNewPassword(
+  inputs: StepInputs,
+  user: HsmUserRef,
+  instruction: string,
+): ChangeStep | null {
+  if (inputs.family.settings.alternate) return null
+  return rotate(inputs, instruction, { 'new-password': promptFor(inputs, user) })
+}
+
+/**
+ * Builds a step that skips the same HSMs as this run. It skips no Region, because that one may be
+ * down, and the change would then stop the last Region that works. The step says to wait instead.
+ * Only a failover or a failback goes on without the Regions that a person has left out.
+ */
+function changeStep<Name extends ChangeCommandName>(
+  { family, skip, silent, failover }: StepInputs,
+  instruction: string,
+  name: Name,
+  flags: FlagsOf<Name> = {},
+): ChangeStep {
+  const skipped = failover || name === 'dr failback' ? skip : skip.withoutRegions(skip.regions)
+  const awaited = [...skip.withoutRegions(skipped.regions).regions, ...silent]
+  const wait = awaited.length > 0 ? `Wait until you can use ${formatList(awaited)} again. ` : ''
+  return {
+    instruction: wait + instruction,
+    command: family.command(name, { ...flags, skip: skipped.names }),
+  }
+}
+
+/** Returns the value of a password flag that asks for it. With several users, it must name one. */
+function promptFor({ family }: StepInputs, { name }: HsmUserRef): string {
+  return family.settings.users.length > 1 ? `${name}=prompt` : 'prompt'
+}
+
+function needsRepairNow(
+  { status, skip, working, refusing }: StepInputs,
+  one: RegionStatus,
+): boolean {
+  const { region, state, serves, clusters } = one
+  if (refusing.includes(region) || state === 'pending' || state === 'changing') return true
+  if (state !== 'behind')
+    return !working.includes(region) && clusters.some(({ joined }) => joined.length > 0)
+  // A cluster stays unverified, however often it's repaired without one of its HSMs.
+  const hasSkippedHsm = clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId)))
+  return !hasSkippedHsm || serves === 'other' || serves?.id !== status.wanted?.id
+}

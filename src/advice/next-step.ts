@@ -1,0 +1,196 @@
+// Chooses a family's one next step. Findings and errors say what is wrong, and this file says what to
+// do first.
+
+import { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
+import type { OpenFamily } from '../family/family.js'
+import type { RegionsByName } from '../regions/region.js'
+import { unlessExpired } from '../state/document.js'
+import { CHECK_NETWORK, FAILOVER_COST, stepAfterFailover } from './after-failover.js'
+import {
+  canRepair,
+  finishChange,
+  keepPasswordSetByHand,
+  repair,
+  repairRegions,
+  repeatPausedChange,
+  rotate,
+} from './changes.js'
+import { type ChangeStep, type RunFacts, type StepInputs, stepInputs } from './facts.js'
+import { followedBy, type Need, type Step } from './step.js'
+
+/**
+ * Returns the first step that applies, or null if nothing needs to be done.
+ * @param facts what the command has found out beyond the states and secrets in `allRegions`
+ */
+export function nextStep(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  skip: Skip,
+  facts: RunFacts = {},
+): Step | null {
+  const inputs = stepInputs(family, allRegions, skip, facts)
+  if (family.settings.stateName === 'admin-state') return stepForAdmins(inputs)
+  if (inputs.failover) return stepAfterFailover(inputs, inputs.failover)
+  const [need] = inputs.needs
+  return (
+    stepForLostRegion(inputs) ??
+    stepForOtherRun(inputs) ??
+    keepPasswordSetByHand(inputs) ??
+    stepForBlocker(inputs) ??
+    stepForKeys(inputs) ??
+    neededChange(inputs) ??
+    stepForOtherFinding(inputs) ??
+    stepAfterChange(inputs) ??
+    (need && stepForNeed(inputs, need)) ??
+    rotateIfNeeded(inputs)
+  )
+}
+
+/** Returns the change that would make every Region right, once nothing is in its way. */
+function neededChange(inputs: StepInputs): ChangeStep | null {
+  return (
+    keepPasswordSetByHand(inputs) ??
+    repeatPausedChange(inputs) ??
+    finishChange(inputs) ??
+    repairRegions(inputs)
+  )
+}
+
+/**
+ * A Region that doesn't answer may be lost. So may a skipped one, which matters if another Region is
+ * down: any other change would have to wait, while a failover starts that Region at once.
+ */
+function stepForLostRegion(inputs: StepInputs): Step | null {
+  const { family, skip, silent, change } = inputs
+  const needed = neededChange(inputs)
+  const isStuck = needed !== null && skip.regions.length > 0 && isAnyDown(inputs)
+  if (silent.length === 0 && !isStuck) return null
+
+  // After a pause, a person must also learn how to go on if the Region was away only briefly.
+  const later = needed && (change || isStuck) ? { ...needed, alternative: undefined } : undefined
+  const lost = [...skip.regions, ...silent]
+  if (lost.length === family.settings.regions.length) {
+    return followedBy({ instruction: CHECK_NETWORK }, later ?? lookAgain(inputs))
+  }
+  return {
+    instruction: `If you have lost ${formatList(lost)}, fail over. ${FAILOVER_COST}`,
+    command: family.command('dr failover', { lost }),
+    alternative: later,
+  }
+}
+
+function stepForOtherRun(inputs: StepInputs): Step | null {
+  const { family, regions } = inputs
+  if (!regions.some(({ state }) => unlessExpired(state.document.lease, family.clock.now())))
+    return null
+  const needed =
+    neededChange(inputs) ?? (canRepair(inputs) ? repair(inputs) : rotateIfNeeded(inputs))
+  const instruction =
+    'If another run is still at work, wait until it has ended. If it was killed, take over from it.'
+  return needed && followedBy({ instruction }, withTakeOver(needed))
+}
+
+function stepForBlocker(inputs: StepInputs): Step | null {
+  const { blocker, status } = inputs
+  const error = status.regions.find((region) => region.error)?.error
+  return blocker ?? (error ? (error.remedy ?? lookAgain(inputs)) : null)
+}
+
+/** Keys come before an unfinished rotation, since the traffic can't move away without them. */
+function stepForKeys(inputs: StepInputs): Step | null {
+  const { regions, refusing, needs } = inputs
+  const need = needs.find((one) => one.needs === 'keys')
+  const isChanging = regions.some(({ state }) => state.document.changing)
+  return need && !isChanging && refusing.length === 0 ? stepForNeed(inputs, need) : null
+}
+
+/** A run that has paused must name a command, even if the remedy is only for a person. */
+function stepForOtherFinding(inputs: StepInputs): Step | null {
+  const { remedy = null, change } = inputs
+  return remedy && change === 'paused' ? followedBy(remedy, checkStep(inputs)) : remedy
+}
+
+/** Returns what is left to do if the states show nothing: to look again, or at what was skipped. */
+function stepAfterChange(inputs: StepInputs): Step | null {
+  const { skip, change, status } = inputs
+  if (change === 'paused') return checkStep(inputs)
+  const hasLeftOut = skip.names.length > 0 && (change === 'ended' || status.state === 'behind')
+  if (!hasLeftOut || !canRepair(inputs)) return null
+  return {
+    instruction: `When you no longer need to skip ${formatList(skip.names)}, repair the family:`,
+    command: repair({ ...inputs, skip: Skip.NOTHING }).command,
+  }
+}
+
+/** Every need has a step, so no finding is left without a way out. */
+function stepForNeed(inputs: StepInputs, need: Need): Step {
+  const { family, history, skip, needs } = inputs
+  switch (need.needs) {
+    case 'repair':
+      // A first rotation does all that a repair would, and needs no current password.
+      return history.decisions.length > 0 ? repair(inputs) : rotateNow(inputs)
+    case 'rotation':
+      return rotateNow(inputs)
+    case 'admin-rotation':
+      return rotateAdminsStep(family)
+    case 'keys': {
+      const from = [...new Set(needs.flatMap((one) => ('from' in one ? one.from : [])))]
+      return {
+        instruction: 'Sync the missing keys, unless they were deleted on purpose:',
+        command: family.command('keys sync', { from, skip: skip.names }),
+      }
+    }
+  }
+}
+
+/** Rotates if that is overdue, or has never been done. */
+function rotateIfNeeded(inputs: StepInputs): ChangeStep | null {
+  const { status, isAside } = inputs
+  return !isAside && (status.isOverdue || !wasRotated(inputs)) ? rotateNow(inputs) : null
+}
+
+function rotateNow(inputs: StepInputs): ChangeStep {
+  return rotate(inputs, wasRotated(inputs) ? 'Rotate by hand:' : 'Rotate for the first time:')
+}
+
+function wasRotated({ history }: StepInputs): boolean {
+  return history.decisions.some(({ kind }) => kind !== 'adopt')
+}
+
+function stepForAdmins(inputs: StepInputs): Step | null {
+  const { family, status, change, refusing } = inputs
+  if (status.state !== 'current' || refusing.length > 0) return rotateAdminsStep(family)
+  return change === 'paused' ? checkStep(inputs) : null
+}
+
+/** Returns the step for admins whose passwords differ between HSMs, or may. */
+export function rotateAdminsStep(family: OpenFamily): Step {
+  return {
+    instruction: "Replace both admins' passwords on every HSM:",
+    command: family.command('rotate admin'),
+  }
+}
+
+function isAnyDown({ status, refusing }: StepInputs): boolean {
+  return refusing.length > 0 || status.regions.some(({ stopped }) => stopped)
+}
+
+function withTakeOver({ instruction, command, alternative }: ChangeStep): ChangeStep {
+  return {
+    instruction,
+    command: command.withFlags({ 'take-over': true }),
+    alternative: alternative && withTakeOver(alternative),
+  }
+}
+
+function lookAgain({ family, skip }: StepInputs): Step {
+  return {
+    instruction: 'When you have fixed that, look again:',
+    command: family.command('status', { skip: skip.names }),
+  }
+}
+
+function checkStep({ family }: StepInputs): Step {
+  return { instruction: 'To see whether every Region works:', command: family.command('check') }
+}

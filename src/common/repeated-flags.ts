@@ -1,0 +1,57 @@
+// The flags that say which settings and which AWS identity a run uses. A command that lacked one of
+// them could act on another family or in another account. So every command that reads lockstep.yaml
+// accepts them, every command that lockstep prints repeats them, and hooks get them as variables.
+// All of that follows from the one table below.
+
+interface RepeatedFlag {
+  /** The flag's line in the help. */
+  readonly summary: string
+  /** What the help calls its value. */
+  readonly helpValue: string
+  /** The variable in which a hook gets the value. It's also the flag's default. */
+  readonly variable: `LOCKSTEP_${string}`
+  /** The form that a value must have, and how an error describes that form. */
+  readonly form?: { readonly pattern: RegExp; readonly description: string }
+}
+
+export const REPEATED_FLAGS = {
+  file: {
+    summary: 'Read this file instead of lockstep.yaml',
+    helpValue: 'FILE',
+    variable: 'LOCKSTEP_FILE',
+  },
+  profile: {
+    summary: 'Sign in with this AWS profile, whatever lockstep.yaml says',
+    helpValue: 'NAME',
+    variable: 'LOCKSTEP_PROFILE',
+  },
+  'role-name': {
+    summary: 'Assume the role of this name in the account of each role-arn',
+    helpValue: 'NAME',
+    variable: 'LOCKSTEP_ROLE_NAME',
+    form: { pattern: /^[\w+=,.@-]{1,64}$/, description: "a role's name, such as lockstep-rotate" },
+  },
+} as const satisfies Record<string, RepeatedFlag>
+
+export type RepeatedFlagName = keyof typeof REPEATED_FLAGS
+
+/** The values that one run has for `REPEATED_FLAGS`. A flag that wasn't given is undefined. */
+export type RepeatedFlags = Readonly<Record<RepeatedFlagName, string | undefined>>
+
+/** Builds an object that has a value for each of `REPEATED_FLAGS`. */
+export function mapRepeatedFlags<Value>(
+  toValue: (name: RepeatedFlagName, flag: RepeatedFlag) => Value,
+): Record<RepeatedFlagName, Value> {
+  const names = Object.keys(REPEATED_FLAGS) as RepeatedFlagName[]
+  const entries = names.map((name) => [name, toValue(name, REPEATED_FLAGS[name])])
+  return Object.fromEntries(entries)
+}
+
+/** The values of a run that was given none of the flags, or hasn't parsed them. */
+export const NO_REPEATED_FLAGS: RepeatedFlags = mapRepeatedFlags(() => undefined)
+
+/** Returns the variables in which a hook gets these values. A missing value unsets its variable. */
+export function asVariables(values: RepeatedFlags): NodeJS.ProcessEnv {
+  const pairs = mapRepeatedFlags((name, { variable }) => [variable, values[name]])
+  return Object.fromEntries(Object.values(pairs))
+}
