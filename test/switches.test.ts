@@ -33,7 +33,7 @@ const ELSEWHERE: Record<string, (keyof Switches)[]> = {
   'client-config/own-host.test.ts': ['ownerCertificateChecked'],
   'hsm/programs.test.ts': ['cliConfigOption'],
   'hsm/sessions.test.ts': ['tokenLimit', 'cliConfigInHelp', 'cliLostInHsmInfo'],
-  'judge/random-layout.ts': [
+  'scenarios/random-layout.ts': [
     'syncUserExisting',
     'syncUserMatches',
     'syncUserOntoLoggedIn',
@@ -129,9 +129,9 @@ for (const [utility, variant] of [
 
 for (const [utility, variant, fault, kind] of [
   ['cmu', { unreachableEndsUtility: false }, 'unreachable', 'unreachable'],
-  ['cmu', { connectTimeoutMs: 5000 }, 'silent', 'disconnected'],
+  ['cmu', { connectTimeoutMs: 5000 }, 'unreachable', 'disconnected'],
   ['cloudhsm-cli', { cliUnreachable: 'fail' }, 'unreachable', 'unreachable'],
-  ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'silent', 'not-responding'],
+  ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'unreachable', 'not-responding'],
 ] as const) {
   testWith(variant, `an HSM that is ${fault} gets ${utility} no session`, async (behaviour) => {
     const { sim, a, b, open } = await startFleet(utility, { behaviour })

@@ -3,7 +3,7 @@
 
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
-import { verifiedLogins } from '../regions/keys.js'
+import { verifiedCredentials } from '../regions/keys.js'
 import { canRotate, keepPasswordSetByHand, rotate, typeCurrentPassword } from './changes.js'
 import type { EndedFailover, StepInputs } from './facts.js'
 import { followedBy, type Step } from './step.js'
@@ -31,14 +31,14 @@ function failBack({ family }: StepInputs, { lost }: EndedFailover): Step | null 
 }
 
 function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
-  const { family, skip, silent, blocker = null } = inputs
+  const { family, skip, unreachable, blocker = null } = inputs
   const { again, startable } = failover
-  if (skip.regions.length + silent.length === family.settings.regions.length)
+  if (skip.regions.length + unreachable.length === family.settings.regions.length)
     return { instruction: `${CHECK_NETWORK} Also check which Regions you have named in --lost.` }
 
-  const command = family.command('dr failover', { ...again, lost: [...again.lost, ...silent] })
-  if (silent.length > 0)
-    return { instruction: `If you have lost ${formatList(silent)} too, say so:`, command }
+  const command = family.command('dr failover', { ...again, lost: [...again.lost, ...unreachable] })
+  if (unreachable.length > 0)
+    return { instruction: `If you have lost ${formatList(unreachable)} too, say so:`, command }
   if (startable.length > 0) {
     const instruction = `Start ${formatList(startable)}, and keep the applications there stopped meanwhile:`
     return { instruction, command }
@@ -68,7 +68,8 @@ function stepForKeyless(inputs: StepInputs, keyless: readonly RegionName[]): Ste
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>
       clusters.every(
-        ({ clusterId }) => verifiedLogins(family.settings, state.document, clusterId).length > 1,
+        ({ clusterId }) =>
+          verifiedCredentials(family.settings, state.document, clusterId).length > 1,
       ),
     )
   if (hasBothPasswords) {

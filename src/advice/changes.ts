@@ -3,14 +3,14 @@
 
 import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { formatList } from '../common/text.js'
-import { loginsSetByHand, refusedLogins, servedByAny } from '../regions/region.js'
-import { loginFor, loginsOf, slotsOf } from '../regions/slots.js'
+import { credentialsSetByHand, publishedAnywhere, refusedCredentials } from '../regions/region.js'
+import { credentialFor, credentialsOf, slotsOf } from '../regions/slots.js'
 import type { RegionStatus } from '../regions/status.js'
 import {
   awaitsDecidedChange,
+  desiredGeneration,
   isUnfinished,
   rollbackToSuggest,
-  wantedGeneration,
 } from '../state/history.js'
 import type { FlagsOf } from './command.js'
 import type { ChangeCommandName, ChangeStep, StepInputs } from './facts.js'
@@ -24,10 +24,12 @@ const FINISH = {
 /** A person may have changed the password after a leak, so neither command brings a previous one back. */
 export function keepPasswordSetByHand(inputs: StepInputs): ChangeStep | null {
   const { family, regions, history, refusing } = inputs
-  const region = regions.find((one) => loginsSetByHand(family.settings, one, history).length > 0)
+  const region = regions.find(
+    (one) => credentialsSetByHand(family.settings, one, history).length > 0,
+  )
   const user =
     inputs.unknownPasswordOf ??
-    (region && loginsSetByHand(family.settings, region, history)[0]?.user)
+    (region && credentialsSetByHand(family.settings, region, history)[0]?.user)
   if (user === undefined) return null
   if (region === undefined || !refusing.includes(region.name))
     return typeCurrentPassword(inputs, user, 'To keep the password that was set by hand, type it:')
@@ -46,8 +48,8 @@ export function keepPasswordSetByHand(inputs: StepInputs): ChangeStep | null {
 
 /** With `alternate`, a rotation refuses Regions whose applications have different users. */
 export function canRotate({ family, regions }: StepInputs): boolean {
-  const served = servedByAny(family.settings, regions)
-  return !family.settings.alternate || new Set(served.map(({ user }) => user.name)).size <= 1
+  const published = publishedAnywhere(family.settings, regions)
+  return !family.settings.alternate || new Set(published.map(({ user }) => user.name)).size <= 1
 }
 
 /** Runs a paused failback or rehearsal again. */
@@ -75,7 +77,7 @@ export function finishChange(inputs: StepInputs): ChangeStep | null {
 export function repairRegions(inputs: StepInputs): ChangeStep | null {
   const { family, regions, status, refusing } = inputs
   if (!canRepair(inputs) || !status.regions.some((one) => needsRepairNow(inputs, one))) return null
-  const [refused] = regions.flatMap((region) => refusedLogins(family.settings, region))
+  const [refused] = regions.flatMap((region) => refusedCredentials(family.settings, region))
   if (refused === undefined) return repair(inputs)
 
   // A refused password may also mean that a person has changed it.
@@ -96,7 +98,7 @@ export function repairRegions(inputs: StepInputs): ChangeStep | null {
 
 /** Tells whether lockstep has a password that a repair could set. The first repair takes a secret's. */
 export function canRepair({ family, history, regions }: StepInputs): boolean {
-  return history.decisions.length > 0 || servedByAny(family.settings, regions).length > 0
+  return history.decisions.length > 0 || publishedAnywhere(family.settings, regions).length > 0
 }
 
 export function repair(inputs: StepInputs): ChangeStep {
@@ -128,14 +130,14 @@ export function typeCurrentPassword(
 ): ChangeStep {
   const { family, regions, history } = inputs
   const { settings } = family
-  const byHand = regions.flatMap((region) => loginsSetByHand(settings, region, history))
+  const byHand = regions.flatMap((region) => credentialsSetByHand(settings, region, history))
   const known = [
-    ...loginsOf(settings, wantedGeneration(history)),
-    ...servedByAny(settings, regions),
+    ...credentialsOf(settings, desiredGeneration(history)),
+    ...publishedAnywhere(settings, regions),
   ]
   const users = slotsOf(settings).flatMap((slot) => {
     if (slot.some((one) => sameUser(one, user))) return user
-    return loginFor(slot, byHand) || !loginFor(slot, known) ? slot[0] : []
+    return credentialFor(slot, byHand) || !credentialFor(slot, known) ? slot[0] : []
   })
   const prompts = users.map((one) => promptFor(inputs, one))
   return changeStep(inputs, instruction, 'repair', { 'current-password': prompts })
@@ -160,13 +162,13 @@ export function typeNewPassword(
  * Only a failover or a failback goes on without the Regions that a person has left out.
  */
 function changeStep<Name extends ChangeCommandName>(
-  { family, skip, silent, failover }: StepInputs,
+  { family, skip, unreachable, failover }: StepInputs,
   instruction: string,
   name: Name,
   flags: FlagsOf<Name> = {},
 ): ChangeStep {
   const skipped = failover || name === 'dr failback' ? skip : skip.withoutRegions(skip.regions)
-  const awaited = [...skip.withoutRegions(skipped.regions).regions, ...silent]
+  const awaited = [...skip.withoutRegions(skipped.regions).regions, ...unreachable]
   const wait = awaited.length > 0 ? `Wait until you can use ${formatList(awaited)} again. ` : ''
   return {
     instruction: wait + instruction,
@@ -183,11 +185,11 @@ function needsRepairNow(
   { status, skip, working, refusing }: StepInputs,
   one: RegionStatus,
 ): boolean {
-  const { region, state, serves, clusters } = one
+  const { region, state, published, clusters } = one
   if (refusing.includes(region) || state === 'pending' || state === 'changing') return true
   if (state !== 'behind')
     return !working.includes(region) && clusters.some(({ joined }) => joined.length > 0)
   // A cluster stays unverified, however often it's repaired without one of its HSMs.
   const hasSkippedHsm = clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId)))
-  return !hasSkippedHsm || serves === 'other' || serves?.id !== status.wanted?.id
+  return !hasSkippedHsm || published === 'other' || published?.id !== status.desired?.id
 }

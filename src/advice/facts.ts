@@ -10,7 +10,7 @@ import {
   type Region,
   type RegionsByName,
   readableRegions,
-  refusedLogins,
+  refusedCredentials,
 } from '../regions/region.js'
 import { describeFamily, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
@@ -26,7 +26,7 @@ export interface RunFacts {
   /** The refused users for whom another password could be tried, since they aren't locked. By default all. */
   readonly testable?: readonly HsmUserRef[]
   /** The Regions that may be lost, since AWS or their HSMs didn't answer. */
-  readonly silent?: readonly RegionName[]
+  readonly unreachable?: readonly RegionName[]
   /** A user with a password that works, and that no generation has. */
   readonly unknownPasswordOf?: HsmUserRef
   /** The changes that the command's findings call for. */
@@ -86,7 +86,7 @@ export interface StepInputs extends RunFacts {
   readonly status: Status
   readonly working: readonly RegionName[]
   readonly refusing: readonly RegionName[]
-  readonly silent: readonly RegionName[]
+  readonly unreachable: readonly RegionName[]
   readonly needs: readonly Need[]
 }
 
@@ -97,9 +97,9 @@ export function stepInputs(
   skip: Skip,
   facts: RunFacts = {},
 ): StepInputs {
-  const { working = [], refusing = [], silent = [], needs = [] } = facts
+  const { working = [], refusing = [], unreachable = [], needs = [] } = facts
   const regions = readableRegions(allRegions)
-  const refused = regions.filter((region) => refusedLogins(family.settings, region).length > 0)
+  const refused = regions.filter((region) => refusedCredentials(family.settings, region).length > 0)
   const unanswered = [...allRegions.keys()].filter((name) =>
     hasCode(allRegions.get(name), 'AWS_UNREACHABLE'),
   )
@@ -112,7 +112,7 @@ export function stepInputs(
     status: describeFamily(family, allRegions),
     working,
     refusing: [...new Set([...refusing, ...refused.map(({ name }) => name)])],
-    silent: [...new Set([...silent, ...unanswered])],
+    unreachable: [...new Set([...unreachable, ...unanswered])],
     needs,
   }
 }

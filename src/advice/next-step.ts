@@ -62,14 +62,14 @@ function neededChange(inputs: StepInputs): ChangeStep | null {
  * down: any other change would have to wait, while a failover starts that Region at once.
  */
 function stepForLostRegion(inputs: StepInputs): Step | null {
-  const { family, skip, silent, change } = inputs
+  const { family, skip, unreachable, change } = inputs
   const needed = neededChange(inputs)
   const isStuck = needed !== null && skip.regions.length > 0 && isAnyDown(inputs)
-  if (silent.length === 0 && !isStuck) return null
+  if (unreachable.length === 0 && !isStuck) return null
 
   // After a pause, a person must also learn how to go on if the Region was away only briefly.
   const later = needed && (change || isStuck) ? { ...needed, alternative: undefined } : undefined
-  const lost = [...skip.regions, ...silent]
+  const lost = [...skip.regions, ...unreachable]
   if (lost.length === family.settings.regions.length) {
     return followedBy({ instruction: CHECK_NETWORK }, later ?? lookAgain(inputs))
   }

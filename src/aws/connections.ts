@@ -55,7 +55,7 @@ export class Connections {
         stack.add(
           (next, { clientName }) =>
             (args) =>
-              this.#unlessSilent(`${clientName} ${region}`, () =>
+              this.#unlessUnreachable(`${clientName} ${region}`, () =>
                 this.#reportWait(`AWS in ${region}`, next(args)),
               ),
         ),
@@ -67,7 +67,7 @@ export class Connections {
    * rethrows the earlier timeout. An endpoint that has answered once is always called again, so
    * that a password change survives a short outage.
    */
-  async #unlessSilent<T>(endpoint: string, call: () => Promise<T>): Promise<T> {
+  async #unlessUnreachable<T>(endpoint: string, call: () => Promise<T>): Promise<T> {
     const known = this.#endpoints.get(endpoint)
     if (known instanceof Error) throw known
     try {

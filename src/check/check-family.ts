@@ -208,7 +208,7 @@ function stepAfterCheck(
   findings: readonly Finding[],
   skip: Skip,
 ): Step | null {
-  const { obstacle, first } = findUncured(findings)
+  const { blocker, first } = findUncured(findings)
   const again = {
     instruction: 'When you have fixed that, check again:',
     command: family.operator.rerun?.() ?? family.command('check', { skip: skip.names }),
@@ -216,7 +216,7 @@ function stepAfterCheck(
   return nextStep(family, regionsOf(checked), skip, {
     ...factsOf(checked),
     needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
-    blocker: obstacle ? followedBy(obstacle.remedy, again) : null,
+    blocker: blocker ? followedBy(blocker.remedy, again) : null,
     remedy: first ? followedBy(first.remedy, again) : null,
   })
 }
@@ -263,7 +263,7 @@ async function searchClones(
 
 function checkState(family: OpenFamily, status: Status, findings: Findings): void {
   const { state, dueAt, isOverdue, regions } = status
-  const source = regions.some(({ serves }) => serves) ? undefined : 'prompt'
+  const source = regions.some(({ published }) => published) ? undefined : 'prompt'
   if (state === 'empty')
     findings.note(
       'PASSWORD_UNKNOWN',

@@ -3,15 +3,15 @@ import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { isPublic } from '../regions/keys.js'
 import { noKeysError } from '../regions/logins/login.js'
-import { readValidState, servedLogins } from '../regions/region.js'
-import { readSecrets } from '../regions/secrets/served-secret.js'
-import { emptySlots, loginFor } from '../regions/slots.js'
+import { publishedCredentials, readValidState } from '../regions/region.js'
+import { readSecrets } from '../regions/secrets/published-secret.js'
+import { credentialFor, emptySlots } from '../regions/slots.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { Findings } from './findings.js'
@@ -46,7 +46,7 @@ export async function checkRegion(
   const { findings } = health
   if (listed instanceof LockstepError) {
     findings.addError(listed)
-    health.isSilent = listed.code === 'AWS_UNREACHABLE'
+    health.isUnreachable = listed.code === 'AWS_UNREACHABLE'
     return health
   }
 
@@ -111,12 +111,12 @@ async function tryPasswords(
   request: RegionCheckRequest,
 ): Promise<void> {
   const { family, findings } = health
-  const served = health.region ? servedLogins(family.settings, health.region) : []
-  if (health.region) reportMissingPasswords(health, served)
+  const published = health.region ? publishedCredentials(family.settings, health.region) : []
+  if (health.region) reportMissingPasswords(health, published)
   const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
   health.accepted = await findings.tryOrAdd(async () => {
     const client = await family.openClient(peers)
-    return checkLogins(health, client, { state: isWritable ? state : null, served }, request)
+    return checkLogins(health, client, { state: isWritable ? state : null, published }, request)
   })
   health.works = health.accepted
 }
@@ -126,10 +126,10 @@ async function tryPasswords(
  * are shared with it, so it may be able to log in and still have no key to use.
  */
 function reportKeyless(health: RegionHealth): void {
-  const served = health.region ? servedLogins(health.family.settings, health.region) : []
+  const published = health.region ? publishedCredentials(health.family.settings, health.region) : []
   for (const { user, cluster, keys } of health.keys) {
-    if (!keys.every(isPublic) || !loginFor([user], served)) continue
-    // If the idle user sees keys there, `checkKeys` names them, and the command that shares them.
+    if (!keys.every(isPublic) || !credentialFor([user], published)) continue
+    // If the inactive user sees keys there, `checkKeys` names them, and the command that shares them.
     const others = health.keys.filter((listing) => listing.cluster === cluster)
     if (others.every((listing) => listing.keys.every(isPublic)))
       health.findings.addError(noKeysError(formatUser(user), cluster), 'error')
@@ -152,7 +152,7 @@ function emptyHealth(
     region: null,
     accepted: null,
     works: null,
-    isSilent: false,
+    isUnreachable: false,
     listings: [],
     keys: [],
     skip,
@@ -179,10 +179,10 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
  * is an error. Without the `secret` setting, the result is only `unknown`, because applications may
  * have a password that lockstep lacks.
  */
-function reportMissingPasswords(health: RegionHealth, served: readonly Login[]): void {
+function reportMissingPasswords(health: RegionHealth, published: readonly Credential[]): void {
   const { name, findings } = health
   const { settings } = health.family
-  for (const [first] of emptySlots(settings, served)) {
+  for (const [first] of emptySlots(settings, published)) {
     const user = formatUser(first)
     if (settings.secret === undefined)
       findings.add(

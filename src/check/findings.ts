@@ -24,7 +24,7 @@ export const FINDING_CODES = {
 } as const
 
 /**
- * A problem or remark from a check, or something that it couldn't verify. It contains no password.
+ * What a check has found, or something that it couldn't verify. It contains no password.
  */
 export interface Finding {
   readonly code: keyof typeof FINDING_CODES | ErrorCode
@@ -149,16 +149,16 @@ export function worstFirst(findings: readonly Finding[]): Finding[] {
 }
 
 /**
- * Of the findings that no change cures, returns the `first`, and the first `obstacle`, which would also
+ * Of the findings that no change cures, returns the `first`, and the first `blocker`, which would also
  * make a change fail. Notes don't count.
  */
 export function findUncured(findings: readonly Finding[]): {
   first: Finding | undefined
-  obstacle: Finding | undefined
+  blocker: Finding | undefined
 } {
   const open = findings.filter((finding) => finding.severity !== 'note' && !finding.needs)
-  const obstacle = open.find(({ code }) => code in ERROR_CODES && code !== 'KEYS_MISSING')
-  return { first: open[0], obstacle }
+  const blocker = open.find(({ code }) => code in ERROR_CODES && code !== 'KEYS_MISSING')
+  return { first: open[0], blocker }
 }
 
 /** Gives the family's next step to the findings that have no remedy of their own, except notes. */

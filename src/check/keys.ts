@@ -15,9 +15,9 @@ import {
   keysByCluster,
   type MissingKey,
 } from '../regions/keys.js'
-import { servedLogins } from '../regions/region.js'
+import { publishedCredentials } from '../regions/region.js'
 import { findUnusable, isOwnedBy } from '../regions/share-keys.js'
-import { loginFor } from '../regions/slots.js'
+import { credentialFor } from '../regions/slots.js'
 import type { RegionHealth } from './region-health.js'
 
 /**
@@ -38,13 +38,13 @@ export function checkKeys(family: OpenFamily, checked: readonly RegionHealth[]):
 }
 
 function reportMissing({ findings }: RegionHealth, missing: readonly MissingKey[]): void {
-  const groups = groupBy(missing, ({ from, obstacle }) => `${from.clusterId} ${obstacle}`)
+  const groups = groupBy(missing, ({ from, blocker }) => `${from.clusterId} ${blocker}`)
   for (const alike of groups.values()) {
-    const [{ from, to, obstacle }] = alike
+    const [{ from, to, blocker }] = alike
     const message = new Message(
       `${formatCluster(to)} lacks ${counted(alike.length, 'key')} of ${formatCluster(from)}`,
       listed(alike.map(({ key }) => key)),
-      obstacle !== null && `lockstep won't copy them: ${obstacle}.`,
+      blocker !== null && `lockstep won't copy them: ${blocker}.`,
     )
     const instruction =
       'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
@@ -52,7 +52,7 @@ function reportMissing({ findings }: RegionHealth, missing: readonly MissingKey[
       'error',
       'KEYS_MISSING',
       message,
-      obstacle === null ? { needs: 'keys', from: from.region } : { instruction },
+      blocker === null ? { needs: 'keys', from: from.region } : { instruction },
     )
   }
 }
@@ -90,7 +90,7 @@ function reportUnshared(health: RegionHealth, here: ClusterKeys, all: readonly K
     region,
     findings,
   } = health
-  const served = region ? servedLogins(settings, region) : []
+  const published = region ? publishedCredentials(settings, region) : []
   for (const { user, cluster, keys } of all.filter((listing) => listing.cluster === here.cluster)) {
     const elsewhere = all
       .filter((other) => sameUser(other.user, user))
@@ -103,7 +103,7 @@ function reportUnshared(health: RegionHealth, here: ClusterKeys, all: readonly K
     if (unshared.length === 0) continue
     const headline = `${formatUser(user)} can't use ${counted(unshared.length, 'key')} on ${formatCluster(cluster)}`
     const message = new Message(headline, listed(unshared))
-    if (!loginFor([user], served)) {
+    if (!credentialFor([user], published)) {
       const detail = "The next rotation shares them, but a rollback doesn't."
       findings.note('KEYS_MISSING', message.withDetails(detail))
     } else if (

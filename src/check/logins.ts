@@ -5,20 +5,20 @@ import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
 import { hasCode, LockstepError, Message, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { verifiedLogins } from '../regions/keys.js'
+import { verifiedCredentials } from '../regions/keys.js'
 import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
 import { describeFailedLogins, quoteFailures } from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { readValidState } from '../regions/region.js'
-import { emptySlots, loginFor, oneForEachSlot } from '../regions/slots.js'
+import { credentialFor, emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
-import { hasLogin, wantedGeneration } from '../state/history.js'
+import { desiredGeneration, hasCredential } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
@@ -29,7 +29,7 @@ interface Passwords {
    * is tried.
    */
   readonly state: StoredState | null
-  readonly served: readonly Login[]
+  readonly published: readonly Credential[]
 }
 
 /** What the logins in one Region share. */
@@ -38,7 +38,7 @@ interface LoginContext {
   readonly options: RegionCheckOptions
   readonly sessions: SessionPool
   /** The logins to try on each cluster. */
-  readonly logins: readonly Login[]
+  readonly credentials: readonly Credential[]
 }
 
 /**
@@ -53,10 +53,10 @@ export async function checkLogins(
   options: RegionCheckOptions,
 ): Promise<boolean | null> {
   const { settings, operator } = health.family
-  const { state, served } = passwords
-  const logins = state ? oneForEachSlot(settings, served) : []
+  const { state, published } = passwords
+  const credentials = state ? oneForEachSlot(settings, published) : []
   const sessions = new SessionPool(client, operator)
-  const context = { health, options, sessions, logins }
+  const context = { health, options, sessions, credentials }
   const verdicts: (boolean | null)[] = []
   try {
     for (const cluster of await clustersToTry(context)) {
@@ -70,7 +70,7 @@ export async function checkLogins(
     await sessions.close()
   }
   if (verdicts.includes(false)) return false
-  const isComplete = emptySlots(settings, logins).length === 0 && !verdicts.includes(null)
+  const isComplete = emptySlots(settings, credentials).length === 0 && !verdicts.includes(null)
   return isComplete && verdicts.length > 0 ? true : null
 }
 
@@ -105,16 +105,18 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
   if (verdict === null) return null
   const unlisted = verdict && keys ? await orError(listKeys(context, cluster)) : undefined
   if (unlisted) findings.addError(unlisted)
-  const obstacle = await orError(checkAdmin(context, cluster))
+  const blocker = await orError(checkAdmin(context, cluster))
   // Missing signers are normally only a note, because the host that runs a repair may have them.
   // With --admin-login they count, because they keep that check from reaching a verdict.
-  if (obstacle?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(obstacle, 'note')
-  else if (obstacle) findings.addError(obstacle)
+  if (blocker?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(blocker, 'note')
+  else if (blocker) findings.addError(blocker)
 
   // The last contact decides: the cluster may have stopped answering since the first login.
   if (hasCode(unlisted, 'LOGIN_REFUSED')) return false
-  const hasGoneSilent = [unlisted, obstacle].some((error) => hasCode(error, 'HSM_UNREACHABLE'))
-  return verdict && hasGoneSilent ? null : verdict
+  const hasBecomeUnreachable = [unlisted, blocker].some((error) =>
+    hasCode(error, 'HSM_UNREACHABLE'),
+  )
+  return verdict && hasBecomeUnreachable ? null : verdict
 }
 
 /**
@@ -125,7 +127,7 @@ function withWayPast(health: RegionHealth, { targets }: GuardedCluster, error: u
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
   const { hsmIds } = error.where
   if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length) {
-    health.isSilent = true
+    health.isUnreachable = true
     return error
   }
   const purpose = "To see whether the cluster's other HSMs work"
@@ -133,20 +135,20 @@ function withWayPast(health: RegionHealth, { targets }: GuardedCluster, error: u
 }
 
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {
-  const { health, sessions, options, logins } = context
+  const { health, sessions, options, credentials } = context
   const guard = new LoginGuard(health.family, sessions, options.retry ?? false)
   const session = await sessions.get('user', cluster.targets)
   const listings = await readListings(session, cluster.targets)
   health.listings.push(...listings)
 
   let works = true
-  for (const login of logins) {
-    const { user } = login
+  for (const credential of credentials) {
+    const { user } = credential
     // Throw before trying a user who has MFA: a login without the second factor would count as a
     // failed login.
     const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
     if (withMfa) requireRotatable(withMfa, user)
-    const result = await guard.tryPassword(cluster, login)
+    const result = await guard.tryPassword(cluster, credential)
     const unusable = describeMissingOrLocked(listings, user)
     const fault = unusable
       ? new Message(unusable, ...quoteFailures(result.failures))
@@ -159,23 +161,31 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
 }
 
 async function listKeys(
-  { health, sessions, options, logins }: LoginContext,
+  { health, sessions, options, credentials }: LoginContext,
   cluster: GuardedCluster,
 ): Promise<void> {
   if (options.keys === 'if-possible' && !capabilitiesOf(sessions.client.utility).listsKeys) return
   const { family, findings } = health
   const guard = new LoginGuard(family, sessions, false)
-  for (const login of logins)
-    health.keys.push({ user: login.user, cluster, keys: await guard.listKeys(cluster, login) })
+  for (const credential of credentials)
+    health.keys.push({
+      user: credential.user,
+      cluster,
+      keys: await guard.listKeys(cluster, credential),
+    })
   if (!family.settings.alternate || !cluster.state || options.keys === 'of-applications') return
 
-  // Only the idle user sees the keys that it owns and hasn't shared.
-  const verified = verifiedLogins(family.settings, cluster.state.document, cluster.clusterId)
-  for (const login of verified.filter(({ user }) => !loginFor([user], logins))) {
-    const keys = await orError(guard.listKeys(cluster, login))
-    if (!(keys instanceof LockstepError)) health.keys.push({ user: login.user, cluster, keys })
+  // Only the inactive user sees the keys that it owns and hasn't shared.
+  const verified = verifiedCredentials(family.settings, cluster.state.document, cluster.clusterId)
+  for (const credential of verified.filter(({ user }) => !credentialFor([user], credentials))) {
+    const keys = await orError(guard.listKeys(cluster, credential))
+    if (!(keys instanceof LockstepError)) health.keys.push({ user: credential.user, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED') throw keys
-    else findings.note('NOT_CHECKED', keys.text.withPrefix("the idle user's keys weren't listed: "))
+    else
+      findings.note(
+        'NOT_CHECKED',
+        keys.text.withPrefix("the inactive user's keys weren't listed: "),
+      )
   }
 }
 
@@ -193,8 +203,8 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
   const { family } = health
   if (cluster.state && options.adminLogin) {
     const guard = new AdminGuard(family, options.retry ?? false)
-    const login = await guard.logIn(await sessions.get('admin', cluster.targets), cluster)
-    await checkRotatedAdmin(health, cluster, login)
+    const credential = await guard.logIn(await sessions.get('admin', cluster.targets), cluster)
+    await checkRotatedAdmin(health, cluster, credential)
   } else if (isAdminRefused(cluster)) {
     throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), {
       instruction: "After you have corrected the admin's password, try it once more:",
@@ -215,11 +225,11 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
 async function checkRotatedAdmin(
   { family, findings }: RegionHealth,
   cluster: GuardedCluster,
-  login: Login,
+  credential: Credential,
 ): Promise<void> {
   if (family.admins === null) return
   const { document } = await readValidState(family.admins, cluster.region)
-  const wanted = wantedGeneration(document)
+  const desired = desiredGeneration(document)
   const where = formatCluster(cluster)
   const remedy = { needs: 'admin-rotation' } as const
   if (document.changing)
@@ -229,9 +239,9 @@ async function checkRotatedAdmin(
       "a change of the admins' passwords is unfinished",
       remedy,
     )
-  else if (!sameUser(login.user, cluster.admin))
+  else if (!sameUser(credential.user, cluster.admin))
     findings.add('error', 'ADMIN_REFUSED', `only the second admin can log in on ${where}`, remedy)
-  else if (wanted && !hasLogin(wanted, login))
+  else if (desired && !hasCredential(desired, credential))
     findings.note(
       'BEHIND',
       `the admin's current password wasn't set on ${where}`,

@@ -7,7 +7,7 @@ import type { OpenFamily } from '../family/family.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { mayBeLocked } from '../hsm/listed-users.js'
 import type { KeyListing } from '../regions/keys.js'
-import { type Region, refusedLogins } from '../regions/region.js'
+import { type Region, refusedCredentials } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
 /**
@@ -29,13 +29,13 @@ export interface RegionHealth {
    */
   accepted: boolean | null
   /**
-   * Whether every target accepted the passwords that the Region serves, which are those that its
+   * Whether every target accepted the passwords that the Region has published, which are those that its
    * applications get. If keys were listed, an alternating user must also see a key. Null if the
    * check couldn't tell.
    */
   works: boolean | null
   /** Whether the Region may be lost, because AWS or all HSMs of a cluster didn't answer. */
-  isSilent: boolean
+  isUnreachable: boolean
   readonly listings: UserListing[]
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
@@ -51,7 +51,7 @@ export interface RegionCheckOptions {
   /**
    * Whether to list the users' keys. Only CloudHSM CLI can do that. With CMU, `true` causes a
    * finding, while `if-possible` leaves the keys out without one. `of-applications` leaves out the
-   * idle one of two alternating users.
+   * inactive one of two alternating users.
    */
   readonly keys?: boolean | 'if-possible' | 'of-applications' | undefined
   readonly adminLogin?: boolean | undefined
@@ -66,13 +66,13 @@ export function factsOf(checked: readonly RegionHealth[]): RunFacts {
     working: where(({ accepted }) => accepted),
     refusing: where(({ findings }) => findings.has('LOGIN_REFUSED')),
     testable: checked.flatMap(testableUsers),
-    silent: where(({ isSilent }) => isSilent),
+    unreachable: where(({ isUnreachable }) => isUnreachable),
   }
 }
 
 /** Returns the users whose password a Region refuses, except those that are locked on all its targets. */
 function testableUsers({ family, region, listings }: RegionHealth): HsmUserRef[] {
-  const refused = region ? refusedLogins(family.settings, region) : []
+  const refused = region ? refusedCredentials(family.settings, region) : []
   return refused
     .map(({ user }) => user)
     .filter((user) => listings.length === 0 || !listings.every((one) => mayBeLocked(one, user)))

@@ -3,9 +3,9 @@ import { AwsSecret, type SecretDescription } from '../aws/secret.js'
 import { Message } from '../common/errors.js'
 import { type PasswordSource, parseSecretSource } from '../family/password-source.js'
 import { settingsIn } from '../family/settings.js'
-import { historyOf, nameOfWanted, type Region } from '../regions/region.js'
+import { historyOf, nameOfDesired, type Region } from '../regions/region.js'
 import { isUpToDate, regionStatus } from '../regions/status.js'
-import { wantedGeneration } from '../state/history.js'
+import { desiredGeneration } from '../state/history.js'
 import { describeStateSecret } from '../state/secrets-manager-backend.js'
 import type { RegionHealth } from './region-health.js'
 
@@ -19,9 +19,9 @@ export async function checkSecrets(
 ): Promise<void> {
   const { family, name, findings } = health
   if (health.clusters === null) return
-  checkWantedPassword(health, regions)
-  for (const served of health.region?.secrets ?? []) {
-    const { secret, description, isInconsistent } = served
+  checkDesiredPassword(health, regions)
+  for (const published of health.region?.secrets ?? []) {
+    const { secret, description, isInconsistent } = published
     if (isInconsistent) {
       findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, {
         needs: 'repair',
@@ -29,9 +29,9 @@ export async function checkSecrets(
     }
     checkReplicas(health, secret, description)
     await findings.tryOrAdd(() => secret.requireNoAwsRotation(description))
-    await findings.tryOrAdd(() => served.requireNotShared(family.settings.regions, regions))
-    await findings.tryOrAdd(() => served.requireNoLeftovers(), 'note')
-    const outside = served.describeOutsideReplicas(family.settings)
+    await findings.tryOrAdd(() => published.requireNotShared(family.settings.regions, regions))
+    await findings.tryOrAdd(() => published.requireNoLeftovers(), 'note')
+    const outside = published.describeOutsideReplicas(family.settings)
     if (outside) findings.note('NOT_CHECKED', outside)
   }
 
@@ -40,13 +40,14 @@ export async function checkSecrets(
   await findings.tryOrAdd(() => checkAdminState(health))
 }
 
-function checkWantedPassword(health: RegionHealth, regions: readonly Region[]): void {
+function checkDesiredPassword(health: RegionHealth, regions: readonly Region[]): void {
   const { family, name, region, findings } = health
   const history = historyOf(regions)
-  const wanted = wantedGeneration(history)
-  if (region === null || wanted === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE')) return
-  const { state, serves } = regionStatus(family, region, history)
-  if (serves === 'other') {
+  const desired = desiredGeneration(history)
+  if (region === null || desired === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE'))
+    return
+  const { state, published } = regionStatus(family, region, history)
+  if (published === 'other') {
     findings.add(
       'error',
       'SECRET_CHANGED',
@@ -61,7 +62,7 @@ function checkWantedPassword(health: RegionHealth, regions: readonly Region[]): 
       needs: 'repair',
     })
   } else if (!isUpToDate(family, region, history) && !findings.has('LOGIN_REFUSED')) {
-    const password = `${nameOfWanted(regions)} password`
+    const password = `${nameOfDesired(regions)} password`
     findings.add('error', 'BEHIND', `lockstep hasn't set and verified the ${password} in ${name}`, {
       needs: 'repair',
     })

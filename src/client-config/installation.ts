@@ -50,7 +50,7 @@ export function configPath(utility: UtilityName, setting?: string): string {
 }
 
 /** Tells whether this host has a utility's program. */
-export function isInstalled(utility: UtilityName): boolean {
+export function isUtilityInstalled(utility: UtilityName): boolean {
   return existsSync(programPath(utility))
 }
 
@@ -75,7 +75,7 @@ export function chooseUtility(
   if (utility !== undefined) return utility
   // If LOCKSTEP_CMU is set, CMU counts as installed even if that file is missing. The mistake is
   // then reported, instead of being hidden by a switch to CloudHSM CLI.
-  const hasCmu = programPath('cmu') !== LOCATIONS.cmu.program || isInstalled('cmu')
-  const hasOnlyCli = !hasCmu && isInstalled('cloudhsm-cli')
+  const hasCmu = programPath('cmu') !== LOCATIONS.cmu.program || isUtilityInstalled('cmu')
+  const hasOnlyCli = !hasCmu && isUtilityInstalled('cloudhsm-cli')
   return newer || hasOnlyCli ? 'cloudhsm-cli' : 'cmu'
 }

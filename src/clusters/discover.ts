@@ -75,7 +75,7 @@ const SEARCH_MS = 8_000
  * The scopes that didn't answer earlier in this run, by `scopeKey`, with their errors. `check`
  * searches once for each family, and shouldn't wait for the same Regions every time.
  */
-const silentScopes = new WeakMap<Aws, Map<string, LockstepError>>()
+const unreachableScopes = new WeakMap<Aws, Map<string, LockstepError>>()
 
 /**
  * Lists the clusters of all Regions in parallel, and groups them into clones. A Region's error
@@ -205,11 +205,11 @@ async function searchAs(
 
 async function listRegion(aws: Aws, scope: AwsScope): Promise<RegionListing> {
   const { region } = scope
-  const silent = silentScopes.get(aws) ?? new Map<string, LockstepError>()
-  silentScopes.set(aws, silent)
+  const unreachable = unreachableScopes.get(aws) ?? new Map<string, LockstepError>()
+  unreachableScopes.set(aws, unreachable)
   const key = scopeKey(scope)
-  const clusters = silent.get(key) ?? (await orError(describeClusters(aws, scope, SEARCH_MS)))
-  if (hasCode(clusters, 'AWS_UNREACHABLE')) silent.set(key, clusters as LockstepError)
+  const clusters = unreachable.get(key) ?? (await orError(describeClusters(aws, scope, SEARCH_MS)))
+  if (hasCode(clusters, 'AWS_UNREACHABLE')) unreachable.set(key, clusters as LockstepError)
   if (clusters instanceof LockstepError) return { region, error: clusters }
   if (clusters.every(({ sourceBackupId }) => sourceBackupId === null)) return { region, clusters }
   // The clusters count even if their backups can't be listed.

@@ -100,7 +100,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     })
     this.print(...renderPreparedSecrets(name, prepared))
     const hasChanged = added !== null || prepared.created.length + prepared.filled.length > 0
-    if (prepared.problems.length > 0)
+    if (prepared.errors.length > 0)
       process.exitCode = hasChanged ? EXIT.doneWithIssues : EXIT.nothingChanged
     return { added: written, ...prepared }
   }

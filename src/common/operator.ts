@@ -70,9 +70,9 @@ export type Phase =
   | 'login-again'
   | 'bake'
 
-/** A step that starts or ends. A hook runs once for each Region, so its step has a `region`. */
-export interface StepScope {
-  readonly step: Phase
+/** A phase that starts or ends. A hook runs once for each Region, so its phase has a `region`. */
+export interface PhaseScope {
+  readonly phase: Phase
   readonly region?: RegionName
 }
 
@@ -111,12 +111,12 @@ export type RunEvent =
       readonly regions: readonly RegionName[]
       readonly later: readonly (readonly RegionName[])[]
     }
-  /** The stage has failed with this error. The steps that follow bring the old password back. */
+  /** The stage has failed with this error. The phases that follow bring the old password back. */
   | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: Message }
   /** Not reported for a stage that fails, unless the stage was undone. */
   | { readonly type: 'stage-ended'; readonly undone: boolean }
-  /** A step that fails has no `step-ended`. */
-  | ({ readonly type: 'step-started' | 'step-ended' } & StepScope)
+  /** A phase that fails has no `phase-ended`. */
+  | ({ readonly type: 'phase-started' | 'phase-ended' } & PhaseScope)
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
   /**

@@ -4,7 +4,7 @@ import { type HsmUserRef, sameName } from './hsm-user.js'
 import { Secret } from './secret.js'
 
 /** A user and a password to log in with. */
-export interface Login {
+export interface Credential {
   readonly user: HsmUserRef
   readonly password: Secret
 }
@@ -13,7 +13,7 @@ export interface Login {
  * The known pairs of keys for a user name and a password in a secret's JSON. AWS's Java samples
  * read the second pair.
  */
-export const LOGIN_KEYS = [
+export const CREDENTIAL_KEYS = [
   ['username', 'password'],
   ['HSM_USER', 'HSM_PASSWORD'],
 ] as const

@@ -6,7 +6,7 @@ import type { Aws, AwsScope } from '../aws/aws.js'
 import { defaultScope } from '../aws/regions.js'
 import {
   chooseUtility,
-  isInstalled,
+  isUtilityInstalled,
   PORTS,
   UNIVERSAL_UTILITY,
 } from '../client-config/installation.js'
@@ -84,7 +84,7 @@ export async function diagnoseHost(
   operator: Operator,
   profile?: string,
 ): Promise<Diagnosis> {
-  const utilities = UTILITIES.filter(isInstalled)
+  const utilities = UTILITIES.filter(isUtilityInstalled)
   if (utilities.length === 0) utilities.push(UNIVERSAL_UTILITY)
   const clients = utilities.map((utility) => openClient({ utility, operator, listed: () => [] }))
   const checks = await Promise.all([
@@ -177,7 +177,7 @@ async function diagnoseClusters(
 
 /**
  * Checks that the HSMs list the family's users, which catches a typo in lockstep.yaml. With
- * `alternate`, only the first user is required, because the standby user needn't exist yet.
+ * `alternate`, only the first user is required, because the inactive user needn't exist yet.
  */
 async function checkUsers(
   { settings }: OpenFamily,

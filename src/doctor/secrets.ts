@@ -3,7 +3,7 @@ import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource, readPassword } from '../family/password-source.js'
 import { type LocalSettings, settingsIn } from '../family/settings.js'
 import { readValidState } from '../regions/region.js'
-import { readSecret, type ServedSecret, secretsOf } from '../regions/secrets/served-secret.js'
+import { type PublishedSecret, readSecret, secretsOf } from '../regions/secrets/published-secret.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */
@@ -33,13 +33,13 @@ async function checkState(family: OpenFamily, region: RegionName): Promise<strin
   return `${value} can be read`
 }
 
-function checkSecret(served: ServedSecret): string {
-  const { secret, login, description } = served
+function checkSecret(published: PublishedSecret): string {
+  const { secret, credential, description } = published
   // A primary's list of replicas may be outdated, so a shared secret is only reported in the Region
   // that has the replica.
-  if (description.primaryRegion) served.requireNotShared([], [])
+  if (description.primaryRegion) published.requireNotShared([], [])
   secret.requireNoAwsRotation(description)
-  return login
+  return credential
     ? `${secret.name} can be read`
     : `${secret.name} exists, and is empty until a rotation or a repair fills it`
 }

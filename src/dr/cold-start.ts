@@ -9,10 +9,10 @@ import { Skip } from '../common/skip.js'
 import { formatDuration } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
-import { waitFor } from '../rotation/steps/waits.js'
+import { waitFor } from '../rotation/phases/waits.js'
 
 /** AWS's clients use no key on a cluster with fewer HSMs, unless they're told to. */
-export const WANTED_HSMS = 2
+export const DESIRED_HSMS = 2
 
 const MINUTE_MS = 60_000
 /** In two public measurements, an HSM took 313 and 342 seconds. */
@@ -55,7 +55,7 @@ async function createHsms(family: OpenFamily, member: Member, start: ClusterStar
   }
   // The count never goes down, so a list that lacks an HSM can't lead to a third.
   let count = cluster.hsms.length
-  while (count < WANTED_HSMS) {
+  while (count < DESIRED_HSMS) {
     throwIfInterrupted(operator.signal)
     const zone = freeZone(cluster)
     start.hasSent = true
@@ -64,7 +64,7 @@ async function createHsms(family: OpenFamily, member: Member, start: ClusterStar
     count = Math.max(count + 1, cluster.hsms.length)
   }
   const [broken] = inactiveHsms(cluster, Skip.NOTHING)
-  if (broken && activeHsms(cluster).length < WANTED_HSMS) throw inactiveError(cluster, broken)
+  if (broken && activeHsms(cluster).length < DESIRED_HSMS) throw inactiveError(cluster, broken)
 }
 
 /** Returns a zone in which the cluster has no HSM yet, if it has such a zone. */

@@ -43,8 +43,8 @@ export function concludeFailover(facts: FailoverFacts, suggested: readonly Regio
     ...started.map(({ error }) => error),
   ]
   const lost = request.lost.filter((region) => skip.regions.includes(region))
-  const wanted = [...toStart, findRegionToStart(facts)]
-  const needsCluster = regions.some((one) => wanted.includes(one.region) && one.create.length > 0)
+  const desired = [...toStart, findRegionToStart(facts)]
+  const needsCluster = regions.some((one) => desired.includes(one.region) && one.create.length > 0)
   const changed = changes.some(hasRun) || started.some(({ hasSent }) => hasSent)
   const caveats = regions.some(({ works }) => works) ? caveatsOf(facts, lost) : []
   const failover = {

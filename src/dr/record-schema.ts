@@ -7,7 +7,7 @@ import { formatAbove } from '../common/json.js'
 /**
  * The format that this release writes. Once it's released, any change to the schema must raise this
  * number, and `parseRecord` must go on reading the earlier formats. See docs/upgrading.md. Commands,
- * codes and types of steps are any text, so that a new one needs no new format.
+ * codes and types of entries are any text, so that a new one needs no new format.
  */
 export const RECORD_FORMAT = 1
 
@@ -64,11 +64,11 @@ const familySchema = z.strictObject({
   findings: z.array(findingSchema),
 })
 
-const stepSchema = z.strictObject({
+const timelineEntrySchema = z.strictObject({
   at: time,
-  /** Null for a step that concerns all families. */
+  /** Null for an entry that concerns all families. */
   family: z.string().nullable(),
-  /** The type of an event, or of another step, such as `plan-confirmed`. */
+  /** The type of an event, or of another entry, such as `plan-confirmed`. */
   type: z.string(),
   text: z.string(),
 })
@@ -94,7 +94,7 @@ const runSchema = z.strictObject({
   host: z.string(),
   startedAt: time,
   endedAt: time,
-  steps: z.array(stepSchema),
+  timeline: z.array(timelineEntrySchema),
   /** The clusters of its families that aren't skipped or lost. */
   clusters: z.array(z.strictObject({ region: z.string(), clusterId: z.string() })),
   families: z.array(familySchema).min(1),
@@ -134,7 +134,7 @@ export type DrillRecord = z.output<typeof recordSchema>
 export type RunRecord = z.output<typeof runSchema>
 
 /** One line of a run's timeline. */
-export type RecordedStep = z.output<typeof stepSchema>
+export type TimelineEntry = z.output<typeof timelineEntrySchema>
 
 /** One family's result in one run. */
 export type FamilyRecord = z.output<typeof familySchema>

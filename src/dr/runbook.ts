@@ -21,7 +21,7 @@ import type { OpenFamily } from '../family/family.js'
 import { parseSecretSource } from '../family/password-source.js'
 import { localSettingsOf } from '../family/settings.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
-import { secretsOf } from '../regions/secrets/served-secret.js'
+import { secretsOf } from '../regions/secrets/published-secret.js'
 import { awsFlags } from './start-plan.js'
 
 const TEMPLATE = packagePath('templates/runbook.md')

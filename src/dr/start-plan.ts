@@ -12,7 +12,7 @@ import { shellWord } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import { regionStatus } from '../regions/status.js'
-import { WANTED_HSMS } from './cold-start.js'
+import { DESIRED_HSMS } from './cold-start.js'
 
 /** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
 export interface StartPlan {
@@ -69,12 +69,12 @@ export async function planStart(
   for (const listed of health.clusters ?? []) {
     const cluster = family.settings.members.find(({ clusterId }) => clusterId === listed.clusterId)
     const active = activeHsms(listed).length
-    if (cluster?.role !== 'cold' || (active >= WANTED_HSMS && isSetUp(health))) continue
+    if (cluster?.role !== 'cold' || (active >= DESIRED_HSMS && isSetUp(health))) continue
     plans.push({
       family: family.settings.name,
       cluster,
       simulated: await family.aws.isSimulated(family.scopeOf(name)),
-      creates: Math.max(0, WANTED_HSMS - listed.hsms.length),
+      creates: Math.max(0, DESIRED_HSMS - listed.hsms.length),
       restores: active === 0,
       backupAt: backups.find((one) => one.cluster === listed)?.backup.createdAt ?? null,
     })

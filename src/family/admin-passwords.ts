@@ -2,7 +2,7 @@ import { scopeKey } from '../aws/aws.js'
 import type { Message } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import { cached } from '../common/maps.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { Secret } from '../common/secret.js'
 import { shortenList } from '../common/text.js'
 import type { Target } from '../hsm/target.js'
@@ -22,7 +22,7 @@ export type AdminCluster = Omit<Member, 'role'>
 /** Whether a target has accepted an admin's login. */
 interface AdminAnswer {
   readonly target: Target
-  readonly login: Login
+  readonly credential: Credential
   /** Null if the login was accepted. */
   readonly failure: Message | null
 }
@@ -38,7 +38,7 @@ export class AdminMemory {
    * The logins that each cluster has refused during this command. Not even `--retry` allows another
    * try.
    */
-  readonly refused = new Map<ClusterId, Login[]>()
+  readonly refused = new Map<ClusterId, Credential[]>()
   /** Every answer to an admin's login. Unlike the fields above, it outlasts a typo. */
   readonly answers: AdminAnswer[] = []
 }
@@ -82,7 +82,7 @@ export class AdminPasswords {
    * Returns the logins that a cluster has refused during this command. The list is shared, and
    * callers add new refusals to it.
    */
-  refusedOn(clusterId: ClusterId): Login[] {
+  refusedOn(clusterId: ClusterId): Credential[] {
     return cached(this.memory.refused, clusterId, () => [])
   }
 

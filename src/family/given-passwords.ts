@@ -1,7 +1,7 @@
 // The users' passwords that a person supplies with `--current-password` or `--new-password`.
 import { LockstepError } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from './family.js'
 import type { PasswordSource } from './password-source.js'
@@ -30,12 +30,12 @@ export interface UserSource {
  * A login whose password comes from a flag or a prompt. A typed password may be tried even if an
  * earlier run saw it refused.
  */
-export interface GivenLogin extends Login {
+export interface GivenCredential extends Credential {
   readonly isTyped: boolean
 }
 
 /** Returns the logins whose passwords a person typed at a prompt. */
-export function typedLogins(given: readonly GivenLogin[]): GivenLogin[] {
+export function typedCredentials(given: readonly GivenCredential[]): GivenCredential[] {
   return given.filter(({ isTyped }) => isTyped)
 }
 
@@ -73,18 +73,19 @@ export function matchUsers(
  * whose prompt was left empty is omitted.
  * @param region where a secret that is given by name is looked up
  */
-export async function readLogins(
+export async function readCredentials(
   family: OpenFamily,
   sources: readonly UserSource[],
   which: 'current' | 'new',
   region = family.settings.members[0].region,
-): Promise<GivenLogin[]> {
-  const logins: GivenLogin[] = []
+): Promise<GivenCredential[]> {
+  const credentials: GivenCredential[] = []
   for (const { user, source, mayBeEmpty = false } of sources) {
     const label = `the ${which} password of ${formatUser(user)}`
     const isNew = which === 'new'
     const password = await family.readPassword(source, { label, user, isNew, mayBeEmpty }, region)
-    if (password.reveal() !== '') logins.push({ user, password, isTyped: source.kind === 'prompt' })
+    if (password.reveal() !== '')
+      credentials.push({ user, password, isTyped: source.kind === 'prompt' })
   }
-  return logins
+  return credentials
 }

@@ -13,7 +13,7 @@ import type { RegionName } from '../common/ids.js'
 import { parseJson } from '../common/json.js'
 import type { Operator } from '../common/operator.js'
 import {
-  LOGIN_KEYS,
+  CREDENTIAL_KEYS,
   requireNewPassword,
   requireTypable,
   withoutUserName,
@@ -253,7 +253,7 @@ async function readSecret({ value }: PasswordSource, options: ReadOptions): Prom
     const remedy = `Name the key as in secretsmanager:${id}#KEY.`
     throw unreadable(options, `${id} in ${region} has no key "${passwordKey}"`, remedy)
   }
-  const [nameKey = ''] = LOGIN_KEYS.find((keys) => keys[1] === passwordKey) ?? []
+  const [nameKey = ''] = CREDENTIAL_KEYS.find((keys) => keys[1] === passwordKey) ?? []
   const name = json?.[nameKey] ?? (nameKey === 'username' ? json?.['user'] : null)
   if (options.user && typeof name === 'string' && !sameName(userName(name), options.user.name))
     throw unreadable(options, `${id} in ${region} names another user`)

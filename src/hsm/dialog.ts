@@ -35,7 +35,7 @@ interface DialogOptions<Name extends string> {
  * A command line, and the answers to the questions that follow it. The utility sends nothing to the
  * HSMs until the last of these is typed.
  */
-export interface Command<Name extends string> {
+export interface DialogCommand<Name extends string> {
   readonly line: string
   /** The questions that the utility is expected to ask, in order. */
   readonly questions: readonly Question<Name>[]
@@ -199,7 +199,7 @@ export class Dialog<Name extends string> {
    * answered, which is lower than expected if the command ended early.
    */
   async send(
-    command: Command<Name>,
+    command: DialogCommand<Name>,
   ): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
     const { questions, ends } = command
     // Check passwords first. The driver checks them too, but by then the command is half typed.

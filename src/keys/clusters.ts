@@ -7,22 +7,22 @@ import { requireDistinctAddresses } from '../clusters/cluster.js'
 import { hasCode, LockstepError, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunStep } from '../common/operator.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { verifiedLogins } from '../regions/keys.js'
+import { verifiedCredentials } from '../regions/keys.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import {
   damageError,
+  publishedCredentials,
   type Region,
   type RegionsByName,
   readRegions,
   readValidState,
-  servedLogins,
 } from '../regions/region.js'
-import { loginFor } from '../regions/slots.js'
+import { credentialFor } from '../regions/slots.js'
 import { type ActiveClusterWithState, changeableClusters } from '../regions/targets.js'
 import { type RegionState, unlessExpired } from '../state/document.js'
 
@@ -33,15 +33,15 @@ import { type RegionState, unlessExpired } from '../state/document.js'
 const WATCH_MS = 2_000
 
 /** A running cluster, with the passwords of the family's users there. */
-export interface ClusterWithLogins extends ActiveClusterWithState {
-  readonly logins: readonly Login[]
-  /** What the Region's applications get. With `alternate`, that leaves out the idle user. */
-  readonly served: readonly Login[]
+export interface ClusterWithCredentials extends ActiveClusterWithState {
+  readonly credentials: readonly Credential[]
+  /** What the Region's applications get. With `alternate`, that leaves out the inactive user. */
+  readonly published: readonly Credential[]
 }
 
 /** The running clusters of a sync, and the means to log in there. */
 export interface OpenClusters {
-  readonly clusters: readonly ClusterWithLogins[]
+  readonly clusters: readonly ClusterWithCredentials[]
   /** False with CMU. */
   readonly hasKeyCommands: boolean
   readonly guard: LoginGuard
@@ -51,7 +51,7 @@ export interface OpenClusters {
    * Call this before each login and each copy.
    * @throws {LockstepError} `IN_USE` if another run has taken a lease meanwhile
    */
-  requireStillIdle(): Promise<void>
+  requireStillNotInUse(): Promise<void>
 }
 
 /**
@@ -72,7 +72,7 @@ export async function withClusters<T>(
   const client = await family.openClient(listed)
   const clusters = regions.flatMap((region) =>
     changeableClusters(family.settings, region, client.utility, skip).map((cluster) =>
-      withLogins(family, region, cluster),
+      withCredentials(family, region, cluster),
     ),
   )
   // A refused login couldn't be recorded in a state that can't be written.
@@ -88,7 +88,7 @@ export async function withClusters<T>(
       hasKeyCommands,
       guard,
       allRegions,
-      requireStillIdle: watch(family, running),
+      requireStillNotInUse: watch(family, running),
     })
   } finally {
     await sessions.close()
@@ -104,13 +104,15 @@ function requireUsable(
   const region = allRegions.get(name) as Region | LockstepError
   if (region instanceof LockstepError) {
     const purpose = `If you don't need ${name}, go on without it`
-    const isSilent = hasCode(region, 'AWS_UNREACHABLE')
-    throw region.withRemedy(isSilent ? rerunStep(family.operator, purpose, { skip: name }) : null)
+    const isUnreachable = hasCode(region, 'AWS_UNREACHABLE')
+    throw region.withRemedy(
+      isUnreachable ? rerunStep(family.operator, purpose, { skip: name }) : null,
+    )
   }
   const damage = damageError(family, region.state)
   if (damage) throw damage
-  const obstacle = describeChange(family, name, region.state.document)
-  if (obstacle) throw obstacle.withRemedy(nextStep(family, allRegions, skip))
+  const blocker = describeChange(family, name, region.state.document)
+  if (blocker) throw blocker.withRemedy(nextStep(family, allRegions, skip))
   return region
 }
 
@@ -127,18 +129,25 @@ function describeChange(
 }
 
 /** If the state has verified no password for a user, the one that `check` would try is used. */
-function withLogins(
+function withCredentials(
   { settings }: OpenFamily,
   region: Region,
   cluster: ActiveClusterWithState,
-): ClusterWithLogins {
-  const served = servedLogins(settings, region)
-  const known = [...verifiedLogins(settings, region.state.document, cluster.clusterId), ...served]
+): ClusterWithCredentials {
+  const published = publishedCredentials(settings, region)
+  const known = [
+    ...verifiedCredentials(settings, region.state.document, cluster.clusterId),
+    ...published,
+  ]
   const owners = settings.users.filter(({ type }) => type === 'CU')
-  return { ...cluster, served, logins: owners.flatMap((user) => loginFor([user], known) ?? []) }
+  return {
+    ...cluster,
+    published,
+    credentials: owners.flatMap((user) => credentialFor([user], known) ?? []),
+  }
 }
 
-/** Returns `requireStillIdle`. All callers share one read of the states for each `WATCH_MS`. */
+/** Returns `requireStillNotInUse`. All callers share one read of the states for each `WATCH_MS`. */
 function watch(family: OpenFamily, names: readonly RegionName[]): () => Promise<void> {
   async function look(name: RegionName): Promise<void> {
     const change = describeChange(family, name, (await readValidState(family, name)).document)

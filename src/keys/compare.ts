@@ -15,8 +15,8 @@ import {
   subtract,
 } from '../regions/keys.js'
 import { findUnusable, isOwnedBy } from '../regions/share-keys.js'
-import { emptySlots, loginFor } from '../regions/slots.js'
-import type { ClusterWithLogins, OpenClusters } from './clusters.js'
+import { credentialFor, emptySlots } from '../regions/slots.js'
+import type { ClusterWithCredentials, OpenClusters } from './clusters.js'
 import type { UnsharedKey } from './copy-keys.js'
 
 /** The Regions to copy from, and those to copy to. */
@@ -49,7 +49,7 @@ export async function compareKeys(
   }
   const sources = open.clusters.filter(({ region }) => from.includes(region))
   const destinations = open.clusters.filter((cluster) => {
-    const mayShare = settings.alternate && cluster.logins.length > 1
+    const mayShare = settings.alternate && cluster.credentials.length > 1
     return to.includes(cluster.region) && sources.some((source) => source !== cluster || mayShare)
   })
   const involved = destinations.length > 0 ? [...new Set([...sources, ...destinations])] : []
@@ -79,70 +79,73 @@ export function narrowTo(confirmed: Comparison, latest: Comparison): Comparison 
     ...latest,
     missing: latest.missing.flatMap((one) => {
       const planned = copies.get(subjectOf(one))
-      return planned ? { ...one, obstacle: one.obstacle ?? planned.obstacle } : []
+      return planned ? { ...one, blocker: one.blocker ?? planned.blocker } : []
     }),
     unshared: latest.unshared.filter((one) => shares.has(subjectOf(one))),
   }
 }
 
-/** Lists a cluster's keys as each user. If only the idle user is refused, the others go on. */
-async function listKeys(open: OpenClusters, cluster: ClusterWithLogins): Promise<KeyListing[]> {
+/** Lists a cluster's keys as each user. If only the inactive user is refused, the others go on. */
+async function listKeys(
+  open: OpenClusters,
+  cluster: ClusterWithCredentials,
+): Promise<KeyListing[]> {
   const listings: KeyListing[] = []
-  for (const login of cluster.logins) {
-    const { user } = login
-    await open.requireStillIdle()
-    const keys = await orError(open.guard.listKeys(cluster, login))
+  for (const credential of cluster.credentials) {
+    const { user } = credential
+    await open.requireStillNotInUse()
+    const keys = await orError(open.guard.listKeys(cluster, credential))
     if (!(keys instanceof LockstepError)) listings.push({ user, cluster, keys })
-    else if (keys.code !== 'LOGIN_REFUSED' || loginFor([user], cluster.served)) throw keys
+    else if (keys.code !== 'LOGIN_REFUSED' || credentialFor([user], cluster.published)) throw keys
   }
   return listings
 }
 
 /**
- * Returns the idle user's keys that a cluster's applications can't use, including those that are
+ * Returns the inactive user's keys that a cluster's applications can't use, including those that are
  * about to be copied there. The standby may have made them while it still had that user.
  */
 function findUnshared(
   { settings }: OpenFamily,
-  to: ClusterWithLogins,
+  to: ClusterWithCredentials,
   listings: readonly KeyListing[],
   missing: readonly MissingKey[],
 ): UnsharedKey[] {
-  const [served] = to.served
+  const [published] = to.published
   const own = listings.filter(({ cluster }) => cluster === to)
-  const ofServed = own.find(({ user }) => served && sameUser(user, served.user))
-  const ofIdle = own.find((listing) => listing !== ofServed)
-  if (!settings.alternate || ofServed === undefined || ofIdle === undefined) return []
-  const { user } = ofServed
+  const ofPublished = own.find(({ user }) => published && sameUser(user, published.user))
+  const ofInactive = own.find((listing) => listing !== ofPublished)
+  if (!settings.alternate || ofPublished === undefined || ofInactive === undefined) return []
+  const { user } = ofPublished
   const copies = missing
-    .filter((one) => one.to === to && one.obstacle === null)
+    .filter((one) => one.to === to && one.blocker === null)
     .map(({ key }) => key)
   const unshared = [
-    ...findUnusable(subtract(ofIdle.keys, copies), ofServed.keys, user),
+    ...findUnusable(subtract(ofInactive.keys, copies), ofPublished.keys, user),
     ...copies.filter(
       (key) => !isPublic(key) && !key.users.some(({ name }) => sameName(name, user.name)),
     ),
   ]
-  return unshared.filter((key) => isOwnedBy(key, ofIdle.user)).map((key) => ({ key, to, user }))
+  return unshared.filter((key) => isOwnedBy(key, ofInactive.user)).map((key) => ({ key, to, user }))
 }
 
-/** An idle alternating user without a password isn't named, since it may never have been used. */
+/** An inactive alternating user without a password isn't named, since it may never have been used. */
 function describeUnlisted(
   { settings }: OpenFamily,
-  cluster: ClusterWithLogins,
+  cluster: ClusterWithCredentials,
   listings: readonly KeyListing[],
 ): string[] {
   const listed = listings.filter((listing) => listing.cluster === cluster)
-  const refused = cluster.logins
-    .filter(({ user }) => !loginFor([user], listed))
+  const refused = cluster.credentials
+    .filter(({ user }) => !credentialFor([user], listed))
     .map(({ user }) => [user])
-  const unknown = emptySlots(settings, cluster.logins).filter(([user]) => user.type === 'CU')
+  const unknown = emptySlots(settings, cluster.credentials).filter(([user]) => user.type === 'CU')
   return [...refused, ...unknown].map(
     (users) =>
       `lockstep has no working password of ${formatList(users.map(formatUser), 'or')} on ${formatCluster(cluster)}, so it couldn't compare those keys`,
   )
 }
 
-function regionsOf(clusters: readonly ClusterWithLogins[]): RegionName[] {
+function regionsOf(clusters: readonly ClusterWithCredentials[]): RegionName[] {
   return [...new Set(clusters.map(({ region }) => region))]
 }

@@ -12,7 +12,7 @@ import type { ClusterLogin } from '../regions/logins/login-guard.js'
 import { shareOwnKeys } from '../regions/share-keys.js'
 import type { OpenClusters } from './clusters.js'
 
-/** A key of the idle alternating user, which a cluster's applications can't use until it's shared. */
+/** A key of the inactive alternating user, which a cluster's applications can't use until it's shared. */
 export interface UnsharedKey {
   readonly key: TokenKey
   readonly to: Member
@@ -125,14 +125,14 @@ export class KeyCopier {
   async #shareOnCluster(planned: readonly [UnsharedKey, ...UnsharedKey[]]): Promise<void> {
     const { guard } = this.open
     const [{ key, to, user }] = planned
-    const { cluster, login } = this.#loginOn(to, user.name)
+    const { cluster, credential } = this.#loginOn(to, user.name)
     await this.#requireGoOn()
     const { needed, unshared, refusals } = await shareOwnKeys(this.#loginOn(to, key.owner), {
       operator: this.family.operator,
       guard,
       user,
       only: new Set(planned.map((one) => one.key.identity)),
-      listTheirs: () => this.#requireGoOn().then(() => guard.listKeys(cluster, login)),
+      listTheirs: () => this.#requireGoOn().then(() => guard.listKeys(cluster, credential)),
       beforeSend: async () => {
         await this.#requireGoOn()
         for (const one of planned) this.outcomes.set(one, { result: 'sent', words: null })
@@ -151,15 +151,15 @@ export class KeyCopier {
   }
 
   async #requireGoOn(): Promise<void> {
-    await this.open.requireStillIdle()
+    await this.open.requireStillNotInUse()
     throwIfInterrupted(this.family.operator.signal)
   }
 
   /** Only keys whose owner has listed them on both clusters are copied, so the login exists. */
   #loginOn({ clusterId }: Member, name: string | null): ClusterLogin {
     const cluster = this.open.clusters.find((one) => one.clusterId === clusterId)
-    const login = cluster?.logins.find(({ user }) => sameName(user.name, name ?? ''))
-    if (cluster && login) return { cluster, login }
+    const credential = cluster?.credentials.find(({ user }) => sameName(user.name, name ?? ''))
+    if (cluster && credential) return { cluster, credential }
     throw new Error(`${clusterId} has no login of ${name}`)
   }
 }

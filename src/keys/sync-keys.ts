@@ -87,7 +87,7 @@ interface Plan extends Comparison {
 
 /**
  * Copies the keys that the families' users own to the running clusters that lack them. With
- * `alternate`, it also shares the idle user's keys with the applications' user. It needs no admin, and
+ * `alternate`, it also shares the inactive user's keys with the applications' user. It needs no admin, and
  * deletes nothing.
  * @throws {LockstepError} `USAGE` if no family has a Region of `from` or `to`, or if it's skipped, and
  *   `INTERRUPTED` before any copy
@@ -173,7 +173,7 @@ function hasWork(plan: Plan): boolean {
 }
 
 function copyable({ missing }: Plan): MissingKey[] {
-  return missing.filter(({ obstacle }) => obstacle === null)
+  return missing.filter(({ blocker }) => blocker === null)
 }
 
 /** Compares again first, since passwords and keys may have changed while a person read the plan. */
@@ -213,7 +213,7 @@ function stepAfter(plan: Plan, { error, keys }: KeySync): Step | null {
   const lacksPassword =
     hasCode(error, 'LOGIN_REFUSED') ||
     (error === null && plan.unlisted.length > 0 && plan.from.length > 0)
-  // The family's own next step says how lockstep gets a password, unless it's the idle user's.
+  // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
   const ofFamily = lacksPassword ? nextStep(family, allRegions, skip) : null
   if (ofFamily) return ofFamily
   const again = rerunStep(family.operator, describeRerun(error))
@@ -249,7 +249,7 @@ function summarize(
   const keys = [...missing, ...unshared].map((one): SyncedKey => {
     const { label, keyClass, reference, owner } = one.key
     const isCopy = 'from' in one
-    const obstacle = isCopy ? one.obstacle : null
+    const blocker = isCopy ? one.blocker : null
     const { result = 'planned', words = null } = outcomes?.get(one) ?? {}
     return {
       label,
@@ -259,8 +259,8 @@ function summarize(
       from: formatCluster(isCopy ? one.from : one.to),
       to: formatCluster(one.to),
       shareWith: isCopy ? null : one.user.name,
-      result: obstacle ? 'held-back' : result,
-      reason: obstacle ?? words,
+      result: blocker ? 'held-back' : result,
+      reason: blocker ?? words,
     }
   })
   const { name } = family.settings

@@ -4,13 +4,13 @@ import { formatCluster } from '../clusters/cluster.js'
 import { type HsmUserRef, sameName } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { foreignText } from '../common/printable.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
 import { type RegionState, userRecord } from '../state/document.js'
 import { generationById } from '../state/history.js'
-import { loginFor, loginsOf } from './slots.js'
+import { credentialFor, credentialsOf } from './slots.js'
 
 /** The keys that a user sees on one cluster. They include every user's public keys. */
 export interface KeyListing {
@@ -38,7 +38,7 @@ export interface MissingKey {
   /** All the family's keys on `from`, which a listing of `to` is compared with after the copy. */
   readonly among: readonly TokenKey[]
   /** Why lockstep won't copy it, as a fragment without a full stop. Null if it can be copied. */
-  readonly obstacle: string | null
+  readonly blocker: string | null
   /** False if the key may be there after all, since no user that would see it was listed there. */
   readonly isCertain: boolean
 }
@@ -82,7 +82,7 @@ export function findMissingKeys(sources: readonly ClusterKeys[], here: ClusterKe
         from: source.cluster,
         to: here.cluster,
         among: source.own,
-        obstacle: findConflict(key) ?? describeAbsentOwner(key, [source, here]),
+        blocker: findConflict(key) ?? describeAbsentOwner(key, [source, here]),
         isCertain:
           isPublic(key) ||
           viewers.length === 0 ||
@@ -109,14 +109,14 @@ export function subtract(keys: readonly TokenKey[], others: readonly TokenKey[])
 }
 
 /** Returns the password that the state has verified on a cluster, for each user that has one. */
-export function verifiedLogins(
+export function verifiedCredentials(
   settings: FamilySettings,
   state: RegionState,
   clusterId: ClusterId,
-): Login[] {
+): Credential[] {
   return settings.users.flatMap((user) => {
     const generation = generationById(state, userRecord(state, clusterId, user).generation)
-    return loginFor([user], loginsOf(settings, generation)) ?? []
+    return credentialFor([user], credentialsOf(settings, generation)) ?? []
   })
 }
 

@@ -4,7 +4,7 @@ import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
 import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
@@ -12,16 +12,16 @@ import { includedRegions } from '../family/skip.js'
 import { type PasswordName, rulesOfLastDecision } from '../state/decisions.js'
 import {
   awaitsDecidedChange,
+  desiredGeneration,
   generationById,
   type History,
   isKnown,
   mergeHistories,
-  wantedGeneration,
 } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
 import { NewerFormat, StoredState } from '../state/stored-state.js'
-import { readSecrets, type ServedSecret } from './secrets/served-secret.js'
-import { includesLogin, loginsOf } from './slots.js'
+import { type PublishedSecret, readSecrets } from './secrets/published-secret.js'
+import { credentialsOf, includesCredential } from './slots.js'
 
 /**
  * A family's clusters, state and secrets in one Region. A run keeps this object up to date as it
@@ -31,7 +31,7 @@ export interface Region {
   readonly name: RegionName
   clusters: readonly Cluster[]
   readonly state: StoredState
-  readonly secrets: readonly ServedSecret[]
+  readonly secrets: readonly PublishedSecret[]
 }
 
 /**
@@ -127,30 +127,34 @@ export function historyOf(regions: readonly Pick<Region, 'state'>[]): History {
 }
 
 /**
- * Returns the logins that a Region *serves*, meaning those that its applications get. They come
- * from the Region's secrets or, if the family has no `secret`, from the state's `serving`
+ * Returns the logins that a Region *has published*, meaning those that its applications get. They come
+ * from the Region's secrets or, if the family has no `secret`, from the state's `lastPublished`
  * generation.
  */
-export function servedLogins(
+export function publishedCredentials(
   settings: FamilySettings,
   region: Pick<Region, 'state' | 'secrets'>,
-): Login[] {
-  if (settings.secret !== undefined) return region.secrets.flatMap(({ login }) => login ?? [])
+): Credential[] {
+  if (settings.secret !== undefined)
+    return region.secrets.flatMap(({ credential }) => credential ?? [])
   const { document } = region.state
-  return loginsOf(settings, generationById(document, document.serving))
+  return credentialsOf(settings, generationById(document, document.lastPublished))
 }
 
-/** Returns the `servedLogins` of all these Regions, in the order of the Regions. */
-export function servedByAny(settings: FamilySettings, regions: readonly Region[]): Login[] {
-  return regions.flatMap((region) => servedLogins(settings, region))
+/** Returns the `publishedCredentials` of all these Regions, in the order of the Regions. */
+export function publishedAnywhere(
+  settings: FamilySettings,
+  regions: readonly Region[],
+): Credential[] {
+  return regions.flatMap((region) => publishedCredentials(settings, region))
 }
 
-/** Returns those of a Region's `servedLogins` that its state remembers as refused. */
-export function refusedLogins(settings: FamilySettings, region: Region): Login[] {
-  return servedLogins(settings, region).filter((login) =>
+/** Returns those of a Region's `publishedCredentials` that its state remembers as refused. */
+export function refusedCredentials(settings: FamilySettings, region: Region): Credential[] {
+  return publishedCredentials(settings, region).filter((credential) =>
     region.clusters.some((cluster) => {
       const scope = { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) }
-      return scope.hsmIds.length > 0 && wasRefused(region.state.document, scope, login)
+      return scope.hsmIds.length > 0 && wasRefused(region.state.document, scope, credential)
     }),
   )
 }
@@ -159,11 +163,12 @@ export function refusedLogins(settings: FamilySettings, region: Region): Login[]
  * Returns what screens call the password of the last decision. It's `current` once every Region has
  * it. Until then, it's `new` in a rotation, and `previous` in a rollback.
  */
-export function nameOfWanted(regions: readonly Region[]): PasswordName {
+export function nameOfDesired(regions: readonly Region[]): PasswordName {
   const history = historyOf(regions)
-  const wanted = wantedGeneration(history)?.id
+  const desired = desiredGeneration(history)?.id
   const isEverywhere = regions.every(
-    ({ state: { document } }) => document.serving === wanted && !awaitsDecidedChange(document),
+    ({ state: { document } }) =>
+      document.lastPublished === desired && !awaitsDecidedChange(document),
   )
   return isEverywhere ? 'current' : rulesOfLastDecision(history).passwordName
 }
@@ -171,20 +176,22 @@ export function nameOfWanted(regions: readonly Region[]): PasswordName {
 /**
  * Tells whether setting these passwords replaces one that a Region's applications have, so that
  * they must stop first.
- * @param served the passwords that the applications have
+ * @param published the passwords that the applications have
  */
 export function losesPassword(
   region: Pick<Region, 'secrets'>,
-  served: readonly Login[],
-  next: readonly Login[],
+  published: readonly Credential[],
+  next: readonly Credential[],
 ): boolean {
-  const isReplaced = served.some(
-    (login) => next.some(({ user }) => sameUser(user, login.user)) && !includesLogin(next, login),
+  const isReplaced = published.some(
+    (credential) =>
+      next.some(({ user }) => sameUser(user, credential.user)) &&
+      !includesCredential(next, credential),
   )
   // If lockstep can't see a user's password, assume that the applications have a different one.
-  const isUnserved =
-    served.length < next.length || region.secrets.some(({ login }) => login === null)
-  return isReplaced || isUnserved
+  const isUnpublished =
+    published.length < next.length || region.secrets.some(({ credential }) => credential === null)
+  return isReplaced || isUnpublished
 }
 
 /**
@@ -192,14 +199,16 @@ export function losesPassword(
  * have put them there. Returns none until lockstep has verified a cluster or given applications a
  * password in that Region: before then, an unknown password simply predates the state.
  */
-export function loginsSetByHand(
+export function credentialsSetByHand(
   settings: FamilySettings,
   region: Region,
   history: History,
-): Login[] {
-  const { clusters, serving, changing } = region.state.document
+): Credential[] {
+  const { clusters, lastPublished, changing } = region.state.document
   const isVerified = region.clusters.some(({ clusterId }) => clusters[clusterId]?.verifiedAt)
-  const isPublishing = changing?.stopped && changing.generation === serving
-  if (!isVerified && (serving === null || isPublishing)) return []
-  return servedLogins(settings, region).filter((login) => !isKnown(history, login))
+  const isPublishing = changing?.stopped && changing.generation === lastPublished
+  if (!isVerified && (lastPublished === null || isPublishing)) return []
+  return publishedCredentials(settings, region).filter(
+    (credential) => !isKnown(history, credential),
+  )
 }

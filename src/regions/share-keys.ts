@@ -35,10 +35,12 @@ export interface SharingResult {
  */
 export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promise<SharingResult> {
   const { guard, user, only, listTheirs } = sharing
-  const needed = (await guard.listKeys(owner.cluster, owner.login)).filter((key) => !isPublic(key))
+  const needed = (await guard.listKeys(owner.cluster, owner.credential)).filter(
+    (key) => !isPublic(key),
+  )
   const unshared = findUnusable(needed, await listTheirs(), user)
   const owned = unshared.filter(
-    (key) => isOwnedBy(key, owner.login.user) && (only?.has(key.identity) ?? true),
+    (key) => isOwnedBy(key, owner.credential.user) && (only?.has(key.identity) ?? true),
   )
   if (owned.length === 0) return { needed, unshared, refusals: [] }
   const refusals = await sendShares(owner, owned, sharing)

@@ -1,5 +1,5 @@
 import { canonicalUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { Generation } from '../state/document.js'
 
@@ -15,44 +15,58 @@ export function slotsOf({ users, alternate }: FamilySettings): UserSlot[] {
 }
 
 /** Finds the first login that belongs to one of a slot's users. */
-export function loginFor<T extends Pick<Login, 'user'>>(
+export function credentialFor<T extends Pick<Credential, 'user'>>(
   slot: UserSlot,
-  logins: readonly T[],
+  credentials: readonly T[],
 ): T | undefined {
-  return logins.find((login) => slot.some((user) => sameUser(user, login.user)))
+  return credentials.find((credential) => slot.some((user) => sameUser(user, credential.user)))
 }
 
 /** Returns the first login for each slot. A slot without a login is left out. */
-export function oneForEachSlot(settings: FamilySettings, logins: readonly Login[]): Login[] {
-  return slotsOf(settings).flatMap((slot) => loginFor(slot, logins) ?? [])
+export function oneForEachSlot(
+  settings: FamilySettings,
+  credentials: readonly Credential[],
+): Credential[] {
+  return slotsOf(settings).flatMap((slot) => credentialFor(slot, credentials) ?? [])
 }
 
 /** Returns the slots for which these logins have no password. */
 export function emptySlots(
   settings: FamilySettings,
-  logins: readonly Pick<Login, 'user'>[],
+  logins: readonly Pick<Credential, 'user'>[],
 ): UserSlot[] {
-  return slotsOf(settings).filter((slot) => loginFor(slot, logins) === undefined)
+  return slotsOf(settings).filter((slot) => credentialFor(slot, logins) === undefined)
 }
 
 /**
  * Returns a generation's logins, at most one for each slot. Ignores users that lockstep.yaml
  * doesn't name.
  */
-export function loginsOf(settings: FamilySettings, generation: Generation | undefined): Login[] {
-  const logins = settings.users.flatMap((user) => {
+export function credentialsOf(
+  settings: FamilySettings,
+  generation: Generation | undefined,
+): Credential[] {
+  const credentials = settings.users.flatMap((user) => {
     const password = generation?.passwords[canonicalUser(user)]
     return password === undefined ? [] : [{ user, password }]
   })
-  return oneForEachSlot(settings, logins)
+  return oneForEachSlot(settings, credentials)
 }
 
 /** Tells whether a list has this user with this password. */
-export function includesLogin(logins: readonly Login[], { user, password }: Login): boolean {
-  return logins.some((login) => sameUser(login.user, user) && login.password.equals(password))
+export function includesCredential(
+  credentials: readonly Credential[],
+  { user, password }: Credential,
+): boolean {
+  return credentials.some(
+    (credential) => sameUser(credential.user, user) && credential.password.equals(password),
+  )
 }
 
 /** Tells whether `logins` includes every login in `all`. */
-export function includesLogins(logins: readonly Login[], all: readonly Login[]): boolean {
-  return all.every((login) => includesLogin(logins, login))
+export function includesCredentials(
+  credentials: readonly Credential[],
+  all: readonly Credential[],
+): boolean {
+  return all.every((credential) => includesCredential(credentials, credential))
 }

@@ -17,24 +17,24 @@ import {
 import {
   awaitsDecidedChange,
   BEFORE_ALL,
+  desiredGeneration,
   generationById,
   generationWith,
   type History,
   isPending,
-  wantedGeneration,
   wasVerified,
 } from '../state/history.js'
 import { concernsAny } from '../state/refusals.js'
 import {
   damageError,
   historyOf,
-  nameOfWanted,
+  nameOfDesired,
+  publishedCredentials,
   type Region,
   type RegionsByName,
   readableRegions,
-  servedLogins,
 } from './region.js'
-import { emptySlots, includesLogin, loginsOf } from './slots.js'
+import { credentialsOf, emptySlots, includesCredential } from './slots.js'
 
 /**
  * What the states and secrets say about a family. Contains no passwords. Times are UTC, ISO 8601.
@@ -47,7 +47,7 @@ export interface Status {
    * The generation that the last decision chose, which every Region should have. Null before the
    * first decision. `name` is what screens call it.
    */
-  readonly wanted: (GenerationStatus & { readonly name: PasswordName }) | null
+  readonly desired: (GenerationStatus & { readonly name: PasswordName }) | null
   /**
    * When the oldest password was stored that a Region's applications get, or should get. Null before
    * the first decision.
@@ -97,7 +97,7 @@ export interface DecisionStatus {
 export interface RegionStatus {
   readonly region: RegionName
   /**
-   * - `current`: applications get the wanted generation, and it was verified on every cluster that
+   * - `current`: applications get the desired generation, and it was verified on every cluster that
    *   has HSMs.
    * - `empty`: no generation has been chosen yet.
    * - `behind`: applications get another password, or a cluster with HSMs isn't verified.
@@ -113,7 +113,7 @@ export interface RegionStatus {
    * The generation that applications get: `other` if no generation has their password, and null if
    * they get no password.
    */
-  readonly serves: GenerationStatus | 'other' | null
+  readonly published: GenerationStatus | 'other' | null
   /**
    * Whether a change counts the applications as stopped, so that `after-change` still has to run.
    */
@@ -157,7 +157,7 @@ export function describeFamily(family: OpenFamily, allRegions: RegionsByName): S
   const { everyMs = 0 } = settings
   const readable = readableRegions(allRegions)
   const history = historyOf(readable)
-  const wanted = wantedGeneration(history)
+  const desired = desiredGeneration(history)
   const regions = settings.regions.map((name) => {
     const region = allRegions.get(name) ?? null
     if (region === null || region instanceof LockstepError) return unreadRegion(name, region)
@@ -165,17 +165,19 @@ export function describeFamily(family: OpenFamily, allRegions: RegionsByName): S
   })
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
-  const passwordSince = wanted ? oldestInUse(wanted, regions) : null
+  const passwordSince = desired ? oldestInUse(desired, regions) : null
   const dueAt = passwordSince && everyMs > 0 ? Date.parse(passwordSince) + everyMs : null
   return {
     family: settings.name,
     state,
-    wanted: wanted ? { ...generationStatus(settings, wanted), name: nameOfWanted(readable) } : null,
+    desired: desired
+      ? { ...generationStatus(settings, desired), name: nameOfDesired(readable) }
+      : null,
     passwordSince,
     dueAt: dueAt === null ? null : isoTime(dueAt),
     isOverdue: dueAt !== null && clock.now() > dueAt + Math.min(GRACE_MS, everyMs / 2),
     regions,
-    history: describeHistory(history, hasReachedAll(allRegions, regions, wanted)),
+    history: describeHistory(history, hasReachedAll(allRegions, regions, desired)),
   }
 }
 
@@ -183,11 +185,11 @@ export function describeFamily(family: OpenFamily, allRegions: RegionsByName): S
 function hasReachedAll(
   allRegions: RegionsByName,
   statuses: readonly RegionStatus[],
-  wanted: Generation | undefined,
+  desired: Generation | undefined,
 ): boolean | null {
   const isAwaited = readableRegions(allRegions).some(
     ({ state: { document, damage } }) =>
-      damage === null && (document.serving !== wanted?.id || awaitsDecidedChange(document)),
+      damage === null && (document.lastPublished !== desired?.id || awaitsDecidedChange(document)),
   )
   if (isAwaited) return false
   return statuses.every(({ state }) => state === 'current') ? true : null
@@ -215,11 +217,11 @@ function describeHistory(history: History, isLastFinished: boolean | null): Deci
  * Returns when the oldest password was stored that applications get, or should get. So a rotation
  * doesn't count before it has reached every Region.
  */
-function oldestInUse(wanted: Generation, regions: readonly RegionStatus[]): string {
-  const served = regions.flatMap(({ serves }) =>
-    serves === null || serves === 'other' ? [] : serves,
+function oldestInUse(desired: Generation, regions: readonly RegionStatus[]): string {
+  const published = regions.flatMap(({ published }) =>
+    published === null || published === 'other' ? [] : published,
   )
-  return isoTime(Math.min(...[wanted, ...served].map(({ createdAt }) => Date.parse(createdAt))))
+  return isoTime(Math.min(...[desired, ...published].map(({ createdAt }) => Date.parse(createdAt))))
 }
 
 /** Computes a Region's status by comparing it with the generation that `history` last chose. */
@@ -232,7 +234,7 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
     region: region.name,
     state: regionState(settings, region, history),
     error: null,
-    serves: describeServed(settings, region, history),
+    published: describePublished(settings, region, history),
     stopped: countsAsStopped(document),
     pausedBy: document.changing?.error?.toString() ?? null,
     inUse: lease && { holder: String(lease.holder), until: lease.until },
@@ -249,8 +251,9 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
  */
 export function isUpToDate(family: OpenFamily, region: Region, history: History): boolean {
   const state = regionState(family.settings, region, history)
-  const knowsWanted = wantedGeneration(region.state.document)?.id === wantedGeneration(history)?.id
-  return (state === 'current' || state === 'empty') && knowsWanted
+  const knowsDesired =
+    desiredGeneration(region.state.document)?.id === desiredGeneration(history)?.id
+  return (state === 'current' || state === 'empty') && knowsDesired
 }
 
 function unreadRegion(region: RegionName, error: LockstepError | null): RegionStatus {
@@ -259,7 +262,7 @@ function unreadRegion(region: RegionName, error: LockstepError | null): RegionSt
     region,
     state,
     error,
-    serves: null,
+    published: null,
     stopped: false,
     pausedBy: null,
     inUse: null,
@@ -275,26 +278,26 @@ function regionState(
   const { document } = region.state
   if (document.changing) return 'changing'
   if (isPending(document)) return 'pending'
-  const wanted = loginsOf(settings, wantedGeneration(history))
-  if (wanted.length === 0) return 'empty'
-  const served = servedLogins(settings, region)
+  const desired = credentialsOf(settings, desiredGeneration(history))
+  if (desired.length === 0) return 'empty'
+  const published = publishedCredentials(settings, region)
   const running = region.clusters.filter(({ hsms }) => hsms.length > 0)
-  const inPlace = wanted.filter(
-    (login) =>
-      includesLogin(served, login) &&
-      running.every(({ clusterId }) => wasVerified(document, clusterId, login)),
+  const inPlace = desired.filter(
+    (credential) =>
+      includesCredential(published, credential) &&
+      running.every(({ clusterId }) => wasVerified(document, clusterId, credential)),
   )
   return emptySlots(settings, inPlace).length === 0 ? 'current' : 'behind'
 }
 
-function describeServed(
+function describePublished(
   settings: FamilySettings,
   region: Region,
   history: History,
-): RegionStatus['serves'] {
-  const served = servedLogins(settings, region)
-  if (served.length === 0) return null
-  const generation = generationWith(history, served)
+): RegionStatus['published'] {
+  const published = publishedCredentials(settings, region)
+  if (published.length === 0) return null
+  const generation = generationWith(history, published)
   return generation ? generationStatus(settings, generation) : 'other'
 }
 
@@ -306,10 +309,10 @@ function clusterStatus(
 ): ClusterStatus {
   const { clusterId, role, admin } = member
   const { verifiedAt: at, hsms = [], approvedBy } = state.clusters[clusterId] ?? {}
-  const generation = generationById(state, state.changing?.generation ?? state.serving)
-  const logins = loginsOf(settings, generation)
+  const generation = generationById(state, state.changing?.generation ?? state.lastPublished)
+  const credentials = credentialsOf(settings, generation)
   const isVerified =
-    generation && at && logins.every((login) => wasVerified(state, clusterId, login))
+    generation && at && credentials.every((credential) => wasVerified(state, clusterId, credential))
   const listed = hsmIdsOf([cluster])
   const refused = [...settings.users, admin].filter((user) =>
     userRecord(state, clusterId, user).refused.some((refusal) => concernsAny(refusal, listed)),
@@ -331,6 +334,6 @@ function generationStatus(settings: FamilySettings, generation: Generation): Gen
   return {
     id,
     createdAt,
-    users: loginsOf(settings, generation).map(({ user }) => formatUser(user)),
+    users: credentialsOf(settings, generation).map(({ user }) => formatUser(user)),
   }
 }

@@ -5,17 +5,17 @@ import type { RepeatedChange } from '../advice/facts.js'
 import type { Step } from '../advice/step.js'
 import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
+import type { HsmWriter } from './phases/hsm-writer.js'
 import type { ListedRegion } from './region-condition.js'
 import type { UnusableRegion } from './remedies.js'
 import type {
   Choice,
-  ConfirmedLogin,
+  ConfirmedCredential,
   GivenPasswords,
   LoginSituation,
   PasswordSources,
   Situation,
 } from './situation.js'
-import type { HsmWriter } from './steps/hsm-writer.js'
 
 /**
  * A kind of change. Everything is required, so that a new kind has to answer each question. The
@@ -40,13 +40,17 @@ export interface ChangeKind {
    * Tries current passwords that the state lacks, and returns those that may be stored.
    * @throws {LockstepError} if the change can't be made without one that was refused
    */
-  confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<ConfirmedLogin[]>
+  confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<ConfirmedCredential[]>
 
   /**
-   * Chooses the passwords to set, without any I/O. The plan calls it with stand-ins and nothing
+   * Chooses the passwords to set, without any I/O. The plan calls it with placeholders and nothing
    * `confirmed`, and the run with the real passwords. It must not throw: that is for `requireReady`.
    */
-  choose(situation: Situation, given: GivenPasswords, confirmed: readonly ConfirmedLogin[]): Choice
+  choose(
+    situation: Situation,
+    given: GivenPasswords,
+    confirmed: readonly ConfirmedCredential[],
+  ): Choice
 
   /**
    * Tells whether a Region gets no write and no hook, although `choose` has a generation for it. The
@@ -55,7 +59,7 @@ export interface ChangeKind {
   leavesAlone(situation: Situation, listed: ListedRegion): boolean
 
   /** Returns whole sentences for the plan, about what a person might not expect. */
-  notes(situation: Situation, standIns: GivenPasswords, sources: PasswordSources): string[]
+  notes(situation: Situation, placeholders: GivenPasswords, sources: PasswordSources): string[]
 
   /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
   remedyForUnusableRegion(situation: Situation, unusable: UnusableRegion): Step | null

@@ -2,9 +2,9 @@
 export interface ChangeRules {
   /**
    * What the plan calls the password: a `new` one, one that is `stored` or given as the current one,
-   * or the one that each Region has `served` to its applications.
+   * or the one that each Region has `published` to its applications.
    */
-  readonly password: 'new' | 'stored' | 'served'
+  readonly password: 'new' | 'stored' | 'published'
   /**
    * Whether applications use these passwords. If so, they may have to be stopped, and they can lock
    * their user by logging in with an old password.
@@ -31,7 +31,7 @@ export interface ChangeRules {
   /** Whether it needs `--take-over` to begin while an earlier change is unfinished. */
   readonly refusesUnfinished: boolean
   /** Whether it waits even for an earlier run's commands that would set the same passwords. */
-  readonly awaitsAllLateCommands: boolean
+  readonly awaitsAllInFlightWrites: boolean
   /** Whether the state keeps every old password, instead of dropping the oldest. */
   readonly keepsAllGenerations: boolean
 }

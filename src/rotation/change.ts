@@ -45,10 +45,10 @@ export interface ChangeRequest {
    * With `--all`, returns why no further stage may begin, as an error's message. It's null as long
    * as the other families are fine.
    */
-  troubleElsewhere?(): string | null
+  blockerElsewhere?(): string | null
   /**
    * Shows the plan, and returns whether to carry it out. The answer is ignored in a dry run, and if
-   * the plan has an obstacle, which is thrown.
+   * the plan has a blocker, which is thrown.
    */
   confirm(plan: PlanSummary): Promise<boolean>
 }
@@ -67,14 +67,14 @@ export interface PlanSummary {
   readonly users: readonly string[]
   /**
    * Which password will be set: a `generated` one, a `new` one that a person gives, the `current` one
-   * that the state doesn't have yet, the one that each Region's applications already get (`served`), or
+   * that the state doesn't have yet, the one that each Region's applications already get (`published`), or
    * a stored one with its date, and what screens call it.
    */
   readonly password:
     | 'generated'
     | 'new'
     | 'current'
-    | 'served'
+    | 'published'
     | { readonly createdAt: string; readonly name: PasswordName }
   /** The kind of the unfinished change that this plan finishes, or null if it finishes none. */
   readonly finishes: ChangingKind | null
@@ -107,17 +107,17 @@ export interface PlanSummary {
   /** The names of the other runs whose leases this run would take. */
   readonly takesOver: readonly string[]
   /** The error that prevents the change, if any: a Region's, or else the whole family's. */
-  readonly obstacle: LockstepError | null
+  readonly blocker: LockstepError | null
 }
 
 /** Whether a Region can take part in a plan. */
 export interface RegionSummary {
   readonly region: RegionName
-  /** `cold` if the Region has no HSMs, and `unknown` if it has an obstacle. */
+  /** `cold` if the Region has no HSMs, and `unknown` if it has a blocker. */
   readonly state: 'running' | 'cold' | 'skipped' | 'unknown'
   /** The AWS account's twelve digits. Null if the Region is skipped or the account isn't known. */
   readonly account: string | null
-  readonly obstacle: LockstepError | null
+  readonly blocker: LockstepError | null
 }
 
 /** What a stage would do in one of its Regions. */

@@ -6,50 +6,50 @@ import {
   waitForAll,
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { typedLogins } from '../family/given-passwords.js'
+import { typedCredentials } from '../family/given-passwords.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import type { Plan } from './plan/plan.js'
-import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
-import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
-import type { GivenPasswords } from './situation.js'
-import { renewCredentials, startApplications, stopApplications } from './steps/applications.js'
-import { buildGoals } from './steps/build-goals.js'
+import { renewCredentials, startApplications, stopApplications } from './phases/applications.js'
+import { buildGoals } from './phases/build-goals.js'
 import {
   bake,
   noteFailure,
   requireStillWorking,
-  silentRegions,
+  unreachableRegions,
   workingRegions,
-} from './steps/contact.js'
-import type { RegionGoal } from './steps/goal.js'
-import { shareKeys } from './steps/keys.js'
-import { Leases } from './steps/leases.js'
+} from './phases/contact.js'
+import type { RegionGoal } from './phases/goal.js'
+import { shareKeys } from './phases/keys.js'
+import { Leases } from './phases/leases.js'
 import {
   beginStage,
-  inStep,
+  inPhase,
   isBeingChanged,
   newProgress,
   type Run,
   type StageRun,
-} from './steps/run.js'
-import { clustersOf, reconnect, refreshClusters, setPasswords } from './steps/set.js'
+} from './phases/run.js'
+import { clustersOf, reconnect, refreshClusters, setPasswords } from './phases/set.js'
 import {
   recordBegin,
   recordDecision,
   recordEnd,
   recordRelease,
   recordStop,
-} from './steps/state-writes.js'
-import { undoOrThrow } from './steps/undo.js'
-import { awaitLateCommands } from './steps/waits.js'
+} from './phases/state-writes.js'
+import { undoOrThrow } from './phases/undo.js'
+import { awaitInFlightWrites } from './phases/waits.js'
+import type { Plan } from './plan/plan.js'
+import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
+import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
+import type { GivenPasswords } from './situation.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
   extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'stopped' | 'undone'> {
   /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
-  readonly silent: readonly RegionName[]
+  readonly unreachable: readonly RegionName[]
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
 }
@@ -57,13 +57,13 @@ export interface ConvergeResult
 /**
  * Sets the chosen passwords on every cluster of the plan, stage by stage, even if the state says
  * that a cluster has them already. Every kind of change runs through this function.
- * docs/architecture.md lists the steps.
+ * docs/architecture.md lists the phases.
  * @throws {LockstepError} if it stops before the change has begun. Later errors are returned.
  */
 export async function converge(plan: Plan, given: GivenPasswords): Promise<ConvergeResult> {
   const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs)
   try {
-    const run = await inStep(plan, { step: 'prepare' }, () => prepare(plan, given, leases))
+    const run = await inPhase(plan, { phase: 'prepare' }, () => prepare(plan, given, leases))
     const pause = (await orError(carryOut(run))) ?? null
     const unreleased = await recordRelease(run, pause)
     const [notRecorded = null] = unreleased.values()
@@ -71,7 +71,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
       error: pause ?? notRecorded,
       issues: run.progress.issues.map(({ error }) => error),
       working: workingRegions(run),
-      silent: silentRegions(run),
+      unreachable: unreachableRegions(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
       ),
@@ -85,7 +85,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
 }
 
 /**
- * Takes the leases, decides what to set, and logs the admins in. These steps can fail without
+ * Takes the leases, decides what to set, and logs the admins in. These phases can fail without
  * stopping an application or changing an HSM, so they come first.
  */
 async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promise<Run> {
@@ -96,16 +96,21 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
 
   // No other run may write from here on, not even by a command that is still on its way.
   await leases.take(regions, request.attempt)
-  await awaitLateCommands(
+  await awaitInFlightWrites(
     { family, rules },
-    plan.regions.map(({ region, expected }) => ({ region, logins: expected })),
+    plan.regions.map(({ region, expected }) => ({ region, credentials: expected })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
   await waitForAll(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const guard = new LoginGuard(family, sessions, request.retry ?? false, typedLogins(given.current))
+  const guard = new LoginGuard(
+    family,
+    sessions,
+    request.retry ?? false,
+    typedCredentials(given.current),
+  )
   const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(settings, rules, change.goals)
   requirePausable(settings, request, stages)
@@ -117,7 +122,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   const writer = new Writer(family, stages.flat(), sessions, guard, leases)
   await writer.logInAdmins(clustersOf(stages.flat()))
   await leases.confirm(regionNames(plan.regions))
-  requireNoTrouble(request, stages[0] ?? [])
+  requireNoBlockerElsewhere(request, stages[0] ?? [])
   const progress = newProgress(plan, change.workingAtStart)
   return { ...plan, ...change, rules, leases, guard, writer, stages, progress }
 }
@@ -161,12 +166,12 @@ function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]):
   throwIfInterrupted(family.operator.signal)
   if (request.pauseBefore && regionNames(goals).includes(request.pauseBefore))
     throw new LockstepError('PAUSE_REQUESTED', `you asked to pause before ${request.pauseBefore}`)
-  requireNoTrouble(request, goals)
+  requireNoBlockerElsewhere(request, goals)
 }
 
 /** With `--all`, throws if another family is in trouble, unless this stage starts a stopped Region. */
-function requireNoTrouble(request: ChangeRequest, goals: readonly RegionGoal[]): void {
-  const trouble = request.troubleElsewhere?.()
+function requireNoBlockerElsewhere(request: ChangeRequest, goals: readonly RegionGoal[]): void {
+  const trouble = request.blockerElsewhere?.()
   if (trouble && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', trouble)
 }
 
@@ -231,10 +236,11 @@ async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]
  */
 async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<void> {
   const running = stage.goals.filter(
-    (goal) => refusesAnywhere(goal, goal.served) && !mustStop(goal, goal.served, goal.logins),
+    (goal) =>
+      refusesAnywhere(goal, goal.published) && !mustStop(goal, goal.published, goal.credentials),
   )
   const isBlocked =
-    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.expectsLateCommand
+    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.hasInFlightWrite
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 

@@ -1,28 +1,34 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
-// "serves" the passwords that its applications get: see `servedLogins`.
+// has "published" the passwords that its applications get: see `publishedCredentials`.
 
 import type { Step } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
 import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { MistypedPassword } from '../common/second-try.js'
 import { formatList } from '../common/text.js'
 import {
   matchUsers,
-  typedLogins,
+  typedCredentials,
   type UserPasswordFlag,
   type UserSource,
 } from '../family/given-passwords.js'
 import { describeTotalLock } from '../hsm/listed-users.js'
 import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
-import { loginsSetByHand, servedLogins } from '../regions/region.js'
-import { includesLogin, loginFor, loginsOf, oneForEachSlot, slotsOf } from '../regions/slots.js'
+import { credentialsSetByHand, publishedCredentials } from '../regions/region.js'
+import {
+  credentialFor,
+  credentialsOf,
+  includesCredential,
+  oneForEachSlot,
+  slotsOf,
+} from '../regions/slots.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
-import { generationById, hasLogin, wantedGeneration } from '../state/history.js'
+import { desiredGeneration, generationById, hasCredential } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
 import { stepForPasswordSetByHand } from './remedies.js'
 import {
@@ -33,40 +39,46 @@ import {
 } from './situation.js'
 
 /** Returns the passwords that the Regions serve, in the order of the Regions. */
-export function servedAnywhere({ family, regions }: Situation): Login[] {
-  return regions.flatMap(({ region }) => servedLogins(family.settings, region))
+export function publishedInSituation({ family, regions }: Situation): Credential[] {
+  return regions.flatMap(({ region }) => publishedCredentials(family.settings, region))
 }
 
 /**
  * Returns the passwords that applications use: those that a person has given, or else those that are
- * served, or else those of `generationInUse`.
+ * published, or else those of `generationInUse`.
  */
-export function loginsInUse(situation: Situation, given: readonly Login[]): Login[] {
+export function credentialsInUse(situation: Situation, given: readonly Credential[]): Credential[] {
   const { settings } = situation.family
-  const stored = loginsOf(settings, generationInUse(situation))
-  return oneForEachSlot(settings, [...given, ...servedAnywhere(situation), ...stored])
+  const stored = credentialsOf(settings, generationInUse(situation))
+  return oneForEachSlot(settings, [...given, ...publishedInSituation(situation), ...stored])
 }
 
-/** Returns the family's users, without the standby of `alternate`. */
-export function usersInUse(situation: Situation, given: readonly Login[]): readonly HsmUserRef[] {
+/** Returns the family's users, without the inactive user of `alternate`. */
+export function usersInUse(
+  situation: Situation,
+  given: readonly Credential[],
+): readonly HsmUserRef[] {
   const { alternate, users } = situation.family.settings
-  return alternate ? [loginsInUse(situation, given)[0]?.user ?? users[0]] : users
+  return alternate ? [credentialsInUse(situation, given)[0]?.user ?? users[0]] : users
 }
 
 /**
- * Returns the generation that applications have. Usually that is the wanted generation. But if the
+ * Returns the generation that applications have. Usually that is the desired generation. But if the
  * last rotation or rollback hasn't reached the applications of any Region, they still use the
  * generation before it.
  */
 export function generationInUse(situation: Situation): Generation | undefined {
   const history = storedHistory(situation)
-  const wanted = wantedGeneration(history)
+  const desired = desiredGeneration(history)
   const hasEndedSomewhere = situation.regions.some(({ region }) => {
-    const { serving, changing } = region.state.document
-    return changing === null && serving === wanted?.id
+    const { lastPublished, changing } = region.state.document
+    return changing === null && lastPublished === desired?.id
   })
-  const isServed = servedAnywhere(situation).some((login) => hasLogin(wanted, login))
-  if (hasEndedSomewhere || isServed || rulesOfLastDecision(history).isInEffectAtOnce) return wanted
+  const isPublished = publishedInSituation(situation).some((credential) =>
+    hasCredential(desired, credential),
+  )
+  if (hasEndedSomewhere || isPublished || rulesOfLastDecision(history).isInEffectAtOnce)
+    return desired
   return generationById(history, history.decisions.at(-1)?.previous)
 }
 
@@ -94,21 +106,22 @@ export function requireNotSetByHand(
   situation: Situation,
   given: GivenPasswords,
   change: string,
-  toSet: readonly Login[],
+  toSet: readonly Credential[],
 ): void {
   const { family, regions } = situation
   const { settings } = family
   const history = storedHistory(situation)
-  const undecided = slotsOf(settings).filter((slot) => !loginFor(slot, given.current))
+  const undecided = slotsOf(settings).filter((slot) => !credentialFor(slot, given.current))
   for (const { region } of regions) {
-    const login = loginsSetByHand(settings, region, history).find(
-      (one) => !includesLogin(toSet, one) && undecided.some((slot) => loginFor(slot, [one])),
+    const credential = credentialsSetByHand(settings, region, history).find(
+      (one) =>
+        !includesCredential(toSet, one) && undecided.some((slot) => credentialFor(slot, [one])),
     )
-    if (login === undefined) continue
+    if (credential === undefined) continue
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       new Message(
-        `${region.name} has a password of ${formatUser(login.user)} that lockstep didn't set`,
+        `${region.name} has a password of ${formatUser(credential.user)} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
       stepForPasswordSetByHand(situation),
@@ -125,20 +138,21 @@ export async function tryCurrentPassword(
   { guard }: LoginSituation,
   given: GivenPasswords,
   clusters: readonly ActiveClusterWithState[],
-  login: Login,
+  credential: Credential,
 ): Promise<Message | null> {
   const untried = clusters.filter(
-    ({ state, clusterId }) => !wasRefused(state.document, { clusterId }, login),
+    ({ state, clusterId }) => !wasRefused(state.document, { clusterId }, credential),
   )
   const failures: FailedLogin[] = []
   for (const cluster of clusters) {
-    const result = await guard.tryPassword(cluster, login)
+    const result = await guard.tryPassword(cluster, credential)
     if (result.accepted.length > 0) return null
     failures.push(...result.failures)
   }
-  if (wasTyped(given, login)) for (const cluster of untried) await clearRefusal(cluster, login)
+  if (wasTyped(given, credential))
+    for (const cluster of untried) await clearRefusal(cluster, credential)
   const where = formatList(clusters.map(formatCluster))
-  return describeFailedLogins(where, login.user, failures, 'the current password')
+  return describeFailedLogins(where, credential.user, failures, 'the current password')
 }
 
 /**
@@ -148,14 +162,18 @@ export async function tryCurrentPassword(
 export function currentRefusedError(
   { family, regions }: Situation,
   given: GivenPasswords,
-  { login, message, otherWay }: { login: Login; message: Message; otherWay: Step | null },
+  {
+    credential,
+    message,
+    otherWay,
+  }: { credential: Credential; message: Message; otherWay: Step | null },
 ): LockstepError {
   const lock = describeTotalLock(
     regions.flatMap(({ listings }) => listings),
-    login.user,
+    credential.user,
   )
   if (lock) return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(otherWay)
-  const isTyped = wasTyped(given, login)
+  const isTyped = wasTyped(given, credential)
   const again = isTyped
     ? rerunStep(family.operator, 'To type the password again')
     : rerunStep(family.operator, 'To try the same password once more', { retry: true })
@@ -168,6 +186,6 @@ export function currentRefusedError(
 }
 
 /** Tells whether a person has typed this current password at a prompt. */
-export function wasTyped(given: GivenPasswords, login: Login): boolean {
-  return includesLogin(typedLogins(given.current), login)
+export function wasTyped(given: GivenPasswords, credential: Credential): boolean {
+  return includesCredential(typedCredentials(given.current), credential)
 }

@@ -11,7 +11,7 @@ import { runChange } from './run-change.js'
 
 /** The options of a change of several families. */
 export interface JointRequest extends Omit<ChangeRequest, 'skip'> {
-  /** Works like `confirm`, but for several plans. One with an obstacle is shown, and left out. */
+  /** Works like `confirm`, but for several plans. One with a blocker is shown, and left out. */
   confirmAll(plans: readonly PlanSummary[]): Promise<boolean>
 }
 
@@ -19,7 +19,7 @@ export interface JointRequest extends Omit<ChangeRequest, 'skip'> {
 export interface FamilyChange {
   readonly kind: ChangeKind
   readonly skip: Skip
-  readonly troubleElsewhere?: () => string | null
+  readonly blockerElsewhere?: () => string | null
 }
 
 /** How far planning one family's change has got. `plan` is null if an error came before it. */

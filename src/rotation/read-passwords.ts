@@ -3,13 +3,13 @@
 
 import { LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { MistypedPassword } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
-import { readLogins } from '../family/given-passwords.js'
+import { readCredentials } from '../family/given-passwords.js'
 import { readAdminPasswords } from '../regions/logins/admin-state.js'
-import { includesLogins } from '../regions/slots.js'
-import { servedAnywhere } from './current-passwords.js'
+import { includesCredentials } from '../regions/slots.js'
+import { publishedInSituation } from './current-passwords.js'
 import { expectedStages, type Plan } from './plan/plan.js'
 import { type GivenPasswords, storedHistory } from './situation.js'
 
@@ -28,8 +28,9 @@ export async function readPasswords(
   const changed = expectedStages(plan).flat()
   for (const { cluster, adminState } of changed.flatMap(({ listings }) => listings))
     adminPasswords.push(...(await readAdminPasswords(family, cluster, adminState)))
-  const current = known.current ?? (await readLogins(family, sources.current, 'current', region))
-  const next = known.next ?? (await readLogins(family, sources.next, 'new', region))
+  const current =
+    known.current ?? (await readCredentials(family, sources.current, 'current', region))
+  const next = known.next ?? (await readCredentials(family, sources.next, 'new', region))
 
   requireNoAdminPassword([...current, ...next], adminPasswords)
   requireUnused(plan, { current, next })
@@ -46,12 +47,12 @@ export async function askAgain(
   await plan.sessions.close()
   if (typo.code === 'LOGIN_REFUSED') {
     const given = await readPasswords(plan, { next })
-    if (!includesLogins(given.current, current)) return given
+    if (!includesCredentials(given.current, current)) return given
     const twice = "You typed the same password twice, so lockstep didn't try it again."
     throw new LockstepError(typo.code, typo.text.withDetails(twice), typo.remedy)
   }
   plan.family.adminPasswords.forget()
-  const tried = current.map((login) => ({ ...login, isTyped: false }))
+  const tried = current.map((credential) => ({ ...credential, isTyped: false }))
   return readPasswords(plan, { current: tried, next })
 }
 
@@ -59,7 +60,10 @@ export async function askAgain(
  * The prompts follow each other, so it's easy to type the admin's password for a user. The state
  * would then keep that password, even if it's refused.
  */
-function requireNoAdminPassword(given: readonly Login[], adminPasswords: readonly Secret[]): void {
+function requireNoAdminPassword(
+  given: readonly Credential[],
+  adminPasswords: readonly Secret[],
+): void {
   const mistaken = given.find(({ password }) => adminPasswords.some((one) => one.equals(password)))
   if (mistaken === undefined) return
   throw new LockstepError(
@@ -77,7 +81,10 @@ function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
   const stored = storedHistory(plan).generations.flatMap(({ passwords }) =>
     Object.values(passwords),
   )
-  const used = [...stored, ...[...current, ...servedAnywhere(plan)].map(({ password }) => password)]
+  const used = [
+    ...stored,
+    ...[...current, ...publishedInSituation(plan)].map(({ password }) => password),
+  ]
   const reused = next.find(({ password }) => used.some((one) => one.equals(password)))
   if (reused === undefined) return
   throw new LockstepError(

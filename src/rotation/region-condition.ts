@@ -1,11 +1,11 @@
-// Whether a Region's applications work, or have to stop. The plan and the steps of a change both
+// Whether a Region's applications work, or have to stop. The plan and the phases of a change both
 // ask here, so that they agree.
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked } from '../hsm/listed-users.js'
 import { locationOf, type Target } from '../hsm/target.js'
-import { losesPassword, type Region, servedLogins } from '../regions/region.js'
+import { losesPassword, publishedCredentials, type Region } from '../regions/region.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
 import { countsAsStopped, type RegionState } from '../state/document.js'
 import { wasRefused } from '../state/refusals.js'
@@ -20,15 +20,17 @@ export interface ListedRegion {
 /** Tells whether a Region's applications must stop before these passwords are set. */
 export function mustStop(
   listed: ListedRegion,
-  served: readonly Login[],
-  next: readonly Login[],
+  published: readonly Credential[],
+  next: readonly Credential[],
 ): boolean {
-  return losesPassword(listed.region, served, next) || isDown(listed, served)
+  return losesPassword(listed.region, published, next) || isDown(listed, published)
 }
 
 /** Tells whether a Region has HSMs, and nothing is known that keeps its applications from working. */
 export function isUp(settings: FamilySettings, listed: ListedRegion): boolean {
-  return listed.clusters.length > 0 && !isDown(listed, servedLogins(settings, listed.region))
+  return (
+    listed.clusters.length > 0 && !isDown(listed, publishedCredentials(settings, listed.region))
+  )
 }
 
 /** Tells whether a Region's state says that its applications are stopped. */
@@ -42,25 +44,31 @@ export function wasStopped({ before }: { readonly before: RegionState }): boolea
 }
 
 /** Tells whether any target in a Region is known to refuse one of these logins. */
-export function refusesAnywhere(listed: ListedRegion, logins: readonly Login[]): boolean {
+export function refusesAnywhere(listed: ListedRegion, credentials: readonly Credential[]): boolean {
   const targets = listed.clusters.flatMap((cluster) => cluster.targets)
-  return targets.some((target) => logins.some((login) => refuses(listed, target, login)))
+  return targets.some((target) =>
+    credentials.some((credential) => refuses(listed, target, credential)),
+  )
 }
 
 /**
  * Tells whether a Region's applications can't work: they're stopped, or a whole cluster refuses
  * their password. A refusal by one HSM of several doesn't count.
  */
-export function isDown(listed: ListedRegion, served: readonly Login[]): boolean {
+export function isDown(listed: ListedRegion, published: readonly Credential[]): boolean {
   if (isStopped(listed)) return true
   return listed.clusters.some(({ targets }) =>
-    served.some((login) => targets.every((target) => refuses(listed, target, login))),
+    published.some((credential) => targets.every((target) => refuses(listed, target, credential))),
   )
 }
 
 /** Tells whether a target has refused this password, or lists the user as missing or locked. */
-function refuses({ region, listings }: ListedRegion, target: Target, login: Login): boolean {
-  if (wasRefused(region.state.document, locationOf(target), login)) return true
+function refuses(
+  { region, listings }: ListedRegion,
+  target: Target,
+  credential: Credential,
+): boolean {
+  if (wasRefused(region.state.document, locationOf(target), credential)) return true
   const own = listings.filter((listing) => listing.target.id === target.id)
-  return describeMissingOrLocked(own, login.user) !== null
+  return describeMissingOrLocked(own, credential.user) !== null
 }

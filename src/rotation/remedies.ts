@@ -18,10 +18,10 @@ import type { Situation } from './situation.js'
 /** A Region that doesn't answer, or whose cluster can't be changed. */
 export interface UnusableRegion {
   readonly name: RegionName
-  readonly isSilent: boolean
-  /** Whether it's silent, or has no active HSM. */
+  readonly isUnreachable: boolean
+  /** Whether it's unreachable, or has no active HSM. */
   readonly mayBeLost: boolean
-  /** Whether any other Region has no obstacle. */
+  /** Whether any other Region has no blocker. */
   readonly hasOthers: boolean
 }
 
@@ -31,7 +31,7 @@ export interface UnusableRegion {
  */
 export function failOverIfLost(situation: Situation, unusable: UnusableRegion): Step | null {
   const { name, mayBeLost, hasOthers } = unusable
-  return hasOthers && mayBeLost ? familyStep(situation, { silent: [name] }) : null
+  return hasOthers && mayBeLost ? familyStep(situation, { unreachable: [name] }) : null
 }
 
 /** Returns the family's next step, for an error that it covers. */

@@ -38,7 +38,7 @@ export type FamilyResult = { readonly family: string } & (
 /** The part of a request that differs between the families. */
 interface OwnRequest {
   readonly skip: Skip
-  troubleElsewhere(): string | null
+  blockerElsewhere(): string | null
 }
 
 const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty']
@@ -93,10 +93,10 @@ async function changeAll(
     troubles.set(family, describeStopped(family, await findStopped(family, skip, null)))
   })
   const ends = await families.changeEach(async (family, skip) => {
-    const troubleElsewhere = () =>
+    const blockerElsewhere = () =>
       [...troubles].find(([other, trouble]) => other !== family && trouble)?.[1] ?? null
-    const result = await changeOne(family, { skip, troubleElsewhere })
-    troubles.set(family, await findTrouble(family, skip, result))
+    const result = await changeOne(family, { skip, blockerElsewhere })
+    troubles.set(family, await findBlockerForOthers(family, skip, result))
     onEnd?.(result)
     return result
   })
@@ -115,14 +115,14 @@ async function rotateOne(
     due
       ? rotateIfDue(family, request)
       : runUnlessBlocked(family, rotationKind(), request, () =>
-          objectionOf(request.troubleElsewhere()),
+          objectionOf(request.blockerElsewhere()),
         ),
   )
   return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
 }
 
 /** Returns why no other family may be stopped now that this one has ended, or null. */
-async function findTrouble(
+async function findBlockerForOthers(
   family: OpenFamily,
   skip: Skip,
   result: FamilyResult,

@@ -48,7 +48,7 @@ export async function runChange(
     throwIfInterrupted(family.operator.signal)
     const summary = await summarizePlan(plan)
     const isConfirmed = await request.confirm(summary)
-    if (plan.obstacle) throw plan.obstacle
+    if (plan.blocker) throw plan.blocker
     if (request.dryRun) return { outcome: 'planned', plan: summary, ...unchanged(plan) }
     if (!isConfirmed) return { outcome: 'declined', ...unchanged(plan) }
 
@@ -103,16 +103,16 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
       command: family.command('status'),
     })
 
-  const silent = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
-  const working = ending.working.filter((name) => !silent.has(name))
-  const regions = new Map([...allRegions, ...silent])
+  const unreachable = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
+  const working = ending.working.filter((name) => !unreachable.has(name))
+  const regions = new Map([...allRegions, ...unreachable])
   const status = describeFamily(family, regions)
   const next = nextStep(family, regions, request.skip, {
     working,
     remedy: issues[0]?.remedy ?? null,
     ...(error === null
       ? { change: 'ended' }
-      : { change: 'paused', silent: ending.silent, toRepeat: plan.kind.toRepeat }),
+      : { change: 'paused', unreachable: ending.unreachable, toRepeat: plan.kind.toRepeat }),
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)

@@ -19,7 +19,7 @@ import { rotationKind } from './kinds/rotate.js'
 import { runChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
-export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'troubleElsewhere'>
+export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'blockerElsewhere'>
 
 /**
  * The result of a job that has written nothing. If it's `blocked`, `next` says what a person
@@ -62,7 +62,7 @@ const MAX_EARLY_MS = 60 * 60_000
  */
 export async function rotateIfDue(
   family: OpenFamily,
-  { reason, dryRun, confirm, troubleElsewhere = () => null }: JobRequest,
+  { reason, dryRun, confirm, blockerElsewhere = () => null }: JobRequest,
 ): Promise<ChangeResult | IdleResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
@@ -95,9 +95,9 @@ export async function rotateIfDue(
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
   const isAnyStopped = status.regions.some(({ stopped }) => stopped)
-  const request = { attempt: attempts + 1, reason, dryRun, confirm, troubleElsewhere }
+  const request = { attempt: attempts + 1, reason, dryRun, confirm, blockerElsewhere }
   function objectTo({ risk }: PlanSummary): Objection | null {
-    if (risk === null) return isAnyStopped ? null : objectionOf(troubleElsewhere())
+    if (risk === null) return isAnyStopped ? null : objectionOf(blockerElsewhere())
     const { stops, down } = risk
     return {
       reason: `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
@@ -116,8 +116,8 @@ export async function rotateIfDue(
  * Turns another family's trouble into an objection. It has no advice, since this family's own next
  * step would stop a Region, which must wait for the other family too.
  */
-export function objectionOf(troubleElsewhere: string | null): Objection | null {
-  return troubleElsewhere === null ? null : { reason: troubleElsewhere, next: null }
+export function objectionOf(blockerElsewhere: string | null): Objection | null {
+  return blockerElsewhere === null ? null : { reason: blockerElsewhere, next: null }
 }
 
 /**
@@ -133,7 +133,7 @@ export async function runUnlessBlocked(
 ): Promise<ChangeResult | IdleResult> {
   let objection = null as Objection | null
   async function confirm(plan: PlanSummary): Promise<boolean> {
-    objection = plan.obstacle ? null : objectTo(plan)
+    objection = plan.blocker ? null : objectTo(plan)
     return objection === null && request.confirm(plan)
   }
   const result = await runChange(family, kind, { ...request, confirm }, alreadyRead)
@@ -172,10 +172,10 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
   if (status.state === 'empty') {
     // A first rotation needs the current password from a secret. Without it, there would be no
     // rollback, and no sign that applications will get the new password.
-    const canAdopt = status.regions.some(({ serves }) => serves !== null)
+    const canAdopt = status.regions.some(({ published }) => published !== null)
     return canAdopt ? null : "lockstep doesn't know the current password yet"
   }
-  const overwritten = status.regions.find(({ serves }) => serves === 'other')
+  const overwritten = status.regions.find(({ published }) => published === 'other')
   if (overwritten)
     return `the secret in ${overwritten.region} has a password that lockstep didn't set`
   const behind = status.regions.find(({ state }) => state === 'behind')

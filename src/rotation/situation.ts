@@ -1,16 +1,16 @@
 // What a kind of change goes by, and what it chooses.
 
 import type { ClusterId, RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { ForeignText } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
-import type { GivenLogin, UserSource } from '../family/given-passwords.js'
+import type { GivenCredential, UserSource } from '../family/given-passwords.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import type { LoginGuard } from '../regions/logins/login-guard.js'
 import { historyOf } from '../regions/region.js'
 import type { Decision, Generation, RegionState } from '../state/document.js'
-import { type History, wantedGeneration, withDecision } from '../state/history.js'
+import { desiredGeneration, type History, withDecision } from '../state/history.js'
 import type { ChangeRequest } from './change.js'
 import type { ListedRegion } from './region-condition.js'
 
@@ -40,15 +40,15 @@ export interface PasswordSources {
 
 /**
  * The passwords of `--current-password` and `--new-password`. A plan is made before any prompt, so it
- * has random passwords (stand-ins) in their place, which are never set or stored.
+ * has random passwords (placeholders) in their place, which are never set or stored.
  */
 export interface GivenPasswords {
-  readonly current: readonly GivenLogin[]
-  readonly next: readonly Login[]
+  readonly current: readonly GivenCredential[]
+  readonly next: readonly Credential[]
 }
 
 /** A current password that may be stored. */
-export interface ConfirmedLogin extends Login {
+export interface ConfirmedCredential extends Credential {
   /** Set if the state should record that this whole cluster has the password. */
   readonly clusterId?: ClusterId
 }
@@ -90,13 +90,13 @@ export function withOwnDecision(
 }
 
 /** Returns the choice that gives every Region the generation of a history's last decision. */
-export function wantedEverywhere(
+export function desiredEverywhere(
   { regions }: Situation,
   history: History,
   adopted?: Generation,
 ): Choice {
-  const wanted = wantedGeneration(history)
-  const byRegion = new Map(wanted && regions.map(({ region }) => [region.name, wanted]))
+  const desired = desiredGeneration(history)
+  const byRegion = new Map(desired && regions.map(({ region }) => [region.name, desired]))
   return { history, byRegion, adopted }
 }
 

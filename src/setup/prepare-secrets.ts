@@ -8,7 +8,7 @@ import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/e
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
 import { adminSecretsOf } from '../regions/secrets/admin-secret.js'
-import { secretsOf } from '../regions/secrets/served-secret.js'
+import { secretsOf } from '../regions/secrets/published-secret.js'
 import { type AdminOffer, storeAdminPasswords } from './store-admin-password.js'
 
 /** One of a family's secrets in one Region. */
@@ -27,7 +27,7 @@ export interface PreparedSecrets {
   /** The secrets in which the admin's password was stored. */
   readonly filled: readonly Pick<ListedSecret, 'name' | 'region'>[]
   /** Why a secret is still missing, or the admin's is still empty. */
-  readonly problems: readonly LockstepError[]
+  readonly errors: readonly LockstepError[]
   readonly next: Step
 }
 
@@ -46,7 +46,7 @@ interface FoundSecret {
 
 /**
  * Creates the family's missing secrets, and offers to store the admin's password in an empty one.
- * Trouble in one Region doesn't stop the others, and running it again does what is left. It throws
+ * An error in one Region doesn't stop the others, and running it again does what is left. It throws
  * no `LockstepError`, so that the caller can always say what was done.
  */
 export async function prepareSecrets(
@@ -75,12 +75,12 @@ export async function prepareSecrets(
   }
 
   const end = await orError(work())
-  const problems = [...byRegion.flatMap(firstProblemOf), ...(end ? [end] : [])]
+  const errors = [...byRegion.flatMap(firstErrorOf), ...(end ? [end] : [])]
   return {
     created,
     filled: filled.map(({ name, scope }) => ({ name, region: scope.region })),
-    problems,
-    next: stepAfterInit(family, problems),
+    errors,
+    next: stepAfterInit(family, errors),
   }
 }
 
@@ -130,19 +130,19 @@ async function createMissing(
 }
 
 /** A Region's secrets usually fail for the same reason, so one error is enough for each. */
-function firstProblemOf(secrets: readonly FoundSecret[]): LockstepError[] {
+function firstErrorOf(secrets: readonly FoundSecret[]): LockstepError[] {
   const errors = secrets.flatMap(({ state }) => (state instanceof LockstepError ? state : []))
   return errors.filter(({ code }) => code !== 'INTERRUPTED').slice(0, 1)
 }
 
-function stepAfterInit(family: OpenFamily, [problem]: readonly LockstepError[]): Step {
-  if (problem === undefined)
+function stepAfterInit(family: OpenFamily, [error]: readonly LockstepError[]): Step {
+  if (error === undefined)
     return {
       instruction: 'To check this host, your AWS access and every HSM:',
       command: family.command('doctor'),
     }
-  if (problem.remedy?.command) return problem.remedy
-  const wasStopped = hasCode(problem, 'INTERRUPTED', 'SECRET_UNUSABLE')
+  if (error.remedy?.command) return error.remedy
+  const wasStopped = hasCode(error, 'INTERRUPTED', 'SECRET_UNUSABLE')
   const when = wasStopped ? 'To finish' : 'Once you have fixed that, finish'
   return {
     instruction: `${when} setting up the secrets:`,

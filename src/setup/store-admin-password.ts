@@ -45,9 +45,9 @@ export async function storeAdminPasswords(
 ): Promise<void> {
   const { settings } = family
   const uses = localSettingsOf(settings)
-  for (const [member] of groupBy(settings.members, loginKey).values()) {
+  for (const [member] of groupBy(settings.members, credentialKey).values()) {
     const { id: name, key } = parseSecretSource(member.adminPassword.value)
-    const scopes = uses.filter((use) => loginKey(use) === loginKey(member)).map(scopeKey)
+    const scopes = uses.filter((use) => credentialKey(use) === credentialKey(member)).map(scopeKey)
     const secrets = empty.filter((one) => one.name === name && scopes.includes(scopeKey(one.scope)))
     if (secrets.length === 0) continue
 
@@ -71,7 +71,7 @@ export async function storeAdminPasswords(
 }
 
 /** Returns a map key that is equal for clusters whose admins have the same password. */
-function loginKey({ admin, adminPassword }: LocalSettings): string {
+function credentialKey({ admin, adminPassword }: LocalSettings): string {
   return JSON.stringify([admin.name, adminPassword])
 }
 

@@ -26,7 +26,10 @@ export function toSimulatorError(error: unknown): SimulatorError {
 }
 
 /** Returns the error for a wrong command line, with exit code 2. */
-export function usageError(message: string, ...suggestions: readonly string[]): SimulatorError {
+export function simulatorUsageError(
+  message: string,
+  ...suggestions: readonly string[]
+): SimulatorError {
   return new SimulatorError('USAGE', message, suggestions, 2)
 }
 

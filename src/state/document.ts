@@ -92,11 +92,11 @@ export const stateSchema = z.strictObject({
   revision: z.number().nonnegative(),
   generations: z.array(generationSchema),
   /**
-   * Oldest first. The last decision's generation is the "wanted" one, which clusters should get.
+   * Oldest first. The last decision's generation is the "desired" one, which clusters should get.
    */
   decisions: z.array(decisionSchema),
   /** The generation that this Region's applications were last given. */
-  serving: id.nullable(),
+  lastPublished: id.nullable(),
   /** A change that has begun here and hasn't ended. */
   changing: changingSchema.nullable(),
   /**
@@ -158,7 +158,7 @@ export function emptyState(): RegionState {
     revision: 0,
     generations: [],
     decisions: [],
-    serving: null,
+    lastPublished: null,
     changing: null,
     attempts: 0,
     clusters: {},
@@ -189,7 +189,7 @@ export function parseState(text: Secret | null, now: number): ParsedState {
   if (timesIn(state).some((at) => Date.parse(at) > now + DAY_MS))
     return { damage: "It has a time that is more than a day ahead of this host's clock." }
   const kept = state.generations.map((generation) => generation.id)
-  const needed = [state.decisions.at(-1)?.generation, state.serving]
+  const needed = [state.decisions.at(-1)?.generation, state.lastPublished]
   if (needed.some((generation) => generation && !kept.includes(generation)))
     return { damage: 'It names a password that it does not have.' }
   return { state }

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { isoTime } from '../common/clock.js'
 import { canonicalUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { DECISION_RULES, rulesOfLastDecision } from './decisions.js'
 import {
   type ChangingKind,
@@ -50,7 +50,7 @@ export function generationById(
 }
 
 /** Returns the generation that every cluster should get: the one that the last decision chose. */
-export function wantedGeneration(history: History): Generation | undefined {
+export function desiredGeneration(history: History): Generation | undefined {
   return generationById(history, history.decisions.at(-1)?.generation)
 }
 
@@ -58,9 +58,9 @@ export function wantedGeneration(history: History): Generation | undefined {
  * Tells whether a Region is pending: it knows of a decision, but hasn't carried it out, because its
  * stage hasn't begun or was undone.
  */
-export function isPending({ decisions, serving, changing }: RegionState): boolean {
+export function isPending({ decisions, lastPublished, changing }: RegionState): boolean {
   const last = decisions.at(-1)
-  return changing === null && last !== undefined && last.generation !== serving
+  return changing === null && last !== undefined && last.generation !== lastPublished
 }
 
 /** Tells whether a change is under way in a Region, or has yet to reach it. */
@@ -120,25 +120,28 @@ export function rollbackToSuggest(history: History): Generation | undefined {
 
 /**
  * Returns the generation that a Region goes back to if a change can't be finished there. Usually
- * that is `serving`. A password that was adopted later takes its place, because a person may have
- * replaced the `serving` password after a leak.
+ * that is `lastPublished`. A password that was adopted later takes its place, because a person may have
+ * replaced the `lastPublished` password after a leak.
  */
 export function fallbackGeneration(state: RegionState): Generation | undefined {
-  const { decisions, serving } = state
-  const index = decisions.findLastIndex(({ generation }) => generation === serving)
+  const { decisions, lastPublished } = state
+  const index = decisions.findLastIndex(({ generation }) => generation === lastPublished)
   const later = index < 0 ? [] : decisions.slice(index + 1)
   const adoption = later.findLast(({ kind }) => DECISION_RULES[kind].isInEffectAtOnce)
-  return generationById(state, adoption?.generation ?? serving)
+  return generationById(state, adoption?.generation ?? lastPublished)
 }
 
 /** Tells whether a generation has this password for this user. */
-export function hasLogin(generation: Generation | undefined, { user, password }: Login): boolean {
+export function hasCredential(
+  generation: Generation | undefined,
+  { user, password }: Credential,
+): boolean {
   return generation?.passwords[canonicalUser(user)]?.equals(password) ?? false
 }
 
 /** Tells whether any generation has this password for this user. */
-export function isKnown(history: History, login: Login): boolean {
-  return history.generations.some((generation) => hasLogin(generation, login))
+export function isKnown(history: History, credential: Credential): boolean {
+  return history.generations.some((generation) => hasCredential(generation, credential))
 }
 
 /** Tells whether any generation has a password for this user. */
@@ -146,10 +149,13 @@ export function hasUser(history: History, user: HsmUserRef): boolean {
   return history.generations.some(({ passwords }) => canonicalUser(user) in passwords)
 }
 
-/** Finds a generation that has all these passwords: the wanted one, or else the newest. */
-export function generationWith(history: History, logins: readonly Login[]): Generation | undefined {
-  return [...history.generations, wantedGeneration(history)].findLast((generation) =>
-    logins.every((login) => hasLogin(generation, login)),
+/** Finds a generation that has all these passwords: the desired one, or else the newest. */
+export function generationWith(
+  history: History,
+  credentials: readonly Credential[],
+): Generation | undefined {
+  return [...history.generations, desiredGeneration(history)].findLast((generation) =>
+    credentials.every((credential) => hasCredential(generation, credential)),
   )
 }
 
@@ -157,10 +163,15 @@ export function generationWith(history: History, logins: readonly Login[]): Gene
  * Tells whether the state says that a whole cluster has accepted this password, and hasn't refused
  * it since.
  */
-export function wasVerified(state: RegionState, clusterId: ClusterId, login: Login): boolean {
-  const { generation } = userRecord(state, clusterId, login.user)
+export function wasVerified(
+  state: RegionState,
+  clusterId: ClusterId,
+  credential: Credential,
+): boolean {
+  const { generation } = userRecord(state, clusterId, credential.user)
   return (
-    hasLogin(generationById(state, generation), login) && !wasRefused(state, { clusterId }, login)
+    hasCredential(generationById(state, generation), credential) &&
+    !wasRefused(state, { clusterId }, credential)
   )
 }
 
@@ -169,7 +180,7 @@ export function wasVerified(state: RegionState, clusterId: ClusterId, login: Log
  * reveal nothing about the passwords.
  */
 export function newGeneration(
-  logins: readonly Login[],
+  credentials: readonly Credential[],
   origin: 'given' | 'generated',
   now: number,
 ): Generation {
@@ -178,7 +189,7 @@ export function newGeneration(
     id: `${createdAt.slice(0, 10).replaceAll('-', '')}-${randomBytes(4).toString('hex')}`,
     createdAt,
     passwords: Object.fromEntries(
-      logins.map(({ user, password }) => [canonicalUser(user), password]),
+      credentials.map(({ user, password }) => [canonicalUser(user), password]),
     ),
     isGiven: origin === 'given',
   }
@@ -186,9 +197,9 @@ export function newGeneration(
 
 /**
  * Returns the history with a new decision for this generation, or unchanged if the generation is
- * wanted already. The decision is dated after all others, even if this host's clock is behind,
+ * desired already. The decision is dated after all others, even if this host's clock is behind,
  * except that a first adoption gets `BEFORE_ALL`. If `decision` has no `previous` key, `previous`
- * is the generation that was wanted until now.
+ * is the generation that was desired until now.
  */
 export function withDecision(
   history: History,
@@ -213,9 +224,9 @@ export function pruneHistory(draft: RegionState): void {
   const kept = [
     ...draft.generations.slice(-KEPT_GENERATIONS).map(({ id }) => id),
     ...records.map(({ generation }) => generation),
-    wantedGeneration(draft)?.id,
+    desiredGeneration(draft)?.id,
     rollbackTarget(draft)?.id,
-    draft.serving,
+    draft.lastPublished,
   ]
   draft.generations = draft.generations.filter(({ id }) => kept.includes(id))
 }

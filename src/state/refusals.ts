@@ -1,7 +1,7 @@
 // The state remembers which passwords were refused, because about five failed logins lock a user.
 
 import type { ClusterId, HsmId } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { type Refusal, type RegionState, setUserRecord, userRecord } from './document.js'
 
 /** Some HSMs of a cluster or, without `hsmIds`, the cluster as a whole. */
@@ -11,8 +11,12 @@ export interface RefusalScope {
 }
 
 /** Tells whether the state remembers that any of these HSMs has refused this password. */
-export function wasRefused(state: RegionState, scope: RefusalScope, login: Login): boolean {
-  const refusal = findRefusal(state, scope, login)
+export function wasRefused(
+  state: RegionState,
+  scope: RefusalScope,
+  credential: Credential,
+): boolean {
+  const refusal = findRefusal(state, scope, credential)
   return refusal !== undefined && concernsAny(refusal, scope.hsmIds)
 }
 
@@ -29,31 +33,35 @@ export function concernsAny({ hsms }: Refusal, hsmIds: readonly HsmId[] | undefi
  * for the whole cluster. A new HSM may inherit the count of failed logins, so one try on each of a
  * series of new HSMs could lock the user.
  */
-export function addRefusal(draft: RegionState, scope: RefusalScope, login: Login): void {
-  const isFirst = findRefusal(draft, scope, login) === undefined
-  setRefusal(draft, isFirst ? scope : { clusterId: scope.clusterId }, login)
+export function addRefusal(draft: RegionState, scope: RefusalScope, credential: Credential): void {
+  const isFirst = findRefusal(draft, scope, credential) === undefined
+  setRefusal(draft, isFirst ? scope : { clusterId: scope.clusterId }, credential)
 }
 
 /** Remembers that exactly these HSMs refuse a password. */
-export function setRefusal(draft: RegionState, scope: RefusalScope, login: Login): void {
+export function setRefusal(draft: RegionState, scope: RefusalScope, credential: Credential): void {
   const { clusterId, hsmIds } = scope
-  forgetRefusal(draft, clusterId, login)
-  const { refused } = userRecord(draft, clusterId, login.user)
-  const refusal = { password: login.password, hsms: hsmIds && [...hsmIds] }
-  setUserRecord(draft, clusterId, login.user, { refused: [...refused, refusal] })
+  forgetRefusal(draft, clusterId, credential)
+  const { refused } = userRecord(draft, clusterId, credential.user)
+  const refusal = { password: credential.password, hsms: hsmIds && [...hsmIds] }
+  setUserRecord(draft, clusterId, credential.user, { refused: [...refused, refusal] })
 }
 
 /** Forgets that any of a cluster's HSMs has refused a password. */
-export function forgetRefusal(draft: RegionState, clusterId: ClusterId, login: Login): void {
-  const { refused } = userRecord(draft, clusterId, login.user)
-  const others = refused.filter(({ password }) => !password.equals(login.password))
-  setUserRecord(draft, clusterId, login.user, { refused: others })
+export function forgetRefusal(
+  draft: RegionState,
+  clusterId: ClusterId,
+  credential: Credential,
+): void {
+  const { refused } = userRecord(draft, clusterId, credential.user)
+  const others = refused.filter(({ password }) => !password.equals(credential.password))
+  setUserRecord(draft, clusterId, credential.user, { refused: others })
 }
 
 function findRefusal(
   state: RegionState,
   { clusterId }: RefusalScope,
-  { user, password }: Login,
+  { user, password }: Credential,
 ): Refusal | undefined {
   return userRecord(state, clusterId, user).refused.find((one) => one.password.equals(password))
 }

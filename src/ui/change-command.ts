@@ -25,7 +25,7 @@ import type { JointRequest } from '../rotation/joint-change.js'
 import type { FamilyResult } from '../rotation/rotate-all.js'
 import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
-import { exitCodeOf, renderProblem } from './errors.js'
+import { exitCodeOf, renderErrorMessage } from './errors.js'
 import type { changeFlags } from './flags.js'
 import { paragraphs } from './lines.js'
 import { Outbox } from './outbox.js'
@@ -240,7 +240,7 @@ export abstract class ChangeCommand extends BaseCommand {
     await this.operator.endProgress()
     const endings = ends.map(({ family, result }): FamilyStep & Ending => {
       if (result instanceof LockstepError) {
-        this.operator.note(...renderProblem(result, ends.length > 1 ? `${family}: ` : ''))
+        this.operator.note(...renderErrorMessage(result, ends.length > 1 ? `${family}: ` : ''))
         this.outbox.send(failureNotice(result), family)
         return { family, outcome: 'failed', error: result, next: result.remedy }
       }
@@ -319,7 +319,7 @@ export abstract class ChangeCommand extends BaseCommand {
       return false
     }
     this.operator.note(...screen, '')
-    if (plan.obstacle !== null) return false
+    if (plan.blocker !== null) return false
     if (!flags.all) this.operator.progress.setPlan(plan)
     return flags.yes || this.operator.askYesNo(planQuestion(plan))
   }
@@ -334,7 +334,7 @@ export abstract class ChangeCommand extends BaseCommand {
       ...renderPlans(plans, (family) => file.family(family), flags.verbose),
       ...starts.map((start) => renderStartPlan(start, file.family(start.family))),
     ])
-    const possible = plans.filter(({ obstacle }) => obstacle === null)
+    const possible = plans.filter(({ blocker }) => blocker === null)
     if (flags['dry-run']) this.print(...screen)
     else this.operator.note('', ...screen, '')
     const isConfirmed =
@@ -360,9 +360,9 @@ export abstract class ChangeCommand extends BaseCommand {
     // applications must use.
     const changed = status.regions
       .filter(
-        ({ state, serves }) =>
+        ({ state, published }) =>
           state === 'current' ||
-          (state === 'changing' && serves !== 'other' && serves?.id === status.wanted?.id),
+          (state === 'changing' && published !== 'other' && published?.id === status.desired?.id),
       )
       .map(({ region }) => region)
     if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0)
@@ -371,7 +371,7 @@ export abstract class ChangeCommand extends BaseCommand {
       region: changed[0] !== status.regions[0]?.region && changed[0],
       user: users.length > 1 && !alternate && users[0].name,
       // For a few seconds after a change, a read without this may still return the old password.
-      generation: status.wanted?.id,
+      generation: status.desired?.id,
       to: `file:${status.family}-password`,
     }
     return {

@@ -48,14 +48,14 @@ export function reportOf(error: unknown): ErrorReport {
 
 /** Renders an error for people, so that it ends with what to do. */
 export function renderError(error: unknown): Line[] {
-  return paragraphs([renderProblem(error), stepLines(reportOf(error).remedy)])
+  return paragraphs([renderErrorMessage(error), stepLines(reportOf(error).remedy)])
 }
 
 /**
  * Renders what is wrong and the error's code, without the remedy.
  * @param prefix words before the headline, such as the family's name
  */
-export function renderProblem(error: unknown, prefix = ''): Line[] {
+export function renderErrorMessage(error: unknown, prefix = ''): Line[] {
   const { code, message } = reportOf(error)
   return [
     ...labeled(paint('failed', 'Error:'), message.withPrefix(prefix)),

@@ -27,7 +27,7 @@ h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
 .warning { color: var(--warning); }
 .failed { color: var(--failed); }
 .unknown { color: var(--unknown); }
-.remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
+.summary { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
 h1 + .facts { margin-top: 1.5rem; }
 header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }

@@ -1,5 +1,5 @@
 import { type Message, Quotation } from '../common/errors.js'
-import type { KeyEvent, Phase, RunEvent, StepScope, UserOnHsms } from '../common/operator.js'
+import type { KeyEvent, Phase, PhaseScope, RunEvent, UserOnHsms } from '../common/operator.js'
 import { counted, formatDuration, formatList } from '../common/text.js'
 import type { PlanSummary } from '../rotation/change.js'
 import { indented, type Line, marked } from './lines.js'
@@ -50,14 +50,14 @@ export class Progress {
   #namesUser = true
   /** The titles of the stages that haven't started. */
   #upcoming: readonly string[] = []
-  /** The stage that is running, with the lines of its steps so far. */
+  /** The stage that is running, with the lines of its phases so far. */
   #stage: { title: string; hasOneRegion: boolean; lines: Line[] } | null = null
-  #step: Phase | null = null
-  /** The title of the step that is running, or has run last. */
+  #phase: Phase | null = null
+  /** The title of the phase that is running, or has run last. */
   #title = ''
-  /** The current step's last event for each user on each HSM or cluster, keyed by `#subjectOf`. */
+  /** The current phase's last event for each user on each HSM or cluster, keyed by `#subjectOf`. */
   readonly #latest = new Map<string, HsmEvent>()
-  /** The utility's last command in the current step, such as `syncUser 6 1`, by the same keys. */
+  /** The utility's last command in the current phase, such as `syncUser 6 1`, by the same keys. */
   readonly #commands = new Map<string, string>()
   #published: string[] = []
   /** Each running wait with its start, in milliseconds since 1970, keyed by what is waited for. */
@@ -70,7 +70,7 @@ export class Progress {
    * output to the terminal.
    */
   get isBusy(): boolean {
-    if (this.#step !== null) return !isHook(this.#step)
+    if (this.#phase !== null) return !isHook(this.#phase)
     return this.#stage !== null || this.#waits.size > 0 || this.#keys.size > 0
   }
 
@@ -92,15 +92,15 @@ export class Progress {
         this.#startStage(event)
         break
       case 'undo-started':
-        this.#endStep('failed')
+        this.#endPhase('failed')
         this.#stage?.lines.push(marked('warning', describeUndo(event.message)))
         break
       case 'stage-ended':
         return this.#endStage(event.undone ? 'warning' : 'ok')
-      case 'step-started':
-        return this.#startStep(event)
-      case 'step-ended':
-        return this.#endStep('ok')
+      case 'phase-started':
+        return this.#startPhase(event)
+      case 'phase-ended':
+        return this.#endPhase('ok')
       case 'write':
         this.hasBegun = true
         this.#commands.set(this.#subjectOf(event), event.command)
@@ -136,11 +136,11 @@ export class Progress {
         return this.#stage?.title ?? null
       case 'undo-started':
         return describeUndo(event.message)
-      case 'step-started':
+      case 'phase-started':
         // Most repairs and failovers have nothing to publish.
-        return event.step === 'publish' ? null : this.#title
-      case 'step-ended':
-        return verbose && event.step !== 'publish' ? `${this.#title}: done` : null
+        return event.phase === 'publish' ? null : this.#title
+      case 'phase-ended':
+        return verbose && event.phase !== 'publish' ? `${this.#title}: done` : null
       case 'wait-started':
         return describeWait(event)
       case 'key':
@@ -153,7 +153,7 @@ export class Progress {
     if (!('hsmIds' in event)) return null
     if (event.type === 'logged-in')
       return verbose ? `${targetOf(event)}: logged in as ${event.user}` : null
-    const isNews = this.#step !== null && event.type !== 'write'
+    const isNews = this.#phase !== null && event.type !== 'write'
     return isNews || verbose ? this.#describe(event) : null
   }
 
@@ -162,9 +162,9 @@ export class Progress {
     const waits = [...this.#waits.values()].map((wait) => describeWait(wait, wait.since))
     const bars = [...this.#keys.values()].map(drawBar)
     // The title of `publish` is left out, because not every family has a secret.
-    const step = this.#step === null || this.#step === 'publish' ? [] : [this.#title]
+    const phase = this.#phase === null || this.#phase === 'publish' ? [] : [this.#title]
     const targets = [...this.#latest.values()].map((event) => this.#describe(event))
-    const lines = [...(this.#stage?.lines ?? []), ...step, ...targets, ...bars, ...waits]
+    const lines = [...(this.#stage?.lines ?? []), ...phase, ...targets, ...bars, ...waits]
     const [title, ...details] = this.#stage ? [this.#stage.title, ...lines] : lines
     return title === undefined ? [] : [title, ...details.slice(-LIVE_LINES)]
   }
@@ -174,13 +174,13 @@ export class Progress {
   }
 
   /**
-   * Ends the tracking, and returns the lines of any unfinished step and stage, marked as failed.
+   * Ends the tracking, and returns the lines of any unfinished phase and stage, marked as failed.
    */
   stop(): Line[] {
     this.#upcoming = []
     this.#waits.clear()
     this.#keys.clear()
-    return [...this.#endStep('failed'), ...this.#endStage('failed')]
+    return [...this.#endPhase('failed'), ...this.#endStage('failed')]
   }
 
   /** A rotation keeps a line about the keys that it has shared. A sync has a result of its own. */
@@ -209,32 +209,32 @@ export class Progress {
     return [marked(tone, title), ...indented(lines)]
   }
 
-  #startStep({ step, region }: StepScope): string[] {
-    // A failed step sends no `step-ended`, so a step that is still open here has failed.
-    this.#endStep('failed')
+  #startPhase({ phase, region }: PhaseScope): string[] {
+    // A failed phase sends no `phase-ended`, so a phase that is still open here has failed.
+    this.#endPhase('failed')
     this.hasBegun = true
-    this.#step = step
+    this.#phase = phase
     const isPlain = region === undefined || this.#stage?.hasOneRegion
-    this.#title = isPlain ? TITLES[step] : `${region}: ${TITLES[step]}`
-    return isHook(step) ? [`Running ${step} for ${region}`] : []
+    this.#title = isPlain ? TITLES[phase] : `${region}: ${TITLES[phase]}`
+    return isHook(phase) ? [`Running ${phase} for ${region}`] : []
   }
 
   /**
-   * Ends the current step. Within a stage, the step's lines are kept until the stage ends. Outside
+   * Ends the current phase. Within a stage, the phase's lines are kept until the stage ends. Outside
    * a stage, they're returned for printing.
    */
-  #endStep(tone: Tone): Line[] {
-    const step = this.#step
+  #endPhase(tone: Tone): Line[] {
+    const phase = this.#phase
     const details = this.#details()
-    this.#step = null
+    this.#phase = null
     this.#latest.clear()
     this.#commands.clear()
     this.#published = []
-    if (step === null) return []
+    if (phase === null) return []
     if (this.#stage === null) return [marked(tone, this.#title), ...indented(details)]
 
     // If `set` or `publish` succeeded, the lines for its HSMs or secrets make its title needless.
-    const isImplied = (step === 'set' || step === 'publish') && tone === 'ok'
+    const isImplied = (phase === 'set' || phase === 'publish') && tone === 'ok'
     this.#stage.lines.push(...details, ...(isImplied ? [] : [marked(tone, this.#title)]))
     return []
   }
@@ -308,6 +308,6 @@ function drawBar({ region, clusterId, command, position, total }: KeyEvent): str
   return `${region} ${clusterId}: ${command} ${bar} ${position}/${total}`
 }
 
-function isHook(step: Phase): boolean {
-  return step === 'before-change' || step === 'after-change'
+function isHook(phase: Phase): boolean {
+  return phase === 'before-change' || phase === 'after-change'
 }

@@ -16,7 +16,7 @@ import {
   regionsToFailBack,
   runsOfDrill,
 } from '../dr/record.js'
-import { type DrillRecord, parseRecord, type RecordedStep } from '../dr/record-schema.js'
+import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import { renderError } from './errors.js'
 import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
@@ -44,8 +44,8 @@ interface RecordedCommand {
 
 const FORMATS = ['html', 'json'] as const
 
-/** The steps after which the file is written at once, so that it has them even if the run is killed. */
-const CHANGING_STEPS = ['plan-confirmed', 'write', 'published', 'hsm-created']
+/** The entries after which the file is written at once, so that it has them even if the run is killed. */
+const CHANGING_ENTRIES = ['plan-confirmed', 'write', 'published', 'hsm-created']
 const KEYS_SAVED_MS = 1000
 
 /**
@@ -53,7 +53,7 @@ const KEYS_SAVED_MS = 1000
  * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
  */
 export class Recorder {
-  readonly #steps: RecordedStep[] = []
+  readonly #timeline: TimelineEntry[] = []
   /** The write of the unfinished run that is under way or due. */
   #saving: Promise<void> = Promise.resolve()
   #isSaveDue = false
@@ -98,20 +98,20 @@ export class Recorder {
   }
 
   /** Adds a line to the record's timeline. */
-  addStep(step: Omit<RecordedStep, 'at'>): void {
-    this.#steps.push({ at: isoTime(Date.now()), ...step })
+  addToTimeline(entry: Omit<TimelineEntry, 'at'>): void {
+    this.#timeline.push({ at: isoTime(Date.now()), ...entry })
     // Each write may undo that of another command, so a long series of keys is saved only now and then.
     const isDue =
-      step.type === 'key'
+      entry.type === 'key'
         ? Date.now() - this.#savedAt >= KEYS_SAVED_MS
-        : CHANGING_STEPS.includes(step.type)
+        : CHANGING_ENTRIES.includes(entry.type)
     if (isDue) this.#saveUnfinished()
   }
 
   /** Adds a plan and its answer to the timeline. The recorder hears of a change's plan by itself. */
   addPlan(family: string, headline: string, isConfirmed: boolean): void {
     const answer = isConfirmed ? 'confirmed' : 'shown'
-    this.addStep({ family, type: `plan-${answer}`, text: `Plan ${answer}: ${headline}` })
+    this.addToTimeline({ family, type: `plan-${answer}`, text: `Plan ${answer}: ${headline}` })
   }
 
   /**
@@ -149,7 +149,7 @@ export class Recorder {
       host: hostname(),
       startedAt: isoTime(performance.timeOrigin),
       endedAt: isoTime(Date.now()),
-      steps: this.#steps,
+      timeline: this.#timeline,
     }
     const run = recordRun(facts, await this.#callers, ends, this.operator.repeated)
     if (flags.out === undefined) return addRun(null, run)
@@ -157,7 +157,7 @@ export class Recorder {
     return addRun(await readRecord(flags.out).catch(() => this.earlier), run)
   }
 
-  /** Writes in the background, and only once for all steps that come during a write. */
+  /** Writes in the background, and only once for all entries that come during a write. */
   #saveUnfinished(): void {
     const { out } = this.command.flags
     if (out === undefined || this.#isSaveDue || this.#hasEnded) return
@@ -182,7 +182,7 @@ export class Recorder {
       this.addPlan(family, planHeadline(plan), isConfirmed)
       if (!isConfirmed) return
       for (const holder of plan.takesOver)
-        this.addStep({
+        this.addToTimeline({
           family,
           type: 'take-over',
           text: `Taking over from another run (${holder})`,
@@ -201,12 +201,12 @@ export class Recorder {
       const family = event.family ?? onlyFamily ?? null
       const progress = cached(progresses, family, () => new Progress())
       progress.apply(event)
-      // These events would add nothing: the start of the next step shows that a step has ended, and
+      // These events would add nothing: the start of the next phase shows that a phase has ended, and
       // the login behind each `verified` has an event of its own.
-      if (type === 'step-ended' || type === 'verified') return
+      if (type === 'phase-ended' || type === 'verified') return
       const message = 'message' in event ? String(Message.from(event.message)) : null
       const text = progress.describeEvent(event, true) ?? message
-      if (text !== null) this.addStep({ family, type, text })
+      if (text !== null) this.addToTimeline({ family, type, text })
     })
   }
 }

@@ -136,7 +136,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     void this.#inTurn(async () => stream.write(text))
   }
 
-  /** Marks any unfinished step as failed, removes the task list, and waits for queued output. */
+  /** Marks any unfinished phase as failed, removes the task list, and waits for queued output. */
   async endProgress(): Promise<void> {
     this.#endPleaseWait()
     const unfinished = this.progress.stop()

@@ -71,7 +71,7 @@ export interface UserRequest<Plan extends UserPlan = UserPlan> extends AdminOpti
 
 /** The steps in which one command differs from the other. */
 interface UserChange<Plan extends UserPlan> {
-  /** Plans without a login, and throws at the first obstacle. The session reaches all targets. */
+  /** Plans without a login, and throws at the first blocker. The session reaches all targets. */
   plan(sessions: SessionPool, admins: ActingAdmins): Promise<{ plan: Plan; session: HsmSession }>
   /** Runs once after the plan is confirmed, and returns the function that changes one target. */
   prepare(plan: Plan): Promise<(write: Write<Plan>) => Promise<void>>
@@ -112,7 +112,7 @@ export async function changeUser<Plan extends UserPlan>(
       await sessions.close()
       const targets = [plan.from ?? [], writtenTargets(plan)].flat()
       for (const target of targets) await admins.readPassword(target)
-      operator.report({ type: 'step-started', step: 'prepare' })
+      operator.report({ type: 'phase-started', phase: 'prepare' })
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const now = await change.plan(sessions, admins)
       requireSamePlan(clones, plan, now.plan)
@@ -120,7 +120,7 @@ export async function changeUser<Plan extends UserPlan>(
       return now.session
     })
 
-    operator.report({ type: 'step-started', step: 'set' })
+    operator.report({ type: 'phase-started', phase: 'set' })
     const sent: Sent = {}
     for (const target of writtenTargets(plan)) {
       const options = writeOptions(clones, plan.user, target, sent)

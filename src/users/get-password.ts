@@ -4,7 +4,7 @@ import { LockstepError, Message, Quotation, throwIfInterrupted } from '../common
 import { resolvePath } from '../common/files.js'
 import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { plainText } from '../common/printable.js'
 import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
@@ -14,7 +14,7 @@ import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { requireAdmins } from '../regions/logins/admin-state.js'
 import { readValidState } from '../regions/region.js'
-import { loginFor, loginsOf } from '../regions/slots.js'
+import { credentialFor, credentialsOf } from '../regions/slots.js'
 import { type Generation, userRecord } from '../state/document.js'
 import { generationById } from '../state/history.js'
 import { writePasswordFile } from './password-file.js'
@@ -44,7 +44,7 @@ export interface PasswordRequest {
 }
 
 /** A user and password, with the Region and the ID of the generation that they were read from. */
-interface StoredLogin extends Login {
+interface StoredCredential extends Credential {
   readonly region: RegionName
   readonly generation: string
 }
@@ -67,7 +67,7 @@ export async function getPassword(
   family: OpenFamily,
   asked: PasswordRequest,
   env = process.env,
-): Promise<StoredLogin> {
+): Promise<StoredCredential> {
   if (asked.admin) return getAdminPassword(requireAdmins(family), asked)
   const { settings } = family
   const request = withHookDefaults(asked, settings.name, env)
@@ -79,8 +79,8 @@ export async function getPassword(
     throwIfInterrupted(family.operator.signal)
     generation = await readGeneration(family, region, request.generation)
   }
-  const login = loginsOf(settings, generation).find(({ user }) => users.includes(user))
-  if (generation && login) return { ...login, region, generation: generation.id }
+  const credential = credentialsOf(settings, generation).find(({ user }) => users.includes(user))
+  if (generation && credential) return { ...credential, region, generation: generation.id }
   const which = request.generation === undefined ? 'has no password yet' : 'has no such password'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
@@ -114,7 +114,7 @@ export function parsePasswordSink(text: string): PasswordSink {
  * @throws {LockstepError} `FILE_UNUSABLE`, or `HOOK_FAILED` with the command's error output
  */
 export async function deliverPassword(
-  { user, password }: Login,
+  { user, password }: Credential,
   { to, pin = false }: { readonly to: PasswordSink; readonly pin?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
@@ -145,7 +145,7 @@ function quoteErrorOutput(output: Buffer, password: Secret): Quotation[] {
 async function getAdminPassword(
   admins: OpenFamily,
   request: PasswordRequest,
-): Promise<StoredLogin> {
+): Promise<StoredCredential> {
   const { settings } = admins
   const { at } = request
   const [user = settings.users[0]] = request.user ? chooseUsers(settings, request.user) : []
@@ -156,12 +156,14 @@ async function getAdminPassword(
     if (at !== undefined)
       return document.decisions.findLast((decision) => Date.parse(decision.at) <= at)?.generation
     const cluster = settings.members.find((member) => member.region === region)
-    return cluster ? userRecord(document, cluster.clusterId, user).generation : document.serving
+    return cluster
+      ? userRecord(document, cluster.clusterId, user).generation
+      : document.lastPublished
   }
 
   const generation = generationById(document, request.generation ?? chooseGeneration())
-  const login = loginFor([user], loginsOf(settings, generation))
-  if (generation && login) return { ...login, region, generation: generation.id }
+  const credential = credentialFor([user], credentialsOf(settings, generation))
+  if (generation && credential) return { ...credential, region, generation: generation.id }
   const remedy =
     document.decisions.length === 0
       ? "The admins haven't been rotated yet, so admin-password has it."
@@ -227,5 +229,5 @@ async function readGeneration(
     const message = `A password change is unfinished in ${region}, so its HSMs may refuse this password.`
     family.operator.report({ type: 'warning', message })
   }
-  return generationById(state.document, id ?? state.document.serving)
+  return generationById(state.document, id ?? state.document.lastPublished)
 }

@@ -7,7 +7,7 @@ import { joinSteps } from '../advice/step.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -16,18 +16,18 @@ import type { SyncDestination } from '../hsm/copy-rules.js'
 import type { Target } from '../hsm/target.js'
 import {
   historyOf,
+  publishedAnywhere,
+  publishedCredentials,
   type Region,
   type RegionsByName,
   readableRegions,
   readRegions,
   readValidState,
-  servedByAny,
-  servedLogins,
 } from '../regions/region.js'
-import { readSecrets } from '../regions/secrets/served-secret.js'
-import { includesLogin, loginsOf } from '../regions/slots.js'
+import { readSecrets } from '../regions/secrets/published-secret.js'
+import { credentialsOf, includesCredential } from '../regions/slots.js'
 import { describeFamily } from '../regions/status.js'
-import { hasUser, isKnown, wantedGeneration } from '../state/history.js'
+import { desiredGeneration, hasUser, isKnown } from '../state/history.js'
 import type { OpenClones } from './clones.js'
 
 /** What a `users` command has found out about one user. */
@@ -38,7 +38,7 @@ interface UserFinding {
   /** The login that `users verify` has tried, with the Regions that gave each answer. */
   readonly tried?:
     | {
-        readonly login: Login
+        readonly credential: Credential
         readonly acceptedIn: readonly RegionName[]
         readonly refusedIn: readonly RegionName[]
       }
@@ -92,36 +92,40 @@ export async function stepOfFamily(
   const allRegions = await orError(readRegions(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.remedy
   const regions = readableRegions(allRegions)
-  const { login, acceptedIn = [], refusedIn = [] } = tried ?? {}
-  const isUnknown = login && acceptedIn.length > 0 && isNewToFamily(family, regions, login)
+  const { credential, acceptedIn = [], refusedIn = [] } = tried ?? {}
+  const isUnknown =
+    credential && acceptedIn.length > 0 && isNewToFamily(family, regions, credential)
   const isWrong = unusableIn.length + refusedIn.length > 0
-  const served = servedByAny(family.settings, regions)
-  const isIdle = isStandby(family, regions, user)
-  if (isIdle && !served.some((one) => sameUser(one.user, user))) {
+  const published = publishedAnywhere(family.settings, regions)
+  const isInactive = isInactiveUser(family, regions, user)
+  if (isInactive && !published.some((one) => sameUser(one.user, user))) {
     const remark = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
     const lead = isWrong || isUnknown ? { instruction: remark } : null
     return joinSteps(lead, pendingStep(family, allRegions, skip))
   }
-  // A repair that is given the idle user's password would switch the applications to that user.
-  if (isUnknown && !isIdle) {
+  // A repair that is given the inactive user's password would switch the applications to that user.
+  if (isUnknown && !isInactive) {
     const next = nextStep(family, allRegions, skip, { unknownPasswordOf: user })
     return joinSteps({ instruction: "lockstep doesn't have this password." }, next)
   }
 
-  const serving = regions
-    .filter((region) => login && includesLogin(servedLogins(family.settings, region), login))
+  const lastPublished = regions
+    .filter(
+      (region) =>
+        credential && includesCredential(publishedCredentials(family.settings, region), credential),
+    )
     .map(({ name }) => name)
   const command = family.command('check', { skip: skip.names })
-  const unserved = [...new Set(acceptedIn)].filter((name) => !serving.includes(name))
-  if (unserved.length > 0)
+  const unpublished = [...new Set(acceptedIn)].filter((name) => !lastPublished.includes(name))
+  if (unpublished.length > 0)
     return {
-      instruction: `This may not be the current password in ${formatList(unserved)}. To try the one that applications use:`,
+      instruction: `This may not be the current password in ${formatList(unpublished)}. To try the one that applications use:`,
       command,
     }
   if (!isWrong) return pendingStep(family, allRegions, skip)
 
   // A Region may rightly refuse any other password than the one that its applications have.
-  const refusing = [...unusableIn, ...refusedIn.filter((name) => serving.includes(name))]
+  const refusing = [...unusableIn, ...refusedIn.filter((name) => lastPublished.includes(name))]
   if (refusing.length > 0 && (acceptedIn.length > 0 || refusedIn.length === 0))
     return nextStep(family, allRegions, skip, { refusing })
   return {
@@ -174,24 +178,30 @@ async function findHolder(
     if (hasUser(state.document, user)) return `the state of ${name}`
     // Before the first rotation, only a secret says which password applications use.
     const secrets = actions.includes('overwrite') ? await readSecrets(family, region) : []
-    const serving = secrets.find(({ login }) => login && sameUser(login.user, user))
-    if (serving) return serving.secret.name
+    const lastPublished = secrets.find(
+      ({ credential }) => credential && sameUser(credential.user, user),
+    )
+    if (lastPublished) return lastPublished.secret.name
   }
   return null
 }
 
 /** Tells whether a repair would have to be given this password, and could take it. */
-function isNewToFamily({ settings }: OpenFamily, regions: Region[], login: Login): boolean {
+function isNewToFamily(
+  { settings }: OpenFamily,
+  regions: Region[],
+  credential: Credential,
+): boolean {
   if (regions.length === 0 || settings.repairedBy !== 'repair') return false
   const history = historyOf(regions)
-  if (hasUser(history, login.user)) return !isKnown(history, login)
-  return !includesLogin(servedByAny(settings, regions), login)
+  if (hasUser(history, credential.user)) return !isKnown(history, credential)
+  return !includesCredential(publishedAnywhere(settings, regions), credential)
 }
 
 /** Tells whether this is the alternating user that applications aren't using. */
-function isStandby({ settings }: OpenFamily, regions: Region[], user: HsmUserRef): boolean {
+function isInactiveUser({ settings }: OpenFamily, regions: Region[], user: HsmUserRef): boolean {
   if (!settings.alternate) return false
-  const wanted = loginsOf(settings, wantedGeneration(historyOf(regions)))
-  const [active] = [...wanted, ...servedByAny(settings, regions)]
+  const desired = credentialsOf(settings, desiredGeneration(historyOf(regions)))
+  const [active] = [...desired, ...publishedAnywhere(settings, regions)]
   return active !== undefined && !sameUser(active.user, user)
 }

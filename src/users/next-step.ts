@@ -5,7 +5,7 @@ import type { Step } from '../advice/step.js'
 import { joinSteps } from '../advice/step.js'
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { wouldCopyFix } from '../hsm/copy-rules.js'
@@ -19,7 +19,7 @@ import { findManager, stepOfFamily } from './managed-users.js'
 interface Difference {
   readonly user: HsmUserRef
   /** The login that `users verify` has tried. */
-  readonly tried?: Login
+  readonly tried?: Credential
   readonly right: readonly UserListing[]
   readonly wrong: readonly UserListing[]
 }
@@ -49,7 +49,7 @@ export async function stepForUser(
       user,
       unusableIn: regionsOf(wrong.filter((listing) => !refusing.includes(listing))),
       tried: tried && {
-        login: tried,
+        credential: tried,
         acceptedIn: regionsOf(right),
         refusedIn: regionsOf(refusing),
       },

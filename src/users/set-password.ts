@@ -8,7 +8,7 @@ import { hsmIdsOf } from '../clusters/cluster.js'
 import { LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
@@ -172,24 +172,28 @@ function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordReque
  * would change nothing, as when a user is locked on only some HSMs. So after that refusal too, one
  * login decides whether the target has the password.
  */
-async function setAndVerify(clones: OpenClones, write: Write, login: Login): Promise<void> {
+async function setAndVerify(
+  clones: OpenClones,
+  write: Write,
+  credential: Credential,
+): Promise<void> {
   const { target, session, admins, options, sent } = write
   const where = formatTarget(target)
-  const user = formatUser(login.user)
+  const user = formatUser(credential.user)
   await session.prepareWrites?.(target)
-  const answer = await session.setPassword(target, login.user, login.password, options)
+  const answer = await session.setPassword(target, credential.user, credential.password, options)
   if (answer.kind === 'done') sent[target.id] = 'confirmed'
   else if (!isRefusedAsLoggedIn(answer)) {
     const headline = `${where} didn't confirm the change of ${user}`
     throw new LockstepError('WRITE_FAILED', new Message(headline, new Quotation(answer.text)))
   }
 
-  const { outcome, refusal } = await tryLogin(clones, target, login)
+  const { outcome, refusal } = await tryLogin(clones, target, credential)
   if (outcome === 'accepted') {
     const type = answer.kind === 'done' ? 'verified' : 'accepted'
     sent[target.id] = type
     clones.operator.report({ type, user, ...locationOf(target) })
-    return admins.forgetRefusalOf(login.user, target)
+    return admins.forgetRefusalOf(credential.user, target)
   }
   sent[target.id] = 'unknown'
   if (answer.kind === 'done')

@@ -3,7 +3,7 @@
 import type { Step } from '../advice/step.js'
 import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
-import type { Login } from '../common/password.js'
+import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { speaksOfPassword, type UserListing } from '../hsm/hsm-client.js'
@@ -57,26 +57,29 @@ export async function verifyUser(
   // List first, so that a mistyped name is found before the prompt.
   const { listings, errors: unlisted } = await listEachTarget(clones)
   // If no crypto user has this name, an admin may. The prompt then names that admin.
-  const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((wanted) =>
-    listings.flatMap(({ users }) => findUser(users, wanted) ?? []),
+  const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((desired) =>
+    listings.flatMap(({ users }) => findUser(users, desired) ?? []),
   )
   const { type, name } = row ?? requireUser(listings, request.user)
   const user = { type, name }
   requireNoMfa(listings, user)
   warnOfLock(clones, listings, user)
   const label = `the password of ${formatUser(user)}`
-  const login = { user, password: await clones.readPassword(request.password, { label, user }) }
+  const credential = {
+    user,
+    password: await clones.readPassword(request.password, { label, user }),
+  }
 
   const results = await forEachTarget(
     clones,
     listings.map(({ target }) => target),
-    (target) => tryLogin(clones, target, login),
+    (target) => tryLogin(clones, target, credential),
   )
   const answers = withoutErrors(results)
   const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
   const right = answers.filter(({ outcome }) => outcome === 'accepted')
   const wrong = answers.filter(isWrong)
-  let next = await stepForUser(clones, { user, tried: login, right, wrong })
+  let next = await stepForUser(clones, { user, tried: credential, right, wrong })
   if (next === null && errors.length > 0)
     next = verifyStep(clones, user, 'Once that is fixed, verify the password again')
   return {
@@ -104,20 +107,20 @@ export function isWrong({ outcome }: { outcome: LoginOutcome }): boolean {
 export async function tryLogin(
   { client, operator }: OpenClones,
   target: Target,
-  login: Login,
+  credential: Credential,
 ): Promise<TriedLogin> {
-  const { user } = login
+  const { user } = credential
   const session = await client.open([target], operator.signal)
   try {
     const listing = { target, users: await session.listUsers(target) }
     if (describeMissingOrLocked([listing], user))
       return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
-    const failure = await logIn(operator, session, target, login)
+    const failure = await logIn(operator, session, target, credential)
     if (failure === null) {
       await orError(session.logout())
       return { ...listing, outcome: 'accepted' }
     }
-    const refusal = refusedError(target, login, failure)
+    const refusal = refusedError(target, credential, failure)
     // A login that failed for another reason must not lead to a step that replaces a password.
     if (!speaksOfPassword(failure.words)) throw new LockstepError(refusal.code, refusal.text)
     return { ...listing, outcome: mayBeLocked(listing, user) ? 'locked' : 'refused', refusal }

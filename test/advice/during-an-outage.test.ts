@@ -20,15 +20,15 @@ test.each<[string, (world: World) => unknown]>([
 ])('for a Region that %s, the step is the failover, and never --skip', async (_, harm) => {
   const world = await rotated({ hooks: true })
   harm(world)
-  expect(await commandsAfterObstacle(world, 'rotate')).toEqual([FAILOVER])
-  expect(await commandsAfterObstacle(world, 'repair')).toEqual([FAILOVER])
+  expect(await commandsAfterBlocker(world, 'rotate')).toEqual([FAILOVER])
+  expect(await commandsAfterBlocker(world, 'repair')).toEqual([FAILOVER])
 })
 
 test('for one HSM that is down, the step skips only that, and the repair is left for later', async () => {
   const world = await rotated({ hooks: true })
   const hsmId = world.hsms.in(US)[1]?.hsmId ?? ''
   world.hsms.setReachable(hsmId, false)
-  expect((await commandsAfterObstacle(world, 'rotate'))[0]).toBe(`lockstep again --skip ${hsmId}`)
+  expect((await commandsAfterBlocker(world, 'rotate'))[0]).toBe(`lockstep again --skip ${hsmId}`)
   const { next } = await world.change('rotate', { skip: skipping(hsmId) })
   expect(commandsIn(next)).toEqual(['lockstep repair payments'])
 })
@@ -36,14 +36,14 @@ test('for one HSM that is down, the step skips only that, and the repair is left
 test('no failover is suggested for a Region that only has an HSM that is starting', async () => {
   const world = await rotated({ hooks: true })
   world.hsms.add(A, 'CREATE_IN_PROGRESS')
-  expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
+  expect(await commandsAfterBlocker(world, 'rotate')).toEqual([])
 })
 
 test('no step skips the Region of a DEGRADED cluster', async () => {
   const world = await rotated({ hooks: true })
   world.hsms.clusterStates.set(A, 'DEGRADED')
-  expect(await commandsAfterObstacle(world, 'rotate')).toEqual([])
-  expect(await commandsAfterObstacle(world, 'repair')).toEqual([])
+  expect(await commandsAfterBlocker(world, 'rotate')).toEqual([])
+  expect(await commandsAfterBlocker(world, 'repair')).toEqual([])
 })
 
 test('for a locked user, a check names no command that would stop a pending Region now', async () => {
@@ -126,7 +126,7 @@ test("the step after a pause keeps an HSM's --skip", async () => {
   expect(commandsIn(next)[0]).toBe(`lockstep rotate resume payments --skip ${hsmId}`)
 })
 
-async function commandsAfterObstacle(world: World, action: ChangeName): Promise<string[]> {
+async function commandsAfterBlocker(world: World, action: ChangeName): Promise<string[]> {
   const run = world.run((family) => {
     family.operator.rerun = again
     return change(family, action, { confirm: world.confirm })

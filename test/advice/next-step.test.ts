@@ -178,7 +178,7 @@ test('the plan of a repair calls its password what the status calls it', async (
   async function look(): Promise<void> {
     const { plan, status } = await world.change('repair', { dryRun: true })
     names.push(
-      `${status.wanted?.name} ${/the (\w+) password/.exec(plan ? planHeadline(plan) : '')?.[1]}`,
+      `${status.desired?.name} ${/the (\w+) password/.exec(plan ? planHeadline(plan) : '')?.[1]}`,
     )
   }
   await look()
@@ -249,7 +249,7 @@ test.each([
 
 test("screens and pages call a user's password only new, current or previous", () => {
   const otherWords =
-    /\b(old|older|newer|latest|earlier|stored|served|wanted|applications') password/
+    /\b(old|older|newer|latest|earlier|stored|published|desired|applications') password/
   const files = ['src', 'docs', 'templates'].flatMap((folder) =>
     readdirSync(projectPath(folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(ts|md)$/.test(name) && !name.startsWith('simulator'))

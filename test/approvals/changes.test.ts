@@ -17,8 +17,8 @@ import {
   AP,
   EU,
   FIRST_PASSWORD,
+  INACTIVE,
   type Layout,
-  STANDBY,
   US,
   USER,
 } from '../world/layout.js'
@@ -32,7 +32,7 @@ const ONE_CLUSTER: Layout = { quorum: 2, clusters: [{ region: US, hsms: 2 }] }
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a rotation asks as often as its plan says, and a rollback is signed too', async () => {
-    const world = new World({ ...SIGNED, utility, users: [USER, STANDBY] })
+    const world = new World({ ...SIGNED, utility, users: [USER, INACTIVE] })
     await world.change('rotate')
     expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
@@ -79,7 +79,7 @@ describe.each<[string, Partial<Signers>]>([
   ['admin-mfa', { adminMfa: [] }],
   ['enough approvers with a quorum key', { approvers: ['alice', ADMIN].map(signerOf) }],
 ])('without %s', (_, signers) => {
-  test('the plan has an obstacle', async () => {
+  test('the plan has a blocker', async () => {
     const world = new World(SIGNED)
     replaceSigners(world, signers)
     expect((await errorOf(world.change('rotate'))).code).toBe('APPROVAL_NEEDED')
@@ -174,7 +174,7 @@ describe('while approvers are slow', () => {
 
 test('a write that waits for a logout is signed again only when its token has expired', async () => {
   const world = new World({ ...ONE_CLUSTER, settings: { waitForLogoutMs: 20 * MINUTE } })
-  world.applications.start(US, world.served(US))
+  world.applications.start(US, world.published(US))
   world.time.after(12 * MINUTE, () => world.applications.stop(US))
   expect((await world.change('rotate')).outcome).toBe('done')
   expect(tokens(world)).toBe(2)

@@ -21,7 +21,7 @@ import { errorOf } from '../helpers/errors.js'
 import { lockstep } from '../helpers/lockstep.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { A, settingsOf } from '../world/layout.js'
-import { at, listen, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
+import { at, listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from './stand-ins.js'
 
 const EU = at('eu-west-1')
 const ROLE = 'arn:aws:iam::111122223333:role/Hsm'
@@ -227,7 +227,7 @@ describe('signing in', () => {
     expect(requests).toHaveLength(2)
   })
 
-  test('one MFA code serves all Regions', async () => {
+  test('one MFA code has published all Regions', async () => {
     await home.configure(KEYS, MFA)
     open('123456')
     const requests = serveSts('eu-west-1')
@@ -393,14 +393,14 @@ describe('endpoints', () => {
   test("an endpoint is the simulator only if it says so, and silence isn't a no", async () => {
     expect(await aws.isSimulated(EU)).toBe(false)
     nock.restore()
-    using endpoint = await listen(
+    using endpoint = await listenOnLoopback(
       createServer(({ url }, response) => {
-        if (url === '/silent') response.destroy()
+        if (url === '/unreachable') response.destroy()
         else response.writeHead(404, url === '/sim' ? { 'x-lockstep-simulator': '1' } : {}).end()
       }),
     )
     const answers = []
-    for (const path of ['sim', 'other', 'silent']) {
+    for (const path of ['sim', 'other', 'unreachable']) {
       process.env['AWS_ENDPOINT_URL'] = `${endpoint.url}/${path}`
       answers.push(await aws.isSimulated(EU).catch((error) => error.code))
     }
@@ -468,7 +468,7 @@ describe('a proxy and a CA bundle', () => {
     ['a sign-in', { ...EU, roleArn: ROLE }],
   ])('%s blames the Region if a proxy says 503, but not if it says 401 or is down', async (_, place) => {
     nock.restore()
-    using proxy = await listen(createServer())
+    using proxy = await listenOnLoopback(createServer())
     let status = 503
     proxy.server.on('connect', (_request, socket) => socket.end(`HTTP/1.1 ${status} No\r\n\r\n`))
     process.env['HTTPS_PROXY'] = proxy.url
@@ -491,11 +491,11 @@ describe('a proxy and a CA bundle', () => {
   })
 })
 
-describe('a silent Region', () => {
+describe('an unreachable Region', () => {
   /** Starts a call, and returns once the endpoint has its request. */
   async function startCall(call: () => Promise<unknown> = () => describeClusters(aws, EU)) {
     nock.restore()
-    const endpoint = await listen(createServer())
+    const endpoint = await listenOnLoopback(createServer())
     process.env['AWS_ENDPOINT_URL'] = endpoint.url
     jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] })
     const result = call().catch((error) => error.code)

@@ -43,7 +43,7 @@ export function at(region: string, identity: Identity = {}): AwsScope {
 }
 
 /** Starts a server on a free port of the loopback address. */
-export async function listen(server: Server) {
+export async function listenOnLoopback(server: Server) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   return {
@@ -82,10 +82,12 @@ export async function startAwsBehindProxy(caFile: string, login: string) {
     expiration: 4e12,
   }
   const answer = JSON.stringify({ Clusters: [], roleCredentials })
-  const aws = await listen(createTlsServer({ key, cert }, (_, response) => response.end(answer)))
+  const aws = await listenOnLoopback(
+    createTlsServer({ key, cert }, (_, response) => response.end(answer)),
+  )
 
   const tunnels: unknown[] = []
-  const proxy = await listen(createServer())
+  const proxy = await listenOnLoopback(createServer())
   proxy.server.on('connect', ({ url, headers }, socket) => {
     if (headers['proxy-authorization'] !== `Basic ${btoa(login)}`) {
       socket.end('HTTP/1.1 407 No\r\ncontent-length: 0\r\n\r\n')

@@ -6,9 +6,9 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { type Started, startProgram } from '../helpers/lockstep.js'
+import { type Started, startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
-import { readSecret } from '../helpers/read-secret.js'
+import { readSecretValue } from '../helpers/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 
 const HSM_MS = 100
@@ -17,7 +17,7 @@ const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
 const ROUNDS = 3
 
 /** The standby is the second stage. */
-const STANDBY = 'eu-west-1'
+const INACTIVE = 'eu-west-1'
 
 /**
  * A Region's shortest downtime is a change, a login and one write of the secret. lockstep also waits for
@@ -148,8 +148,8 @@ async function benchSignal(calmMs: number): Promise<void> {
   })
   const { exitCode, stdout, stderr } = await ended
   equal(exitCode, 4, stdout + stderr)
-  await requirePassword(fleet, OLD_PASSWORD, [STANDBY])
-  const ms = takeHookTime(fleet, 'started', STANDBY) - signaledAt
+  await requirePassword(fleet, OLD_PASSWORD, [INACTIVE])
+  const ms = takeHookTime(fleet, 'started', INACTIVE) - signaledAt
   printTime('standby runs after a signal, against a rotation', ms, calmMs, 1)
 }
 
@@ -161,8 +161,8 @@ async function benchRecovery(calmMs: number, way: 'failover' | 'resume'): Promis
   const line = way === 'failover' ? 'dr failover --lost us-east-1' : 'rotate resume --take-over'
   const startedAt = Date.now()
   await time(startLockstep(fleet, `${line} --yes`))
-  await requirePassword(fleet, password, way === 'failover' ? [STANDBY] : REGIONS)
-  const ms = takeHookTime(fleet, 'started', STANDBY) - startedAt
+  await requirePassword(fleet, password, way === 'failover' ? [INACTIVE] : REGIONS)
+  const ms = takeHookTime(fleet, 'started', INACTIVE) - startedAt
   printTime(`standby runs again by ${way}, against a rotation`, ms, calmMs, 1.5)
 }
 
@@ -216,9 +216,9 @@ async function timeScript(fleet: RunningFleet): Promise<number> {
   return ms
 }
 
-/** The source's Region goes silent, and the four other HSMs must then accept what was served. */
+/** The source's Region goes unreachable, and the four other HSMs must then accept what was published. */
 async function timeFailover(fleet: RunningFleet): Promise<number> {
-  const { password } = await readSecret(fleet, 'us-east-1', 'hsm/family0')
+  const { password } = await readSecretValue(fleet, 'us-east-1', 'hsm/family0')
   await fleet.fault('region-lost', '--region=us-east-1')
   const ms = await timeLogins(fleet, 'dr failover --lost us-east-1 --yes', 4)
   await requirePassword(fleet, String(password), REGIONS.slice(1))
@@ -254,11 +254,11 @@ async function timeUsersList(fleet: RunningFleet): Promise<number> {
 
 /** Sends SIGKILL once the standby has the new password, and hasn't answered. It returns that password. */
 async function killRotation(fleet: RunningFleet): Promise<string> {
-  await fleet.fault('die-after', `--region=${STANDBY}`)
+  await fleet.fault('die-after', `--region=${INACTIVE}`)
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
-  while (!(await findRegionsWith(fleet, NEW)).includes(STANDBY)) {
-    equal(child.exitCode, null, `the rotation has ended before its write in ${STANDBY}`)
+  while (!(await findRegionsWith(fleet, NEW)).includes(INACTIVE)) {
+    equal(child.exitCode, null, `the rotation has ended before its write in ${INACTIVE}`)
     await setTimeout(HSM_MS / 10)
   }
   child.kill('SIGKILL')
@@ -276,7 +276,7 @@ async function requirePassword(
 ): Promise<void> {
   const found = await findRegionsWith(fleet, password)
   for (const region of regions) {
-    const secret = await readSecret(fleet, region, 'hsm/family0')
+    const secret = await readSecretValue(fleet, region, 'hsm/family0')
     ok(found.includes(region) && secret['password'] === password, `${region} lacks the password`)
   }
 }
@@ -353,7 +353,7 @@ function startLockstep(fleet: RunningFleet, line: string, env = {}): Started {
 
 function start(fleet: RunningFleet, program: string, args: string[], env: object): Started {
   const host = { HOME: fleet.dir, TMPDIR: fleet.dir, ADMIN: ADMIN_PASSWORD }
-  return startProgram(program, args, { cwd: fleet.dir, env: { ...fleet.env, ...host, ...env } })
+  return startBin(program, args, { cwd: fleet.dir, env: { ...fleet.env, ...host, ...env } })
 }
 
 /** Returns the milliseconds until a program that has just started exits with 0. */

@@ -32,7 +32,7 @@ import { rotated, World } from '../world/world.js'
 const DAY_MS = 86_400_000
 const OTHER = new Secret('another-password')
 const SOURCE = { region: US, hsms: 1 }
-const STANDBY = { region: EU, hsms: 1 }
+const INACTIVE = { region: EU, hsms: 1 }
 const COLD_CLUSTER: Layout = { clusters: [SOURCE, { region: EU, hsms: 0 }] }
 const ONLY_BACKUPS: Layout = { clusters: [SOURCE], backupRegions: [EU] }
 
@@ -131,7 +131,7 @@ describe('logins', () => {
   })
 
   test('a quorum is a note', async () => {
-    const world = new World({ clusters: [SOURCE, { ...STANDBY, quorum: 2 }] })
+    const world = new World({ clusters: [SOURCE, { ...INACTIVE, quorum: 2 }] })
     expect(summary(await check(world))).toContain(`note APPROVAL_NEEDED ${EU}`)
   })
 
@@ -184,7 +184,12 @@ describe('readiness', () => {
     ['lacks its state', 'SECRET_UNUSABLE', null, (world) => deleteSecret(world, STATE)],
     ['has a damaged state', 'STATE_UNUSABLE', null, (world) => world.cloud.write(EU, STATE, '[]')],
     ['was skipped', 'BEHIND', true, (world) => world.change('rotate', { skip: skipping(EU) })],
-    ['has a silent HSM', 'HSM_UNREACHABLE', null, (world) => world.hsms.setReachable(EU, false)],
+    [
+      'has an unreachable HSM',
+      'HSM_UNREACHABLE',
+      null,
+      (world) => world.hsms.setReachable(EU, false),
+    ],
     [
       'has a joining HSM',
       'CLUSTER_UNUSABLE',
@@ -220,7 +225,7 @@ describe('readiness', () => {
   })
 
   test("an admin's secret in another Region is an error, and a prompt is a note", async () => {
-    const world = await rotated({ clusters: [SOURCE, STANDBY] })
+    const world = await rotated({ clusters: [SOURCE, INACTIVE] })
     const { ARN } = world.cloud.send(US, 'DescribeSecret', { SecretId: ADMIN_SECRET }) as {
       ARN: string
     }
@@ -231,7 +236,7 @@ describe('readiness', () => {
   })
 
   test("Regions that share the applications' secret work, but aren't ready", async () => {
-    const world = new World({ clusters: [SOURCE, STANDBY], secrets: 'replicated' })
+    const world = new World({ clusters: [SOURCE, INACTIVE], secrets: 'replicated' })
     await world.change('repair')
     const result = await check(world)
     expect(summary(result)).toEqual([
@@ -272,12 +277,12 @@ describe('readiness', () => {
 
   test('a kmsuser that only the source has is a note', async () => {
     const users = [{ type: 'CU' as const, name: 'kmsuser', password: 'password-of-kms' }]
-    const world = await rotated({ clusters: [{ ...SOURCE, users }, STANDBY] })
+    const world = await rotated({ clusters: [{ ...SOURCE, users }, INACTIVE] })
     expect(summary(await check(world))).toEqual(['ready', 'note USERS_DIFFER'])
   })
 
   test('a clone in a new Region is an error, but silence there is a note', async () => {
-    const world = await rotated({ clusters: [SOURCE, { ...STANDBY, unlisted: true }] })
+    const world = await rotated({ clusters: [SOURCE, { ...INACTIVE, unlisted: true }] })
     expect(summary(await check(world))).toEqual(['not-ready', 'error CLONE_NOT_LISTED'])
     world.setLost(EU)
     expect(summary(await check(world))).toEqual(['ready', 'note NOT_CHECKED'])
@@ -291,7 +296,7 @@ describe('readiness', () => {
 
   test('a check names an origin outside search-regions', async () => {
     const world = await rotated({
-      clusters: [{ ...SOURCE, unlisted: true }, STANDBY],
+      clusters: [{ ...SOURCE, unlisted: true }, INACTIVE],
       settings: { searchRegions: [EU] },
     })
     expect(JSON.parse(JSON.stringify((await check(world)).findings))).toContainEqual(
@@ -355,7 +360,7 @@ describe('readiness', () => {
   })
 
   test.each([
-    ['the idle user', 'app_standby', 'note'],
+    ['the inactive user', 'app_standby', 'note'],
     ['the applications', USER, 'error'],
   ])('--keys finds a key that is not shared with %s', async (_, owner, severity) => {
     const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })

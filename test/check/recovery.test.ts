@@ -33,8 +33,8 @@ import {
   C,
   EU,
   FIRST_PASSWORD,
+  INACTIVE,
   type Layout,
-  STANDBY,
   STATE,
   US,
   USER,
@@ -138,7 +138,7 @@ describe('dr failover', () => {
 
   test('once no command can arrive anymore, a failover returns a stopped Region to its old password', async () => {
     const world = await rotated({ hooks: true })
-    const before = world.served(EU)
+    const before = world.published(EU)
     await killInStage(world, EU)
     await world.time.pass(20 * MINUTE)
     expect((await loseSource(world)).outcome).toBe('done')
@@ -148,7 +148,7 @@ describe('dr failover', () => {
 
   test('without a secret, a failover waits and returns to the old password, and its plan names the resume', async () => {
     const world = await rotated({ secrets: 'none', hooks: true })
-    const before = world.served(EU)
+    const before = world.published(EU)
     await killInStage(world, EU)
     expect((await loseSource(world)).outcome).toBe('done')
     await world.time.pass(RESPONSE_TIMEOUT_MS)
@@ -158,7 +158,7 @@ describe('dr failover', () => {
 
   test('a failover that a logged-in client keeps from finishing a change undoes it, and has succeeded', async () => {
     const world = await rotated({ hooks: true })
-    world.applications.startStray(EU, world.served(EU))
+    world.applications.startStray(EU, world.published(EU))
     await killInStage(world, EU)
     expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: { undone: [EU] } })
     expect([world.works(EU), world.applications.running.has(EU)]).toEqual([true, true])
@@ -214,17 +214,17 @@ describe('dr failover', () => {
   })
 
   test("an alternating user that sees no key on a started cluster doesn't work, however often you fail over", async () => {
-    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
     const world = await rotated({ ...COLD, alternate: true, keys })
     world.hsms.add(B)
     world.hsms.shareKeys([], B)
-    world.hsms.deleteUser(STANDBY, B)
+    world.hsms.deleteUser(INACTIVE, B)
     for (const _ of ['repairs', 'only logs in']) {
       const { outcome, regions } = await loseSource(world)
       expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
       expect(regions[0]?.findings.map(({ code }) => code)).toEqual(['KEYS_MISSING', 'ONE_HSM'])
     }
-    world.hsms.shareKeys([STANDBY])
+    world.hsms.shareKeys([INACTIVE])
     expect((await loseSource(world)).outcome).toBe('done')
   })
 
@@ -240,7 +240,10 @@ describe('dr failover', () => {
     world.overwriteSecret(EU, OTHER)
     world.hsms.add(B)
     expect((await loseSource(world)).outcome).not.toBe('done')
-    expect([world.calls.hsmWrites, world.served(EU)[0]?.password.equals(OTHER)]).toEqual([[], true])
+    expect([world.calls.hsmWrites, world.published(EU)[0]?.password.equals(OTHER)]).toEqual([
+      [],
+      true,
+    ])
   })
 
   test('a failover goes back to a password that a person has named, and not to the one before it', async () => {
@@ -255,7 +258,7 @@ describe('dr failover', () => {
 
   test.each<[string, (world: World) => unknown]>([
     ["doesn't answer", (world) => world.setLost(AP)],
-    ['has a silent HSM', (world) => world.hsms.setReachable(AP, false)],
+    ['has an unreachable HSM', (world) => world.hsms.setReachable(AP, false)],
     ['is getting an HSM', (world) => world.hsms.add(C, 'CREATE_IN_PROGRESS')],
   ])("a third Region that %s doesn't keep the standby stopped", async (_, harm) => {
     const world = await rotated({ hooks: true })
@@ -274,7 +277,7 @@ describe('dr failover', () => {
     expect(works(failover)).toEqual([false, true])
   })
 
-  test("a silent Region doesn't hold back the report on another", async () => {
+  test("an unreachable Region doesn't hold back the report on another", async () => {
     const world = await rotated()
     world.setLost(EU)
     world.calls.latencyMs = ({ region }) => (region === EU ? 60_000 : 50)
@@ -384,8 +387,8 @@ test("a drill's record has the time until a cold Region worked, and the backup t
     const startedAt = isoTime(world.time.now())
     const result = await work()
     const facts = { command, reason: 'DR-1 </script>', skipped: [], dryRun: false, host: 'bastion' }
-    const steps = [
-      { at: startedAt, family: 'payments', type: 'step-started', text: 'Set the password' },
+    const timeline = [
+      { at: startedAt, family: 'payments', type: 'phase-started', text: 'Set the password' },
     ]
     const callers = [{ family: 'payments', result: caller }]
     const times = { startedAt, endedAt: isoTime(world.time.now()) }
@@ -393,7 +396,7 @@ test("a drill's record has the time until a cold Region worked, and the backup t
     return {
       result,
       run: recordRun(
-        { ...facts, ...times, lost, steps },
+        { ...facts, ...times, lost, timeline },
         callers,
         [{ family: 'payments', result }],
         NO_REPEATED_FLAGS,
@@ -461,7 +464,7 @@ describe('dr failback', () => {
     await world.change('rotate', { skip: skipping(US) })
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
     await returnSource(world)
-    expect(world.state(US)?.serving).toBe(world.state(EU)?.serving)
+    expect(world.state(US)?.lastPublished).toBe(world.state(EU)?.lastPublished)
   })
 
   test("a failback stops nothing in a Region that refuses its password, but can't be changed", async () => {
@@ -486,7 +489,10 @@ describe('dr failback', () => {
     await world.change('rotate', { skip: skipping(AP) })
     world.hsms.lock(USER, US)
     expect((await returnSource(world)).outcome).toBe('done')
-    expect([world.runs(US), world.state(AP)?.serving]).toEqual([true, world.state(EU)?.serving])
+    expect([world.runs(US), world.state(AP)?.lastPublished]).toEqual([
+      true,
+      world.state(EU)?.lastPublished,
+    ])
   })
 
   test('without a secret, a failback refuses to leave the Regions on different passwords', async () => {
@@ -520,8 +526,8 @@ describe('dr failback', () => {
     expect((await errorOf(world.run((family) => failBackOne(family, request)))).code).toBe('USAGE')
   })
 
-  test("a failback doesn't restart a Region whose standby user was being changed", async () => {
-    const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+  test("a failback doesn't restart a Region whose inactive user was being changed", async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
     const world = await rotated({ alternate: true, hooks: true, keys })
     await killInStage(world, EU)
     await loseSource(world)
@@ -554,7 +560,7 @@ describe('dr failback', () => {
     expect(textOf(screenOfFailback(failback)).includes(`don't move traffic to ${US}`)).toBe(
       codes.length > 0,
     )
-    expect(world.served(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
+    expect(world.published(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
       true,
     ])
     expect(check?.findings.map(({ code }) => code)).toEqual([...codes, 'ONE_HSM', 'ONE_HSM'])

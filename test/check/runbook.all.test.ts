@@ -1,14 +1,17 @@
 import { expect } from '@jest/globals'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { testWith } from '../helpers/installed.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import { World } from '../world/world.js'
 
 testWith(
   'jq',
   "the runbook's edit of a secret changes only the HSM's password and PIN",
   async () => {
-    const runbook = await new World().run((family) => buildRunbook([family], { isAll: false }))
+    const runbook = await new World().run((family) =>
+      buildRunbook([family], { isAll: false, repeated: NO_REPEATED_FLAGS }),
+    )
     const [, filter = ''] = /PASSWORD jq -c '(.*?)'/s.exec(runbook) ?? []
     function secretWith(password: string): string {
       const others = { username: 'postgres', password: 'other', path: '/etc/TEST-old' }
@@ -19,7 +22,7 @@ testWith(
       })
     }
     const options = { stdin: secretWith('TEST-old'), env: { PASSWORD: 'TEST-new' } }
-    const { stdout } = await startProgram('jq', ['-c', filter], options).ended
+    const { stdout } = await startBin('jq', ['-c', filter], options).ended
     expect(stdout.trim()).toBe(secretWith('TEST-new'))
   },
 )

@@ -13,7 +13,7 @@ const WAYS = {
   open: async () => null,
   refused: async () => 'refused' as const,
   slow: () => new Promise<null>((resolve) => setTimeout(resolve, 5, null)),
-  silent: () => new Promise<never>(() => {}),
+  unreachable: () => new Promise<never>(() => {}),
 }
 function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
   return {
@@ -26,7 +26,7 @@ function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
 test.each([
   ['open', 'open', [], V4],
   ['refused', 'open', [], V6],
-  ['silent', 'open', [V4], V6],
+  ['unreachable', 'open', [V4], V6],
   ['open', 'refused', [V6], V4],
   ['open', 'slow', [V6], V6],
   ['open', 'open', ['10.1.0.9', '[2001:0DB8:0::2]'], V6],
@@ -37,7 +37,7 @@ test.each([
 })
 
 test('choosing the address of an HSM that has only one waits for no connection', async () => {
-  expect(await chooseAddresses([{ eniIp: V4 }], network('silent', 'silent'))).toEqual([
+  expect(await chooseAddresses([{ eniIp: V4 }], network('unreachable', 'unreachable'))).toEqual([
     { eniIp: V4 },
   ])
 })

@@ -7,7 +7,7 @@ import type { Diagnosis } from '../../src/doctor/diagnose.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import { expectScreen } from '../helpers/screens.js'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 
@@ -34,7 +34,7 @@ describe('with CMU', () => {
     expect(await run('check')).toMatchObject({ exitCode: 0 })
 
     await run('config:generate --out', path('merged.cfg'))
-    const { stdout } = await startProgram(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], {
+    const { stdout } = await startBin(fleet.env['LOCKSTEP_CMU'] ?? '', [path('merged.cfg')], {
       stdin: 'listUsers\nquit\n',
     }).ended
     expect(stdout.match(/app_crypto/g)).toHaveLength(4)
@@ -125,7 +125,7 @@ describe('with CloudHSM CLI', () => {
     await setUpWithMutualTls()
     await run('config:generate --out', path('merged.cfg'))
     const args = ['user', 'list', '--config', path('merged.cfg'), '--cluster-id', B]
-    const { stdout } = await startProgram(fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? '', args).ended
+    const { stdout } = await startBin(fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? '', args).ended
     expect(stdout).toContain('app_crypto')
   })
 

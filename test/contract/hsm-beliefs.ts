@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { findUser } from '../../src/common/hsm-user.js'
-import { generatePassword, type Login } from '../../src/common/password.js'
+import { type Credential, generatePassword } from '../../src/common/password.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type Belief, Skipped } from './belief.js'
-import { type HsmLab, logIn, requireDone, SEND } from './hsm-lab.js'
+import { type HsmLab, logInToLab, requireDone, SEND } from './hsm-lab.js'
 import { KEY_BELIEFS } from './key-beliefs.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
@@ -32,12 +32,12 @@ const OF_BOTH: readonly Belief<HsmLab>[] = [
       for (const type of ['CU', 'CO'] as const) {
         const old = await lab.createUser(admin, type)
         const next = withOtherPassword(old)
-        for (const login of [next, next, old]) {
+        for (const credential of [next, next, old]) {
           assert.deepEqual(
-            await admin.setPassword(lab.target, login.user, login.password, SEND),
+            await admin.setPassword(lab.target, credential.user, credential.password, SEND),
             DONE,
           )
-          assert.equal(await lab.accepts(session, login), true)
+          assert.equal(await lab.accepts(session, credential), true)
         }
       }
     },
@@ -48,11 +48,11 @@ const OF_BOTH: readonly Belief<HsmLab>[] = [
     neededBy: 'the promise to lock no user, since lockstep forgets old refusals',
     failsWith: { loginResetsFailures: false },
     async check(lab) {
-      const login = await lab.createUser(await lab.openAsAdmin())
+      const credential = await lab.createUser(await lab.openAsAdmin())
       const session = await lab.open()
       for (let count = 0; count < LOCKING_FAILURES * lab.target.hsms.length; count++) {
-        assert.equal(await lab.accepts(session, withOtherPassword(login)), false)
-        assert.equal(await lab.accepts(session, login), true)
+        assert.equal(await lab.accepts(session, withOtherPassword(credential)), false)
+        assert.equal(await lab.accepts(session, credential), true)
       }
     },
   },
@@ -62,12 +62,12 @@ const OF_BOTH: readonly Belief<HsmLab>[] = [
     neededBy: 'repair',
     async check(lab) {
       const [admin, session] = [await lab.openAsAdmin(), await lab.open()]
-      const login = await lab.createUser(admin)
+      const credential = await lab.createUser(admin)
       for (let count = 0; count < LOCKING_FAILURES * lab.target.hsms.length; count++)
-        await lab.accepts(session, withOtherPassword(login))
-      if (await lab.accepts(session, login)) throw new Error("The user wasn't locked.")
-      requireDone(await admin.setPassword(lab.target, login.user, login.password, SEND))
-      assert.equal(await lab.accepts(session, login), true)
+        await lab.accepts(session, withOtherPassword(credential))
+      if (await lab.accepts(session, credential)) throw new Error("The user wasn't locked.")
+      requireDone(await admin.setPassword(lab.target, credential.user, credential.password, SEND))
+      assert.equal(await lab.accepts(session, credential), true)
     },
   },
   {
@@ -77,13 +77,13 @@ const OF_BOTH: readonly Belief<HsmLab>[] = [
     failsWith: { errorTexts: 'nonsense' },
     async check(lab) {
       const [admin, application] = [await lab.openAsAdmin(), await lab.open()]
-      const login = await lab.createUser(admin)
-      await logIn(application, lab.target, login)
-      const answer = await admin.setPassword(lab.target, login.user, generatePassword(), SEND)
+      const credential = await lab.createUser(admin)
+      await logInToLab(application, lab.target, credential)
+      const answer = await admin.setPassword(lab.target, credential.user, generatePassword(), SEND)
       assert.equal(answer.kind === 'refused' ? answer.reason : answer, 'user-logged-in')
       await application.logout()
       assert.deepEqual(
-        await admin.setPassword(lab.target, login.user, generatePassword(), SEND),
+        await admin.setPassword(lab.target, credential.user, generatePassword(), SEND),
         DONE,
       )
     },
@@ -95,12 +95,12 @@ const OF_BOTH: readonly Belief<HsmLab>[] = [
     async check(lab) {
       const { target, clone } = lab
       const admin = await lab.openAsAdmin([target, clone])
-      const login = await lab.createUser(admin)
-      assert.equal(findUser(await admin.listUsers(clone), login.user), undefined)
-      const row = findUser(await admin.listUsers(target), login.user)
+      const credential = await lab.createUser(admin)
+      assert.equal(findUser(await admin.listUsers(clone), credential.user), undefined)
+      const row = findUser(await admin.listUsers(target), credential.user)
       assert.ok(row)
       assert.deepEqual(await admin.replicate(target, clone, row, SEND), DONE)
-      assert.equal(await lab.accepts(await lab.open([clone]), login, clone), true)
+      assert.equal(await lab.accepts(await lab.open([clone]), credential, clone), true)
     },
   },
   {
@@ -135,11 +135,11 @@ const OF_CLOUDHSM_CLI: readonly Belief<HsmLab>[] = [
     neededBy: 'every "verified" and "works", which would otherwise speak for one HSM',
     failsWith: { cliLoginRefusedByOne: 'success' },
     async check(lab) {
-      const logins = await splitPassword(lab)
+      const credentials = await splitPassword(lab)
       const session = await lab.open()
       // A login may begin on any HSM. More tries would lock the user, and hide a success.
-      for (const login of [...logins, ...logins])
-        assert.equal(await lab.accepts(session, login), false)
+      for (const credential of [...credentials, ...credentials])
+        assert.equal(await lab.accepts(session, credential), false)
     },
   },
   {
@@ -176,7 +176,7 @@ export const HSM_BELIEFS: Readonly<Record<UtilityName, readonly Belief<HsmLab>[]
  * Returns two passwords of a user, each of which only some HSMs have. It changes the password while
  * an HSM joins. In a published measurement, that HSM missed all changes from second 65 of 313 on.
  */
-async function splitPassword(lab: HsmLab): Promise<Login[]> {
+async function splitPassword(lab: HsmLab): Promise<Credential[]> {
   const { region, clusterId } = lab.target
   const old = await lab.createUser(await lab.openAsAdmin())
   const next = withOtherPassword(old)
@@ -199,6 +199,6 @@ async function splitPassword(lab: HsmLab): Promise<Login[]> {
   return [old, next]
 }
 
-function withOtherPassword({ user }: Login): Login {
+function withOtherPassword({ user }: Credential): Credential {
   return { user, password: generatePassword() }
 }

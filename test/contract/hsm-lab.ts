@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { Cluster } from '../../src/clusters/cluster.js'
 import { describeClusters } from '../../src/clusters/describe.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
-import { generatePassword, type Login } from '../../src/common/password.js'
+import { type Credential, generatePassword } from '../../src/common/password.js'
 import { queryData } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { typedUser } from '../../src/hsm/cloudhsm-cli/list-users.js'
 import type { CliSession } from '../../src/hsm/cloudhsm-cli/session.js'
@@ -27,7 +27,7 @@ export class HsmLab {
     readonly surroundings: Surroundings,
     readonly client: HsmClient,
     public clusters: readonly Cluster[],
-    private readonly admin: Login,
+    private readonly admin: Credential,
   ) {}
 
   /** Most beliefs are tried here: on the first cluster, or with CMU on its first HSM. */
@@ -56,7 +56,7 @@ export class HsmLab {
     if (this.#hasAdminFailed) throw new Error("The admin's login has failed before.")
     const session = await this.open(targets)
     this.#hasAdminFailed = true
-    for (const target of targets) await logIn(session, target, this.admin)
+    for (const target of targets) await logInToLab(session, target, this.admin)
     this.#hasAdminFailed = false
     return session
   }
@@ -67,7 +67,7 @@ export class HsmLab {
   }
 
   /** Creates a user with a random password on `target`. */
-  async createUser(admin: HsmSession, type: 'CU' | 'CO' = 'CU'): Promise<Login> {
+  async createUser(admin: HsmSession, type: 'CU' | 'CO' = 'CU'): Promise<Credential> {
     this.#userCount += 1
     const user = { type, name: `${this.prefix}${this.#userCount}` }
     const password = generatePassword()
@@ -78,7 +78,7 @@ export class HsmLab {
   /** Logs in and out, and tells whether that worked. It throws if the HSMs give no verdict. */
   async accepts(
     session: HsmSession,
-    { user, password }: Login,
+    { user, password }: Credential,
     target = this.target,
   ): Promise<boolean> {
     const answer = await session.login(target, user, password, SEND)
@@ -125,19 +125,19 @@ export class HsmLab {
 /** Returns what AWS lists for a cluster now. */
 export async function findCluster(
   { aws }: Surroundings,
-  wanted: Pick<Cluster, 'region' | 'clusterId'>,
+  desired: Pick<Cluster, 'region' | 'clusterId'>,
 ): Promise<Cluster> {
-  const listed = await describeClusters(aws, { region: wanted.region })
-  const cluster = listed.find(({ clusterId }) => clusterId === wanted.clusterId)
-  if (cluster === undefined) throw new Error(`AWS doesn't list ${wanted.clusterId}.`)
+  const listed = await describeClusters(aws, { region: desired.region })
+  const cluster = listed.find(({ clusterId }) => clusterId === desired.clusterId)
+  if (cluster === undefined) throw new Error(`AWS doesn't list ${desired.clusterId}.`)
   return cluster
 }
 
 /** Logs in, or throws. */
-export async function logIn(
+export async function logInToLab(
   session: HsmSession,
   target: Target,
-  { user, password }: Login,
+  { user, password }: Credential,
 ): Promise<void> {
   requireDone(await session.login(target, user, password, SEND))
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { findUser, type HsmUserRef } from '../../src/common/hsm-user.js'
-import type { Login } from '../../src/common/password.js'
+import type { Credential } from '../../src/common/password.js'
 import type { KeyCommands, TokenKey } from '../../src/hsm/hsm-client.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Belief } from './belief.js'
-import { type HsmLab, logIn, requireDone, runCli, SEND } from './hsm-lab.js'
+import { type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-lab.js'
 
 /** What lockstep believes of CloudHSM CLI's commands for keys. */
 export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
@@ -125,10 +125,10 @@ async function withKeys(
   check: (keyLab: KeyLab) => Promise<void>,
 ): Promise<void> {
   const { target } = lab
-  const [ownerLogin, otherLogin] = await createUsers(lab, targets)
-  const label = `${ownerLogin.user.name}_key`
-  const owner = await openAs(lab, targets, ownerLogin, label)
-  const other = await openAs(lab, targets, otherLogin, label)
+  const [ownerCredential, otherCredential] = await createUsers(lab, targets)
+  const label = `${ownerCredential.user.name}_key`
+  const owner = await openAs(lab, targets, ownerCredential, label)
+  const other = await openAs(lab, targets, otherCredential, label)
 
   async function share(): Promise<TokenKey[]> {
     const keys = (await owner.list(target)).filter(({ keyClass }) => keyClass !== 'public-key')
@@ -149,38 +149,46 @@ async function withKeys(
       await runCli(owner.session, target, command)
     await check({ owner, other, share, replicate })
   } finally {
-    for (const one of targets) await deleteKeys(lab, one, ownerLogin, label)
+    for (const one of targets) await deleteKeys(lab, one, ownerCredential, label)
   }
 }
 
-async function createUsers(lab: HsmLab, targets: Target[]): Promise<[Login, Login]> {
+async function createUsers(lab: HsmLab, targets: Target[]): Promise<[Credential, Credential]> {
   const admin = await lab.openAsAdmin(targets)
-  const logins: [Login, Login] = [await lab.createUser(admin), await lab.createUser(admin)]
+  const credentials: [Credential, Credential] = [
+    await lab.createUser(admin),
+    await lab.createUser(admin),
+  ]
   const rows = await admin.listUsers(lab.target)
-  for (const { user } of logins) {
+  for (const { user } of credentials) {
     const row = findUser(rows, user)
     if (row === undefined) throw new Error(`${user.name} isn't listed.`)
     for (const clone of targets.slice(1))
       requireDone(await admin.replicate(lab.target, clone, row, SEND))
   }
-  return logins
+  return credentials
 }
 
-async function openAs(lab: HsmLab, targets: Target[], login: Login, label: string) {
+async function openAs(lab: HsmLab, targets: Target[], credential: Credential, label: string) {
   const session = await lab.open(targets)
-  for (const target of targets) await logIn(session, target, login)
+  for (const target of targets) await logInToLab(session, target, credential)
   const keys = session.keys as KeyCommands
   async function list(target: Target): Promise<TokenKey[]> {
     const own = (await keys.list(target)).filter((key) => key.label === label)
     return own.sort((a, b) => a.keyClass.localeCompare(b.keyClass))
   }
-  return { user: login.user, session, keys, list }
+  return { user: credential.user, session, keys, list }
 }
 
 /** This uses neither the belief's session nor the driver's listing, since either may be what has failed. */
-async function deleteKeys(lab: HsmLab, target: Target, owner: Login, label: string): Promise<void> {
+async function deleteKeys(
+  lab: HsmLab,
+  target: Target,
+  owner: Credential,
+  label: string,
+): Promise<void> {
   const session = await lab.open([target])
-  await logIn(session, target, owner)
+  await logInToLab(session, target, owner)
   const page = await runCli(session, target, `key list --filter attr.label=${label}`)
   for (const key of (page as { matched_keys: { 'key-reference': string }[] }).matched_keys)
     await runCli(session, target, `key delete --filter key-reference=${key['key-reference']}`)

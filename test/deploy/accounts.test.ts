@@ -75,17 +75,17 @@ afterEach(async () => {
 afterAll(recorder.stop)
 afterAll(fleet.stop)
 
-test("one file serves two accounts' jobs and a person, and each hook acts in its Region's account", async () => {
+test("one file has published two accounts' jobs and a person, and each hook acts in its Region's account", async () => {
   await writeSettings()
   recorder.calls.length = 0
   await succeedAs(A, 'rotate start --all --due --yes')
   for (const [region, account] of Object.entries(ACCOUNTS)) {
-    const { username, password } = await readLogin(account, region)
+    const { username, password } = await readCredential(account, region)
     const { hsms } = await fleet.check(`CU:${username}`, password)
     expect([username, ...hsms.map(({ match }) => match)]).toEqual(['app_b', true, true])
     expect((await read(`${region}.pin`)) === `app_b:${password}`).toBe(true)
     expect(await accountOfHook(region)).toBe(account)
-    expect((await readLogin(PEOPLE, region)).username).toBe('app_a')
+    expect((await readCredential(PEOPLE, region)).username).toBe('app_a')
   }
   // The hooks' lockstep didn't sign in again, and the job's own role signed nothing else.
   const signIns = recorder.calls.filter(({ action }) => action === 'sts:AssumeRole')
@@ -184,7 +184,7 @@ async function accountOfHook(region: string): Promise<string | undefined> {
   return (await client.send(new GetCallerIdentityCommand())).Account
 }
 
-async function readLogin(account: string, region: string) {
+async function readCredential(account: string, region: string) {
   const client = new SecretsManagerClient(accessWith(`AKIA${account}`, region))
   const answer = await client.send(new GetSecretValueCommand({ SecretId: 'hsm/payments' }))
   return JSON.parse(answer.SecretString ?? '{}')

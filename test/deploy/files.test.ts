@@ -2,7 +2,7 @@ import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { testWith } from '../helpers/installed.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { blockOf } from '../recipes/page.js'
@@ -16,19 +16,19 @@ const { Resources, Mappings } = readTemplate('region.yaml', {
 
 testWith('cfn-lint', 'cfn-lint accepts the templates', async () => {
   const templates = ['region.yaml', 'member-role.yaml', 'hsm-access.yaml']
-  const { ended } = startProgram('cfn-lint', templates, { cwd: projectPath('deploy') })
+  const { ended } = startBin('cfn-lint', templates, { cwd: projectPath('deploy') })
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
 })
 
 testWith('shellcheck', "shellcheck accepts the image's scripts", async () => {
   const scripts = ['entrypoint.sh', 'cloudhsm-cli.sh', 'push-image.sh']
-  const { ended } = startProgram('shellcheck', scripts, { cwd: projectPath('deploy') })
+  const { ended } = startBin('shellcheck', scripts, { cwd: projectPath('deploy') })
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
 })
 
 testWith('promtool', "Prometheus's alerts fire as alerts.yaml says", async () => {
   const args = ['test', 'rules', projectPath('test/deploy/alerts.yaml')]
-  expect(await startProgram('promtool', args).ended).toMatchObject({ exitCode: 0, stderr: '' })
+  expect(await startBin('promtool', args).ended).toMatchObject({ exitCode: 0, stderr: '' })
 })
 
 test("only the scheduler's role may start a task, and no task can get that role", () => {
@@ -74,7 +74,7 @@ testWith('systemd-analyze', "systemd accepts the jobs' units, and that of the re
     .filter((name) => name.startsWith('lockstep-'))
     .map((name) => join(folder, name))
   // A misspelled key is only printed, and doesn't change the exit code.
-  const { ended } = startProgram('systemd-analyze', [
+  const { ended } = startBin('systemd-analyze', [
     'verify',
     '--man=no',
     '--recursive-errors=no',

@@ -35,7 +35,7 @@ const RULE_DEFINITION = {
     versions: [
       {
         name: 'v1',
-        served: true,
+        published: true,
         storage: true,
         schema: {
           openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { CA_CERTIFICATE, runJob } from './job.js'
@@ -32,15 +32,15 @@ test("a job and its hooks get the site's files from two variables", async () => 
 
 test("push-image.sh logs in to each repository's own Region, and prints only the digests", async () => {
   const bin = await newFolder()
-  const standIns = {
+  const placeholders = {
     docker:
       'echo "docker $*" >> calls; echo sha256:0123456789abcdef; test $1 != login || cat > /dev/null',
     aws: 'echo "aws $*" >> calls; echo sha256:digest',
   }
-  for (const [name, script] of Object.entries(standIns))
+  for (const [name, script] of Object.entries(placeholders))
     await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   const repository = '111122223333.dkr.ecr.eu-west-1.amazonaws.com/lockstep'
-  const { ended } = startProgram(projectPath('deploy/push-image.sh'), [repository], {
+  const { ended } = startBin(projectPath('deploy/push-image.sh'), [repository], {
     cwd: bin,
     env: { PATH: `${bin}:${process.env['PATH']}` },
   })

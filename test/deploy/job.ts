@@ -1,7 +1,7 @@
 // Runs a job's container without a container engine.
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Ended, startProgram } from '../helpers/lockstep.js'
+import { type Ended, startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { readDeployFile } from './template.js'
 
@@ -24,16 +24,16 @@ export async function runJob(
   await writeFile(join(bin, 'entrypoint.sh'), entrypoint, { mode: 0o755 })
   const PATH = `${bin}:${process.env['PATH']}`
   const own = { PATH, HOME: scratch, TMPDIR: scratch, TINI_SUBREAPER: '1' }
-  return startProgram(program, args, { cwd: scratch, env: { ...env, ...own } }).ended
+  return startBin(program, args, { cwd: scratch, env: { ...env, ...own } }).ended
 }
 
 /** Runs a tool such as helm, and returns its output. It must succeed without a warning. */
 export async function runTool(
   program: string,
   args: readonly string[],
-  options: Parameters<typeof startProgram>[2] = {},
+  options: Parameters<typeof startBin>[2] = {},
 ): Promise<string> {
-  const { exitCode, stdout, stderr } = await startProgram(program, args, options).ended
+  const { exitCode, stdout, stderr } = await startBin(program, args, options).ended
   if (exitCode === 0 && stderr === '') return stdout
   throw new Error(`${program} ${args.join(' ')} exited with ${exitCode}:\n${stderr}${stdout}`)
 }

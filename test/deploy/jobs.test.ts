@@ -10,7 +10,7 @@ import { systemClock } from '../../src/common/clock.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { testWith } from '../helpers/installed.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { accessTo, simulate } from '../helpers/simulator.js'
 import { runTool } from './job.js'
@@ -223,7 +223,7 @@ describe('systemd', () => {
   testWith('promtool', 'promtool accepts the metrics, even with a mistyped family', async () => {
     const { stdout: stdin } = await run('check --format prometheus signing', 'a"\\\n')
     expect(stdin.match(/^lockstep_ready/gm)).toHaveLength(2)
-    const { ended } = startProgram('promtool', ['check', 'metrics'], { stdin })
+    const { ended } = startBin('promtool', ['check', 'metrics'], { stdin })
     expect(await ended).toMatchObject({ exitCode: 0, stderr: '' })
   })
 })

@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, request } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { listen } from '../aws/stand-ins.js'
+import { listenOnLoopback } from '../aws/stand-ins.js'
 import type { Access } from './template.js'
 
 /** A call of AWS. `role` is the ARN of the assumed role that made it, or null for the job's own. */
@@ -53,7 +53,7 @@ export async function startRecorder(endpoint: string, account: string) {
       .on('error', () => outgoing.destroy())
       .end(body)
   })
-  const { url, [Symbol.dispose]: stop } = await listen(server)
+  const { url, [Symbol.dispose]: stop } = await listenOnLoopback(server)
   return { url, calls, pushes, stop }
 }
 

@@ -12,7 +12,7 @@ import {
   SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, expect, jest } from '@jest/globals'
-import { listen } from '../aws/stand-ins.js'
+import { listenOnLoopback } from '../aws/stand-ins.js'
 import { callMoto, type Moto, startMoto } from '../contract/moto.js'
 import { PASSWORDS, Site } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
@@ -225,7 +225,7 @@ async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITE
 
 /** moto's clusters have no security group, so this lists each cluster with its Region's default group. */
 function startClusterStandIn() {
-  return listen(
+  return listenOnLoopback(
     createServer(async (request, response) => {
       const [ClusterId] = JSON.parse(await text(request)).Filters.clusterIds
       const region = SITES.find(({ cluster }) => cluster === ClusterId)?.region ?? ''
@@ -238,7 +238,7 @@ function startClusterStandIn() {
 
 /** moto ignores a secret's policy. This proxy refuses what the policy denies at that moment. */
 function startPolicyEnforcer() {
-  return listen(
+  return listenOnLoopback(
     createServer(async (request, response) => {
       const target = String(request.headers['x-amz-target'])
       const body = await text(request)

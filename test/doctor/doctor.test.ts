@@ -55,7 +55,7 @@ test('doctor quotes AWS about a DEGRADED HSM, and says to replace it', async () 
   expect((await diagnose()).checks.filter(({ code }) => code !== null)).toMatchObject([
     {
       message: { details: [{ text: 'Delete this HSM.' }] },
-      hints: [expect.stringMatching(/^Replace/)],
+      remedy: { instruction: expect.stringMatching(/^Replace/) },
     },
   ])
 })

@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
-import { runOn } from '../helpers/in-process-command.js'
+import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { PASSWORDS, ROTATE, Site, TO_NEW } from './site.js'
 
@@ -32,7 +32,7 @@ test('a hook that fails in its middle pauses the rotation before the next Region
   // `password get` can't replace a folder.
   await mkdir(join(site.folder, 'us-east-1.password'))
 
-  expect((await runOn(site.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
+  expect((await runOnFleet(site.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
   expect(await read(site, 'hooks.txt')).toBe('stop us-east-1\n')
   expect((await site.passwords()).hsms).toEqual(['new', 'old'])
 })

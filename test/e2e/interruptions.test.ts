@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { afterAll, expect, test } from '@jest/globals'
-import { runOn } from '../helpers/in-process-command.js'
+import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import type { Ended } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
@@ -27,8 +27,10 @@ test('after SIGKILL during a write, a resume from a file state finishes by syncU
   await using site = await Site.open('cmu', FILE_STATE)
   await killDuringFirstWrite(site)
 
-  expect(await runOn(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 5 })
-  expect(await runOn(site.host(), 'rotate:resume --yes --take-over')).toMatchObject({ exitCode: 0 })
+  expect(await runOnFleet(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 5 })
+  expect(await runOnFleet(site.host(), 'rotate:resume --yes --take-over')).toMatchObject({
+    exitCode: 0,
+  })
   expect(await site.passwords()).toEqual(ALL_NEW)
   const [, clone] = (await site.fleet.state({ counters: true })).hsms
   expect(clone?.operations).toHaveProperty('insert', 1)
@@ -41,7 +43,7 @@ test('after SIGKILL during a write, a rollback waits, and restores the old passw
 
   const rollback = 'rotate:rollback --yes --take-over --events events.jsonl'
   using _ = skipLongWaits()
-  expect(await runOn(site.host(), rollback)).toMatchObject({ exitCode: 0 })
+  expect(await runOnFleet(site.host(), rollback)).toMatchObject({ exitCode: 0 })
   expect(await site.passwords()).toEqual(ALL_OLD)
   const types = (await site.events()).map(({ type }) => type)
   expect(types.slice(0, types.indexOf('write'))).toContain('wait-ended')
@@ -110,7 +112,7 @@ test.each([
   await using site = await Site.open(utility, { 'before-change': dropOnce, 'after-change': START })
 
   const host = site.host({ SIMULATOR: projectPath('bin/lockstep-sim.js') })
-  expect(await runOn(host, `rotate:start ${TO_NEW} --events events.jsonl`)).toMatchObject({
+  expect(await runOnFleet(host, `rotate:start ${TO_NEW} --events events.jsonl`)).toMatchObject({
     exitCode: 0,
   })
   expect(await site.passwords()).toEqual(ALL_NEW)

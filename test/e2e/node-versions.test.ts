@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { parse as parseScript, type Token } from 'acorn'
 import { parse as parseYaml } from 'yaml'
-import { type Ended, startProgram } from '../helpers/lockstep.js'
+import { type Ended, startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -48,7 +48,7 @@ describe.each([
     writeFileSync(join(cwd, built), source)
     const claim = `Object.defineProperty(process.versions, 'node', { value: '${version}' })`
     writeFileSync(join(cwd, 'claim.cjs'), claim)
-    return startProgram(process.execPath, ['--require', './claim.cjs', program], { cwd }).ended
+    return startBin(process.execPath, ['--require', './claim.cjs', program], { cwd }).ended
   }
 })
 

@@ -6,7 +6,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { type Ended, startProgram } from '../helpers/lockstep.js'
+import { type Ended, startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -45,18 +45,18 @@ test.each(NAMES)('nothing is packed if the registry has other bytes for %s', asy
 
 /** Runs the real scripts in a tiny project, with a registry that may have swapped a package. */
 async function pack(swapped?: string): Promise<Ended & { out: string }> {
-  const served = new Map<string, Buffer>()
+  const published = new Map<string, Buffer>()
   const locked: Record<string, object> = {}
   for (const manifest of MANIFESTS) {
     const { name } = manifest
     const pinned = await tarball(manifest, 'pinned')
-    served.set(name, name === swapped ? await tarball(manifest, 'swapped') : pinned)
+    published.set(name, name === swapped ? await tarball(manifest, 'swapped') : pinned)
     const entry = { integrity: checksum(pinned), inBundle: true, optional: name !== PTY }
     locked[`node_modules/${name}`] = { ...manifest, ...entry }
   }
   const cwd = await createProject(locked)
   const out = await newFolder()
-  await using registry = await startRegistry(served)
+  await using registry = await startRegistry(published)
   const env = {
     HOME: await newFolder(),
     npm_config_registry: registry.url,
@@ -65,7 +65,7 @@ async function pack(swapped?: string): Promise<Ended & { out: string }> {
     // A careful maintainer has this setting, and it mustn't turn the checks off.
     npm_config_ignore_scripts: 'true',
   }
-  return { ...(await startProgram('scripts/pack-release.sh', [out], { cwd, env }).ended), out }
+  return { ...(await startBin('scripts/pack-release.sh', [out], { cwd, env }).ended), out }
 }
 
 /** Creates a project whose node_modules looks up to date, but has been changed. */
@@ -94,14 +94,14 @@ async function createProject(locked: Record<string, object>): Promise<string> {
   return folder
 }
 
-/** Starts a registry that vouches for whatever bytes it serves. */
+/** Starts a registry that vouches for whatever bytes it has published. */
 async function startRegistry(
-  served: ReadonlyMap<string, Buffer>,
+  published: ReadonlyMap<string, Buffer>,
 ): Promise<AsyncDisposable & { url: string }> {
   const server = createServer((request, response) => {
     const path = decodeURIComponent(request.url ?? '').slice(1)
     const [name = '', file] = path.split('/-/')
-    const bytes = served.get(name)
+    const bytes = published.get(name)
     if (bytes === undefined) return response.writeHead(404).end()
     if (file !== undefined) return response.end(bytes)
     const manifest = MANIFESTS.find((one) => one.name === name)

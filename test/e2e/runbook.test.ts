@@ -5,10 +5,10 @@ import { split } from 'shlex'
 import { recordSchema } from '../../src/dr/record-schema.js'
 import { recordIn } from '../../src/ui/output-files.js'
 import { TerminalOperator } from '../../src/ui/terminal-operator.js'
-import { runOn } from '../helpers/in-process-command.js'
+import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { startLockstep, startProgram } from '../helpers/lockstep.js'
-import { readSecret } from '../helpers/read-secret.js'
+import { startBin, startLockstep } from '../helpers/lockstep.js'
+import { readSecretValue } from '../helpers/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 import { AP, EU, US } from '../world/layout.js'
 import { Site } from './site.js'
@@ -29,8 +29,8 @@ test("the runbook's first page takes three families through an outage, and its r
   await using fleet = await simulate(describeFleet())
   const host = { env: { ...fleet.env, TERM: 'dumb', ADMIN: 'TEST-officer-1' }, cwd: fleet.dir }
   await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(describeSettings()))
-  expect((await runOn(host, 'rotate:start --all --yes')).exitCode).toBe(0)
-  const { stdout: runbook } = await runOn(host, 'dr:runbook')
+  expect((await runOnFleet(host, 'rotate:start --all --yes')).exitCode).toBe(0)
+  const { stdout: runbook } = await runOnFleet(host, 'dr:runbook')
   const blocks = runbook.split('\n---\n')[0]?.matchAll(/```sh\n(.*?)\n```/gs) ?? []
   const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'))
   expect(commands.length).toBeLessThanOrEqual(6)
@@ -67,10 +67,10 @@ test("the runbook's first page takes three families through an outage, and its r
   const record = recordSchema.parse(
     recordIn(await readFile(join(fleet.dir, 'outage.html'), 'utf8')),
   )
-  const changes = [...record.earlier, record].map(({ command, steps }) => [
+  const changes = [...record.earlier, record].map(({ command, timeline }) => [
     command,
     ...['hsm-created', 'write', 'key'].map(
-      (kind) => steps.filter(({ type }) => type === kind).length,
+      (kind) => timeline.filter(({ type }) => type === kind).length,
     ),
   ])
   expect(changes).toEqual([
@@ -84,26 +84,26 @@ test("the runbook's first page takes three families through an outage, and its r
   expect(record.auditLog).toHaveLength(6)
 })
 
-test('a command that is killed stays in the record, with its steps so far', async () => {
+test('a command that is killed stays in the record, with its timeline so far', async () => {
   await using site = await Site.open('cloudhsm-cli', {
     'after-change':
       'if [ -n "$KILL" ]; then until [[ $(< dr.json) == *published* ]]; do :; done; kill -9 $PPID; fi',
   })
-  await runOn(site.host(), 'rotate:start --yes --pause-before eu-west-1')
+  await runOnFleet(site.host(), 'rotate:start --yes --pause-before eu-west-1')
   expect((await site.run('rotate resume --yes --out dr.json', { KILL: 'yes' })).exitCode).toBeNull()
-  await runOn(site.host(), 'rotate:resume --yes --take-over --out dr.json')
+  await runOnFleet(site.host(), 'rotate:resume --yes --take-over --out dr.json')
   const { earlier, outcome } = recordSchema.parse(JSON.parse(await site.read('dr.json')))
   expect([...earlier.map((run) => run.outcome), outcome]).toEqual(['unfinished', 'done'])
-  expect(earlier[0]?.steps.filter(({ type }) => type === 'write')).toHaveLength(2)
+  expect(earlier[0]?.timeline.filter(({ type }) => type === 'write')).toHaveLength(2)
 })
 
 /** Runs a line of the runbook, and says yes to its questions. */
-async function paste(line: string, host: Parameters<typeof runOn>[0]) {
+async function paste(line: string, host: Parameters<typeof runOnFleet>[0]) {
   const [program, topic, command, ...args] = split(line)
   expect(program).toBe('lockstep')
   using _ = poseAsTerminal()
   using ask = jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
-  const ended = await runOn(host, `${topic}:${command}`, ...args)
+  const ended = await runOnFleet(host, `${topic}:${command}`, ...args)
   return { ...ended, questions: ask.mock.calls.flat() }
 }
 
@@ -129,7 +129,7 @@ async function asApplication(
   commands: readonly string[],
 ): Promise<string> {
   const hsms = (await fleet.state()).hsms.filter((hsm) => hsm.clusterId === clusterId)
-  const { password } = await readSecret(fleet, hsms[0]?.region ?? '', `hsm/${name}`)
+  const { password } = await readSecretValue(fleet, hsms[0]?.region ?? '', `hsm/${name}`)
   const servers = hsms.map(({ eniIp }) => ({ hostname: eniIp, port: 2223, enable: true }))
   const cluster = {
     hsm_ca_file: 'ca.crt',
@@ -141,7 +141,7 @@ async function asApplication(
   const login = `login --username ${name} --role crypto-user --password ${password}`
   const stdin = [login, ...commands, ''].join('\n')
   const program = join(fleet.dir, 'cloudhsm-cli')
-  return (await startProgram(program, ['interactive', '--config', config], { stdin }).ended).stdout
+  return (await startBin(program, ['interactive', '--config', config], { stdin }).ended).stdout
 }
 
 function describeFleet(): object {

@@ -10,7 +10,7 @@ import {
   type Started,
   startLockstep,
 } from '../helpers/lockstep.js'
-import { readSecret } from '../helpers/read-secret.js'
+import { readSecretValue } from '../helpers/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 
 /** Nothing else looks like any eight characters of these passwords, and each needs escaping somewhere. */
@@ -110,12 +110,12 @@ export class Site implements AsyncDisposable {
   /** Asks the simulator which of `PASSWORDS` the HSMs and the secrets have, the source's first. */
   async passwords(): Promise<{ hsms: string[]; secrets: string[] }> {
     const found = { hsms: ['other', 'other'], secrets: ['other', 'other'] }
-    const served = await this.#readSecrets(SECRET)
+    const published = await this.#readSecrets(SECRET)
     for (const name of ['old', 'new'] as const) {
       const { hsms } = await this.fleet.check('CU:app_crypto', PASSWORDS[name])
       for (const [index, { match }] of hsms.entries()) {
         if (match) found.hsms[index] = name
-        if (served[index]?.['password'] === PASSWORDS[name]) found.secrets[index] = name
+        if (published[index]?.['password'] === PASSWORDS[name]) found.secrets[index] = name
       }
     }
     return found
@@ -147,7 +147,7 @@ export class Site implements AsyncDisposable {
   }
 
   #readSecrets(name: string): Promise<Record<string, unknown>[]> {
-    return Promise.all(REGIONS.map((region) => readSecret(this.fleet, region, name)))
+    return Promise.all(REGIONS.map((region) => readSecretValue(this.fleet, region, name)))
   }
 }
 

@@ -30,7 +30,7 @@ import {
   C,
   EU,
   FIRST_PASSWORD,
-  STANDBY,
+  INACTIVE,
   STATE,
   US,
   USER,
@@ -183,7 +183,7 @@ describe('an open family', () => {
       await change(family, 'rotate', { confirm: world.confirm })
       return new Set(connect.mock.calls.map(([place]) => place.roleArn))
     })
-    expect(world.served(US)[0]?.password.equals(FIRST_PASSWORD)).toBe(false)
+    expect(world.published(US)[0]?.password.equals(FIRST_PASSWORD)).toBe(false)
     expect(roles).toEqual(new Set([roleArn]))
     expect(world.plans).toMatchObject([{ regions: [{ account: '444455556666' }] }])
   })
@@ -326,12 +326,12 @@ describe('password get', () => {
     expect((await get(world, { region: US })).password.equals(FIRST_PASSWORD)).toBe(true)
   })
 
-  test('each Region gives the alternating user that it serves', async () => {
+  test('each Region gives the alternating user that it has published', async () => {
     const world = new World({ alternate: true })
     await world.change('repair')
     await world.change('rotate', { skip: skipping(EU) })
     const { user, password } = await get(world)
-    expect([user.name, world.hsms.accept(user.name, password, US)]).toEqual([STANDBY, true])
+    expect([user.name, world.hsms.accept(user.name, password, US)]).toEqual([INACTIVE, true])
     expect((await get(world, { region: EU })).password.equals(FIRST_PASSWORD)).toBe(true)
   })
 

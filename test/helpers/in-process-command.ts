@@ -17,7 +17,7 @@ export function run(line: string, ...more: string[]) {
 }
 
 /** Runs a command as `run` does, in a folder, and with only these variables and `PATH`. */
-export async function runOn(
+export async function runOnFleet(
   { cwd, env }: Required<Pick<ProgramOptions, 'cwd' | 'env'>>,
   line: string,
   ...more: string[]

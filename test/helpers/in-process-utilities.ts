@@ -5,8 +5,8 @@ import { createRequire } from 'node:module'
 import { PassThrough, Writable } from 'node:stream'
 import type { ReadStream } from 'node:tty'
 import type { IPty } from '@lydell/node-pty'
-import { run as cloudhsmCli } from '../../src/simulator/cloudhsm-cli/run.js'
-import { run as managementUtility } from '../../src/simulator/cmu/run.js'
+import { runCloudHsmCli as cloudhsmCli } from '../../src/simulator/cloudhsm-cli/run.js'
+import { runCmu as managementUtility } from '../../src/simulator/cmu/run.js'
 import type { Host } from '../../src/simulator/utility/host.js'
 
 /** The part of a pseudo-terminal that lockstep and the tests use. */

@@ -36,11 +36,11 @@ export function lockstep(args: readonly string[], options: ProgramOptions = {}):
 
 /** Starts the real program, and doesn't wait for it. */
 export function startLockstep(args: readonly string[], options: ProgramOptions = {}): Started {
-  return startProgram(process.execPath, [...LOCKSTEP, ...args], options)
+  return startBin(process.execPath, [...LOCKSTEP, ...args], options)
 }
 
 /** Starts any program, and collects its output. */
-export function startProgram(
+export function startBin(
   program: string,
   args: readonly string[],
   { env = {}, cwd = tmpdir(), stdin, detached = false }: ProgramOptions = {},

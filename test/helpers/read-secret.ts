@@ -2,7 +2,7 @@ import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-sec
 import { accessTo, type RunningFleet } from './simulator.js'
 
 /** Reads the JSON of a simulated secret, as an application in that Region would. */
-export async function readSecret(
+export async function readSecretValue(
   fleet: RunningFleet,
   region: string,
   name: string,

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { claimBlock } from '../../src/simulator/server/address-block.js'
-import { startProgram } from './lockstep.js'
+import { startBin } from './lockstep.js'
 
 /** Another project's server, which `await using` ends. */
 export interface RunningServer extends AsyncDisposable {
@@ -14,7 +14,7 @@ export function startServer(
   args: readonly string[],
   ready: RegExp,
 ): Promise<RunningServer> {
-  const { child, ended } = startProgram(program, args)
+  const { child, ended } = startBin(program, args)
   async function stop(): Promise<void> {
     child.kill('SIGKILL')
     await ended

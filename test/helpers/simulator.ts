@@ -9,7 +9,7 @@ import {
   requestState,
 } from '../../src/simulator/control-client.js'
 import type { FaultReport } from '../../src/simulator/faults/catalog.js'
-import { parseUser } from '../../src/simulator/faults/options.js'
+import { parseFaultUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
 import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
@@ -56,7 +56,7 @@ export async function simulate(fleet: object | string): Promise<RunningFleet> {
     env: running.ready.env,
     hostEnv: async (name) => (await requestShell(dir, name)).variables,
     state: ({ counters = false } = {}) => requestState(dir, counters),
-    check: (user, password) => requestCheck(dir, parseUser(user), password),
+    check: (user, password) => requestCheck(dir, parseFaultUser(user), password),
     keys: () => running.simulator.servers.map(({ hsm }) => [...hsm.keys.values()]),
     fault: async (...words) => requestFault(dir, parseFault(words).request),
     snapshot: () => running.simulator.snapshot(),

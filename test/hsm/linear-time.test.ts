@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm'
 import { expect, test } from '@jest/globals'
 import { tryOrNull } from '../../src/common/errors.js'
 import { plainText } from '../../src/common/printable.js'
-import { findPrompt } from '../../src/hsm/cloudhsm-cli/commands.js'
+import { findCliPrompt } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { parseAnswer } from '../../src/hsm/cloudhsm-cli/json-answer.js'
 import { withoutLog } from '../../src/hsm/cloudhsm-cli/log.js'
 import { parseListUsers } from '../../src/hsm/cmu/list-users.js'
@@ -21,7 +21,7 @@ const GIVE_UP_MS = 50_000
 const PANIC = "thread 'a' panicked at "
 
 function replyTo(printed: string) {
-  const output = new Output({ findPrompt, withoutLog }, null)
+  const output = new Output({ findPrompt: findCliPrompt, withoutLog }, null)
   output.add(`\n${printed}\n2026-11-29T02:31:02.150Z INFO retrying\n`)
   output.add('aws-cloudhsm > ')
   return output.reply()

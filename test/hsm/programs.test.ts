@@ -10,7 +10,7 @@ import type { UtilityName } from '../../src/common/utility.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { Transcript } from '../../src/hsm/transcript.js'
 import { errorOf } from '../helpers/errors.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import { onHsmRequest } from '../helpers/simulator.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import {
@@ -225,7 +225,11 @@ describe('cloudhsm-cli', () => {
   test.each([
     ['--config is not supported', 1, { code: 'CLIENT_CONFIG_UNUSABLE' }],
     ['permission denied', 1, { kind: 'not-understood' }],
-    ['CA certificate key too weak', 1, { hints: [expect.stringContaining('5.17.2')] }],
+    [
+      'CA certificate key too weak',
+      1,
+      { remedy: { instruction: expect.stringContaining('5.17.2') } },
+    ],
     ['received fatal alert: CertificateRequired', 1, { kind: 'turned-away' }],
   ])('a start that fails with "%s" and exit code %d is %j', async (words, exitCode, expected) => {
     const { a } = await startFleet('cloudhsm-cli')
@@ -343,7 +347,7 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
     const send = { async beforeSend() {} }
     await session.login(target, admin, new Secret('${ADMIN_PASSWORD.reveal()}'), send)
     await session.setPassword(target, user, new Secret('${NEW.reveal()}'), send)`
-  const { child, ended } = startProgram(process.execPath, ['--input-type=module'], {
+  const { child, ended } = startBin(process.execPath, ['--input-type=module'], {
     stdin,
     env: { TMPDIR: sim.dir },
   })

@@ -8,7 +8,7 @@ import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers } from '../world/each-call.js'
-import { ADMIN_SECRET, AP, EU, type Layout, STANDBY, US, USER } from '../world/layout.js'
+import { ADMIN_SECRET, AP, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
 import { alone } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -161,12 +161,12 @@ describe('keys sync', () => {
       alternate: true,
       switches: { sharedUserSeesUsers: false },
     })
-    world.hsms.makeKey(US, 'of standby', { owner: STANDBY })
+    world.hsms.makeKey(US, 'of standby', { owner: INACTIVE })
     expect((await sync(world)).outcome).toBe('done')
     expect(world.hsms.labelsIn(EU)).toEqual(['aes', 'of standby', 'pair', 'pair'])
   })
 
-  test("shares the idle user's keys with the applications' user, also after it was killed in between", async () => {
+  test("shares the inactive user's keys with the applications' user, also after it was killed in between", async () => {
     const world = await withNewKeys(EU, { alternate: true })
     world.calls.at({ name: 'shareKey' }, 'kill-before')
     await startSync(world, { from: [EU] }).stopped()
@@ -174,7 +174,7 @@ describe('keys sync', () => {
     const shares = world.hsms.all.map(({ hsm }) =>
       [...hsm.keys.values()].flatMap((key) => key.sharedWith),
     )
-    expect(shares).toEqual(world.hsms.all.map(() => [STANDBY, STANDBY]))
+    expect(shares).toEqual(world.hsms.all.map(() => [INACTIVE, INACTIVE]))
   })
 
   test("a copy that can't be shared isn't done", async () => {
@@ -242,7 +242,7 @@ describe('keys sync', () => {
     expect([...(world.hsms.all[0]?.hsm.keys.values() ?? [])].at(-1)?.sharedWith).toEqual([])
   })
 
-  test("isn't done if the idle user is locked, whose keys it then can't see", async () => {
+  test("isn't done if the inactive user is locked, whose keys it then can't see", async () => {
     const world = await withNewKeys(EU, { alternate: true })
     world.hsms.lock(USER, EU)
     const { outcome, next } = await sync(world, { from: [EU] })

@@ -14,7 +14,7 @@ import { TakenOver } from '../../src/state/stored-state.js'
 import { Outbox } from '../../src/ui/outbox.js'
 import { TerminalOperator } from '../../src/ui/terminal-operator.js'
 import { failureNotice } from '../../src/ui/views/results.js'
-import { listen, startAwsBehindProxy, useAwsEnvironment } from '../aws/stand-ins.js'
+import { listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from '../aws/stand-ins.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { simulate } from '../helpers/simulator.js'
@@ -26,7 +26,7 @@ const TEXT = 'SIMULATOR lockstep repair payments: paused\n<!channel>\\x07'
 
 const posted: unknown[] = []
 /** The webhook answers with the status that its path begins with. */
-const webhook = await listen(
+const webhook = await listenOnLoopback(
   createServer(async (request, response) => {
     posted.push(await json(request))
     response.writeHead(Number(request.url?.split('/')[1]), { location: '/200' }).end()
@@ -115,9 +115,12 @@ test('a receiver that fails causes a warning without its URL, command or output'
 })
 
 test('a receiver that hangs is given up', async () => {
-  using silent = await listen(createServer())
-  const clock = { now: Date.now, wait: async () => void (await once(silent.server, 'request')) }
-  expect(await send([`webhook:${silent.url}`], { clock })).toEqual([
+  using unreachable = await listenOnLoopback(createServer())
+  const clock = {
+    now: Date.now,
+    wait: async () => void (await once(unreachable.server, 'request')),
+  }
+  expect(await send([`webhook:${unreachable.url}`], { clock })).toEqual([
     expect.stringContaining('no answer'),
   ])
 })

@@ -11,7 +11,7 @@ import { shellWord } from '../../src/common/text.js'
 import type { HookName } from '../../src/family/settings.js'
 import { secretFinder } from '../e2e/secret-search.js'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
-import { readSecret } from '../helpers/read-secret.js'
+import { readSecretValue } from '../helpers/read-secret.js'
 import { accessTo } from '../helpers/simulator.js'
 import { Signer } from './signer.js'
 
@@ -35,7 +35,7 @@ export class Scene implements AsyncDisposable {
   readonly signers: Record<Region, Signer>
   /** How an application gets its PIN. By default it's from the secret that lockstep publishes to. */
   readPin = async (region: Region): Promise<string> =>
-    String((await readSecret(this.site.fleet, region, SECRET))['pin'])
+    String((await readSecretValue(this.site.fleet, region, SECRET))['pin'])
   readonly #servers: Server[] = []
 
   private constructor(
@@ -178,7 +178,7 @@ export class Scene implements AsyncDisposable {
       'export HOST=$1; shift; exec sh -c "$(echo "$*" | sed "s#/etc/signer#$HOST#")"',
     )
     await this.addProgram('sudo', 'exec "$@"')
-    await this.addProgram('systemctl', 'exec curl --fail --silent "https://$HOST/$1"')
+    await this.addProgram('systemctl', 'exec curl --fail --unreachable "https://$HOST/$1"')
     // The application has answered by the time that it has started, so there is no need to retry.
     const redirect = `for word; do shift; set -- "$@" "$(echo "$word" | sed "s#^https://#${url}/#")"; done`
     await this.addProgram('curl', `${redirect}; real "$@" --retry 0`)

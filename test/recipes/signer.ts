@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { shellWord } from '../../src/common/text.js'
-import { startProgram } from '../helpers/lockstep.js'
+import { startBin } from '../helpers/lockstep.js'
 import type { RunningFleet } from '../helpers/simulator.js'
 
 /** The recipes' application in one Region: a process that logs in to the simulated HSMs, and stays logged in. */
@@ -55,7 +55,7 @@ export class Signer {
     const program = this.fleet.env['LOCKSTEP_CLOUDHSM_CLI'] ?? ''
     const line = `key generate-symmetric aes --label data --key-length-bytes 32 --cluster-id ${this.clusterId}`
     const env = { ...this.fleet.env, CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: pin }
-    const { exitCode, stdout } = await startProgram(program, line.split(' '), { env }).ended
+    const { exitCode, stdout } = await startBin(program, line.split(' '), { env }).ended
     if (exitCode !== 0) throw new Error(`can't generate a key: ${stdout}`)
   }
 

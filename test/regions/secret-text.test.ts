@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import type { Login } from '../../src/common/password.js'
+import type { Credential } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import { parseSecretText, updateSecretText } from '../../src/regions/secrets/secret-text.js'
 import { errorOf } from '../helpers/errors.js'
@@ -132,7 +132,7 @@ test.each([
   expect(JSON.stringify(error)).not.toContain('TEST')
 })
 
-function update(before: string, user: Login['user'] = BLUE, password = 'TEST-new') {
+function update(before: string, user: Credential['user'] = BLUE, password = 'TEST-new') {
   const old = parseSecretText(new Secret(before), [BLUE, GREEN], 'the secret')
   const next = { user, password: new Secret(password) }
   const { text, leftovers } = updateSecretText(new Secret(before), {

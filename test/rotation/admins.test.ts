@@ -183,7 +183,7 @@ describe('rotate admin', () => {
     expect(await world.change('rotate')).toMatchObject({ outcome: 'done' })
 
     const finished = await start(world).result()
-    expect(finished.status.wanted?.id).toBe(paused.status.wanted?.id)
+    expect(finished.status.desired?.id).toBe(paused.status.desired?.id)
     await expectRotated(world)
     expect(failedLogins(world)).toBe(0)
   })
@@ -372,7 +372,10 @@ describe('after the admins were rotated', () => {
 test("a rotation of the admins can't skip a lost Region, and doesn't suggest that", async () => {
   const world = new World({ secondAdmin: true })
   world.setLost(EU)
-  expect(await errorOf(start(world).result())).toMatchObject({ code: 'AWS_UNREACHABLE', hints: [] })
+  expect(await errorOf(start(world).result())).toMatchObject({
+    code: 'AWS_UNREACHABLE',
+    remedy: null,
+  })
   expect((await errorOf(start(world, { skip: skipping(EU) }).result())).code).toBe(
     'AWS_UNREACHABLE',
   )

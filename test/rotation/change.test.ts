@@ -2,9 +2,9 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
 import type { HsmUserRef } from '../../src/common/hsm-user.js'
-import type { Login } from '../../src/common/password.js'
+import type { Credential } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
-import { withLateCommand } from '../../src/rotation/plan/late-commands.js'
+import { withInFlightWrite } from '../../src/rotation/plan/in-flight-writes.js'
 import { emptyState, MAX_REASON_LENGTH } from '../../src/state/document.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn } from '../helpers/screens.js'
@@ -18,8 +18,8 @@ import {
   B,
   EU,
   FIRST_PASSWORD,
+  INACTIVE,
   type Layout,
-  STANDBY,
   STATE,
   US,
   USER,
@@ -128,7 +128,7 @@ describe('a rotation', () => {
 
   test('waits for a logged-in application as long as wait-for-logout allows', async () => {
     const world = new World({ settings: { waitForLogoutMs: MINUTE } })
-    world.applications.start(EU, world.served(EU))
+    world.applications.start(EU, world.published(EU))
     expect((await world.change('rotate')).error?.code).toBe('USER_LOGGED_IN')
 
     world.time.after(MINUTE / 2, () => world.applications.stop(EU))
@@ -145,7 +145,7 @@ describe('a rotation', () => {
     expect((await errorOf(world.change('rotate'))).code).toBe('UNFINISHED_CHANGE')
 
     const { status } = await world.change('repair')
-    expect(status.wanted?.id).toBe(paused.status.wanted?.id)
+    expect(status.desired?.id).toBe(paused.status.desired?.id)
     expect([...world.applications.running.keys()]).toEqual(ALL)
   })
 
@@ -200,7 +200,7 @@ describe('a rotation', () => {
 describe('a replica', () => {
   const SecretId = `hsm/payments/${USER}`
 
-  test('is no obstacle once it is independent, although its old primary still lists it', async () => {
+  test('is no blocker once it is independent, although its old primary still lists it', async () => {
     const world = new World({ secrets: 'replicated', switches: { promotedListedMs: 60 * MINUTE } })
     for (const region of [EU, AP])
       world.cloud.send(region, 'StopReplicationToReplica', { SecretId })
@@ -214,7 +214,7 @@ describe('a replica', () => {
     await world.change('rotate')
     expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining('eu-north-1'))
     expect(
-      world.served('eu-north-1').map(({ password }) => world.hsms.accept(USER, password)),
+      world.published('eu-north-1').map(({ password }) => world.hsms.accept(USER, password)),
     ).toEqual([true])
   })
 })
@@ -324,7 +324,7 @@ describe('with CMU', () => {
   test("applications that were stopped for one HSM start again if it still can't be cured", async () => {
     const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
     const hsmId = world.hsms.in(EU)[1]?.hsmId ?? ''
-    world.applications.startStray(hsmId, world.served(EU))
+    world.applications.startStray(hsmId, world.published(EU))
     world.hsms.lock(USER, hsmId)
     const { error, stopped } = await world.change('repair')
     expect([error?.code, stopped, world.hooks.at(-1)]).toEqual([
@@ -362,7 +362,7 @@ describe('skipping', () => {
     const world = new World()
     const { status } = await world.change('rotate', { skip: skipping(EU) })
     await world.change('repair', { skip: skipping(US, AP) })
-    expect((await world.change('repair')).status.wanted).toEqual(status.wanted)
+    expect((await world.change('repair')).status.desired).toEqual(status.desired)
   })
 
   test('the cluster of a skipped HSM stays behind', async () => {
@@ -384,8 +384,8 @@ describe('skipping', () => {
   })
 })
 
-describe('an obstacle comes before any hook or write', () => {
-  async function obstacleOf(world: World): Promise<string> {
+describe('a blocker comes before any hook or write', () => {
+  async function blockerOf(world: World): Promise<string> {
     const { code } = await errorOf(world.change('rotate'))
     expect(world.hooks).toEqual([])
     expect(world.calls.hsmWrites).toEqual([])
@@ -404,7 +404,7 @@ describe('an obstacle comes before any hook or write', () => {
     ['a joining HSM', { hsms: [{}, { state: 'CREATE_IN_PROGRESS' }] }, 'CLUSTER_UNUSABLE'],
     ['a migration', { state: 'MODIFY_IN_PROGRESS' }, 'CLUSTER_UNUSABLE'],
   ])('a clone with %s', async (_, clone, code) => {
-    expect(await obstacleOf(new World(withClone(clone, { hooks: true })))).toBe(code)
+    expect(await blockerOf(new World(withClone(clone, { hooks: true })))).toBe(code)
   })
 
   const SecretId = `hsm/payments/${USER}`
@@ -466,7 +466,7 @@ describe('an obstacle comes before any hook or write', () => {
   ])('%s', async (_, arrange, code) => {
     const world = new World({ hooks: true })
     arrange(world)
-    expect(await obstacleOf(world)).toBe(code)
+    expect(await blockerOf(world)).toBe(code)
   })
 
   test.each([
@@ -485,13 +485,13 @@ describe('an obstacle comes before any hook or write', () => {
   test('an empty secret that may not be written', async () => {
     const world = new World({ secrets: 'empty', hooks: true })
     world.calls.at({ name: 'PutSecretValue', secret: SecretId }, 'deny')
-    expect(await obstacleOf(world)).toBe('AWS_DENIED')
+    expect(await blockerOf(world)).toBe('AWS_DENIED')
   })
 
   test("a wrong admin's password costs one failed login until a person adds --retry", async () => {
     const world = new World({ utility: 'cmu', hooks: true })
     for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, OTHER.reveal())
-    for (let run = 0; run < 3; run++) expect(await obstacleOf(world)).toBe('ADMIN_REFUSED')
+    for (let run = 0; run < 3; run++) expect(await blockerOf(world)).toBe('ADMIN_REFUSED')
     expect(failedLogins(world)).toBe(1)
     expect(world.cloud.read(US, STATE)?.includes(OTHER.reveal())).toBe(false)
 
@@ -516,14 +516,14 @@ describe('a rollback', () => {
     for (const takeOver of [false, true])
       expect((await world.change('rotate', { takeOver })).error?.code).toBe('KEYS_MISSING')
     expect((await world.change('rollback')).outcome).toBe('done')
-    expect(world.served(US)).toMatchObject([{ user: { name: USER } }])
+    expect(world.published(US)).toMatchObject([{ user: { name: USER } }])
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   })
 
   test('after a rotation that replaced one which a Region got, returns to that one', async () => {
     const world = await rotated()
     await world.change('rotate', { pauseBefore: EU })
-    const [{ password }] = world.served(US) as [Login]
+    const [{ password }] = world.published(US) as [Credential]
     await world.change('rotate', { takeOver: true })
     await world.change('rollback')
     expect(world.hsms.accept(USER, password)).toBe(true)
@@ -531,7 +531,7 @@ describe('a rollback', () => {
 
   test('after a rotation that replaced a failed rollback, returns to what applications had', async () => {
     const world = await rotated({ hooks: true })
-    const [{ password }] = world.served(US) as [Login]
+    const [{ password }] = world.published(US) as [Credential]
     world.calls.at({ name: 'before-change' }, 'deny')
     await world.change('rollback')
     await world.change('rotate', { takeOver: true })
@@ -577,7 +577,7 @@ describe('a rollback', () => {
 })
 
 describe('a repair', () => {
-  test('adopts what is served into an empty state, and leaves logged-in applications running', async () => {
+  test('adopts what is published into an empty state, and leaves logged-in applications running', async () => {
     const world = new World({ hooks: true })
     expect((await world.change('repair')).status.state).toBe('current')
     expect(world.hooks).toEqual([])
@@ -592,7 +592,7 @@ describe('a repair', () => {
 
   test("puts the state's password back into an overwritten secret, once a person has chosen it", async () => {
     const world = await rotated()
-    const [{ password }] = world.served(EU) as [Login]
+    const [{ password }] = world.published(EU) as [Credential]
     world.overwriteSecret(EU, OTHER)
     expect((await errorOf(world.change('repair'))).code).toBe('PASSWORD_UNKNOWN')
     await world.change('repair', withCurrent(world, password))
@@ -633,7 +633,7 @@ describe('a repair', () => {
     expect(working(world)).toEqual(ALL)
   })
 
-  test('unlocks a user everywhere without a state, if a person gives the served password', async () => {
+  test('unlocks a user everywhere without a state, if a person gives the published password', async () => {
     const world = new World()
     world.hsms.lock(USER)
     expect((await errorOf(world.change('repair'))).code).toBe('LOGIN_REFUSED')
@@ -726,7 +726,7 @@ describe('leases', () => {
 })
 
 describe('with alternate', () => {
-  const keys = [{ label: 'signing', owner: USER, sharedWith: [STANDBY] }]
+  const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
 
   test.each([
     true,
@@ -738,7 +738,7 @@ describe('with alternate', () => {
       keys,
       switches: { sharedUserSeesUsers },
     })
-    for (const user of [STANDBY, USER]) {
+    for (const user of [INACTIVE, USER]) {
       await world.change('rotate')
       expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(user)
       expect(working(world)).toEqual(ALL)
@@ -751,10 +751,10 @@ describe('with alternate', () => {
     false,
   ])('each user gets the keys that the other has made (sharedUserSeesUsers: %s)', async (sharedUserSeesUsers) => {
     const world = new World({ alternate: true, switches: { sharedUserSeesUsers } })
-    world.hsms.deleteUser(STANDBY)
+    world.hsms.deleteUser(INACTIVE)
     for (const [owner, next] of [
-      [USER, STANDBY],
-      [STANDBY, USER],
+      [USER, INACTIVE],
+      [INACTIVE, USER],
     ] as const) {
       for (const region of ALL) world.hsms.makeKey(region, `of-${owner}`, { owner, isPair: true })
       expect((await world.change('rotate')).outcome).toBe('done')
@@ -764,19 +764,19 @@ describe('with alternate', () => {
     expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('key share'))
   })
 
-  test("a key of a third user stops the stage, so the standby isn't served", async () => {
+  test("a key of a third user stops the stage, so the standby isn't published", async () => {
     const theirs = { label: 'theirs', owner: 'third', sharedWith: [USER] }
-    const users = [USER, STANDBY].map((name) => ({ type: 'CU' as const, name }))
+    const users = [USER, INACTIVE].map((name) => ({ type: 'CU' as const, name }))
     const world = new World({
       alternate: true,
-      users: [USER, STANDBY, 'third'],
+      users: [USER, INACTIVE, 'third'],
       keys: [theirs, { label: 'signing', owner: USER }],
       settings: { users: users as [HsmUserRef, HsmUserRef] },
     })
     const { error } = await world.change('rotate')
     expect([error?.code, error?.message.includes('signing')]).toEqual(['KEYS_MISSING', false])
     expect((await world.change('repair')).error?.code).toBe('KEYS_MISSING')
-    expect([world.served(US)[0]?.user.name, working(world)]).toEqual([USER, ALL])
+    expect([world.published(US)[0]?.user.name, working(world)]).toEqual([USER, ALL])
   })
 
   test('the standby gets the keys before it is published to an empty secret too', async () => {
@@ -786,7 +786,7 @@ describe('with alternate', () => {
       keys: [{ label: 'signing', owner: USER }],
     })
     await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
-    expect(ALL.map((region) => world.hsms.hasKey(STANDBY, region))).toEqual([true, true, true])
+    expect(ALL.map((region) => world.hsms.hasKey(INACTIVE, region))).toEqual([true, true, true])
   })
 
   test("a user that sees no key at all stops nothing, but the change isn't done", async () => {
@@ -820,8 +820,8 @@ describe('with alternate', () => {
   test('that also holds for a password that the same run had verified', async () => {
     const world = await rotated({ alternate: true, keys })
     // The first login tries the password, and the second verifies it.
-    const listing = { name: 'login', user: STANDBY, region: EU }
-    world.calls.at(listing, () => world.hsms.setPassword(STANDBY, OTHER, EU), 3)
+    const listing = { name: 'login', user: INACTIVE, region: EU }
+    world.calls.at(listing, () => world.hsms.setPassword(INACTIVE, OTHER, EU), 3)
     expect((await world.change('repair')).error?.code).toBe('LOGIN_REFUSED')
     expect((await world.change('repair')).outcome).toBe('done')
     expect([failedLogins(world), working(world)]).toEqual([1, ALL])
@@ -837,17 +837,17 @@ describe('with alternate', () => {
 
   test('a rollback returns to a user whose applications are still logged in', async () => {
     const world = new World({ alternate: true, keys })
-    world.applications.start(EU, world.served(EU))
+    world.applications.start(EU, world.published(EU))
     await world.change('rotate')
     expect((await world.change('rollback')).outcome).toBe('done')
-    expect(world.served(EU)[0]?.user.name).toBe(USER)
+    expect(world.published(EU)[0]?.user.name).toBe(USER)
   })
 })
 
-test('late commands of two generations count as neither, so that every run waits', () => {
+test('in-flight writes of two generations count as neither, so that every run waits', () => {
   const changing = { kind: 'rotate', generation: 'second', stopped: true } as const
   const inFlight = { generation: 'first', until: new Date(MINUTE).toISOString() }
-  expect(withLateCommand({ ...emptyState(), changing, inFlight }, 0, 0)).toEqual({
+  expect(withInFlightWrite({ ...emptyState(), changing, inFlight }, 0, 0)).toEqual({
     ...inFlight,
     generation: null,
   })

@@ -101,7 +101,7 @@ describe('repair --restart', () => {
     'cloudhsm-cli',
   ] as const)('with %s, it restarts one Region at a time with the same password', async (utility) => {
     const world = await rotated({ utility, hooks: true })
-    const [before] = world.served(US)
+    const [before] = world.published(US)
     expect((await world.change('repair', { restart: true })).outcome).toBe('done')
     expect(world.hooks).toEqual(
       ALL.flatMap((region) => [`before-change ${region}`, `after-change ${region}`]),
@@ -131,7 +131,7 @@ describe('repair --restart', () => {
 
   test("it warns of a client that before-change doesn't stop", async () => {
     const world = await rotated({ hooks: true })
-    world.applications.startStray(EU, world.served(EU))
+    world.applications.startStray(EU, world.published(EU))
     await world.change('repair', { restart: true })
     expect(world.events.filter(({ type }) => type === 'warning')).toMatchObject([
       { message: expect.stringContaining(EU) },

@@ -28,7 +28,7 @@ describe('--new-password is refused without a login', () => {
 
   test("if it's another user's", async () => {
     const world = await rotated({ users: [USER, 'second'] })
-    await expectRefusal(world, world.served(US)[1]?.password ?? OTHER)
+    await expectRefusal(world, world.published(US)[1]?.password ?? OTHER)
   })
 })
 
@@ -63,7 +63,7 @@ test.each([
   expect((await historyOf(world)).join()).not.toContain('unfinished')
 })
 
-test("the history doesn't call a rotation done that has skipped a Region, even if that one is silent", async () => {
+test("the history doesn't call a rotation done that has skipped a Region, even if that one is unreachable", async () => {
   const world = await rotated()
   await world.change('rotate', { skip: skipping(EU) })
   expect((await historyOf(world)).at(-1)).toContain('unfinished')
@@ -118,7 +118,7 @@ test.each([
   await world.change('rollback', flags)
   expect((await world.change('resume')).outcome).toBe('done')
   expect(world.plans.at(-1)?.bakeTimeMs).toBe(0)
-  expect(world.events).not.toContainEqual(expect.objectContaining({ step: 'bake' }))
+  expect(world.events).not.toContainEqual(expect.objectContaining({ phase: 'bake' }))
 })
 
 test('a dry run changes nothing, whatever the answer to its plan is', async () => {

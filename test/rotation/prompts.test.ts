@@ -4,7 +4,7 @@ import { PROMPT } from '../../src/family/password-source.js'
 import { errorOf } from '../helpers/errors.js'
 import { stepText } from '../helpers/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
-import { ADMIN, ADMIN_PASSWORD, FIRST_PASSWORD, STANDBY, US, USER } from '../world/layout.js'
+import { ADMIN, ADMIN_PASSWORD, FIRST_PASSWORD, INACTIVE, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const TYPO = new Secret('TEST-mistyped')
@@ -118,7 +118,7 @@ test('an empty answer changes the other alternating user, so that plan is shown 
   const world = new World({ alternate: true, secrets: 'empty' })
   world.typed.push(NOTHING)
   await world.change('rotate', AT_A_TERMINAL)
-  expect(world.plans.map(({ users }) => users.join())).toEqual([`CU:${STANDBY}`, `CU:${USER}`])
+  expect(world.plans.map(({ users }) => users.join())).toEqual([`CU:${INACTIVE}`, `CU:${USER}`])
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
 })
 

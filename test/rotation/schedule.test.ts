@@ -71,7 +71,7 @@ describe('--due', () => {
 
   test('jobs that a forgotten client blocks leave the applications running, and give up', async () => {
     const world = await due({ hooks: true })
-    world.applications.startStray(US, world.served(US))
+    world.applications.startStray(US, world.published(US))
     expect(await runJobs(world, 5)).toEqual([...Array(4).fill('paused'), 'blocked'])
     expect(world.hooks).toEqual(
       Array(4)

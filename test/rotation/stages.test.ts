@@ -138,7 +138,7 @@ describe('the stages', () => {
     expect(commandsIn(next)[0]).toBe(`lockstep dr failover payments --lost ${AP}`)
   })
 
-  test("a Region whose HSM has gone silent during an earlier stage isn't stopped", async () => {
+  test("a Region whose HSM has gone unreachable during an earlier stage isn't stopped", async () => {
     const world = new World({ hooks: true })
     world.calls.at({ name: 'after-change' }, () => world.hsms.setReachable(EU, false))
     const { error, working } = await world.change('rotate')
@@ -157,7 +157,7 @@ describe('the stages', () => {
 describe('the canary', () => {
   test('applications that restart with a cached password pause the rotation, and the repair too', async () => {
     const world = new World({ hooks: true })
-    const cached = world.served(US)
+    const cached = world.published(US)
     world.calls.onArrived = ({ name, region = '' }) => {
       if (name === 'after-change') world.applications.start(region, cached)
     }
@@ -222,7 +222,8 @@ describe('the canary', () => {
     for (const action of ['repair', 'rollback'] as const) {
       await world.change(action, { takeOver: true })
       bakes.push(
-        world.events.filter((event) => event.type === 'step-ended' && event.step === 'bake').length,
+        world.events.filter((event) => event.type === 'phase-ended' && event.phase === 'bake')
+          .length,
       )
     }
     expect(bakes).toEqual([3, 0])

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
-import { PROMPT, TypedSession, writeConfig } from './support/typed-session.js'
+import { PROMPT, TypedSession, writeCmuConfig } from './support/typed-session.js'
 
 const fleet = {
   version: 1,
@@ -364,7 +364,7 @@ async function userAt(hsm: Hsm, name = 'app_crypto') {
 
 async function startCmu(): Promise<TypedSession> {
   const session = new TypedSession(sim.ready.managementUtility, [
-    await writeConfig(sim.dir, [source.address, destination.address]),
+    await writeCmuConfig(sim.dir, [source.address, destination.address]),
   ])
   sessions.push(session)
   return session

@@ -11,11 +11,11 @@ import {
   setUserRecord,
 } from '../../src/state/document.js'
 import {
-  hasLogin,
+  desiredGeneration,
+  hasCredential,
   mergeHistories,
   newGeneration,
   pruneHistory,
-  wantedGeneration,
   withDecision,
 } from '../../src/state/history.js'
 
@@ -33,7 +33,9 @@ function rotate(state: RegionState, now = NOW): RegionState {
 
 test("a state that is read again has its passwords, whatever the case of the user's name", () => {
   const { state } = parseState(formatState(rotate(emptyState())), NOW) as { state: RegionState }
-  expect(hasLogin(wantedGeneration(state), { user: { ...user, name: 'APP' }, password })).toBe(true)
+  expect(
+    hasCredential(desiredGeneration(state), { user: { ...user, name: 'APP' }, password }),
+  ).toBe(true)
   expect(JSON.stringify(state).includes(password.reveal())).toBe(false)
 })
 
@@ -41,7 +43,7 @@ test.each<[string, string | RegExp, string]>([
   ['an unknown field', '{', `{"${password.reveal()}": 1,`],
   ['a password that would type a command', password.reveal(), `${password.reveal()}\\nquit`],
   ['a time two days ahead', isoTime(NOW), '2026-12-04T03:15:00.000Z'],
-  ['no wanted generation', /"generation":"/, '"generation":"x'],
+  ['no desired generation', /"generation":"/, '"generation":"x'],
   ['no format', '"format":1,', ''],
   ['a missing end', /}$/, ''],
 ])("a state with %s is damaged, and isn't quoted", (_, part, replacement) => {
@@ -59,13 +61,13 @@ test('a decision on a slow clock wins over the ones that it has read', () => {
   expect(decisions.map(({ previous }) => previous)).toEqual([undefined, first.generations[0]?.id])
 })
 
-test('pruning keeps 50 decisions, five generations, and those that are served or on a cluster', () => {
+test('pruning keeps 50 decisions, five generations, and those that are published or on a cluster', () => {
   let state = emptyState()
   for (let second = 0; second < 60; second++) state = rotate(state, NOW + second * 1000)
-  const [served = '', onCluster = '', ...others] = state.generations.map(({ id }) => id)
-  state.serving = served
+  const [published = '', onCluster = '', ...others] = state.generations.map(({ id }) => id)
+  state.lastPublished = published
   setUserRecord(state, 'cluster-aaaaaaaaaaa' as ClusterId, user, { generation: onCluster })
   pruneHistory(state)
   expect(state.decisions).toHaveLength(50)
-  expect(state.generations.map(({ id }) => id)).toEqual([served, onCluster, ...others.slice(-5)])
+  expect(state.generations.map(({ id }) => id)).toEqual([published, onCluster, ...others.slice(-5)])
 })

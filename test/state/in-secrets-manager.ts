@@ -26,15 +26,15 @@ const FOREIGN_ID = 'terraform-20261201000000000000000001'
 /** Defines the tests of a state in Secrets Manager. `test/contract` runs them on the simulator and on moto. */
 export function testState(start: () => Promise<StandIns>): void {
   describe('a state', () => {
-    let standIns: StandIns
+    let placeholders: StandIns
     let secret: AwsSecret
     beforeEach(async () => {
-      standIns = await start()
-      secret = await standIns.secrets.create()
+      placeholders = await start()
+      secret = await placeholders.secrets.create()
     })
 
     test('gets no version from a read or a test for write access, whether it is empty or not', async () => {
-      const client = await standIns.aws.secretsManager(secret.scope)
+      const client = await placeholders.aws.secretsManager(secret.scope)
       const input = { SecretId: secret.name, IncludeDeprecated: true }
       for (const revision of [0, 1]) {
         const state = await openState(secret)
@@ -101,7 +101,7 @@ export function testState(start: () => Promise<StandIns>): void {
         await takeLease(await openState(secret), holder)
         ids.push((await secret.read())?.id)
       }
-      const client = await standIns.aws.secretsManager(secret.scope)
+      const client = await placeholders.aws.secretsManager(secret.scope)
       await client.send(
         new UpdateSecretVersionStageCommand({
           SecretId: secret.name,
@@ -114,7 +114,7 @@ export function testState(start: () => Promise<StandIns>): void {
     })
 
     test('is refused as a primary and as a replica', async () => {
-      for (const copy of Object.values(await standIns.secrets.createReplicated()))
+      for (const copy of Object.values(await placeholders.secrets.createReplicated()))
         expect((await errorOf(openState(copy))).code).toBe('STATE_UNUSABLE')
     })
 
@@ -122,7 +122,7 @@ export function testState(start: () => Promise<StandIns>): void {
       { RecoveryWindowInDays: 7 },
       { ForceDeleteWithoutRecovery: true },
     ])("that was deleted with %j doesn't count as empty", async (how) => {
-      const client = await standIns.aws.secretsManager(secret.scope)
+      const client = await placeholders.aws.secretsManager(secret.scope)
       await client.send(new DeleteSecretCommand({ SecretId: secret.name, ...how }))
       expect((await errorOf(openState(secret))).code).toBe('SECRET_UNUSABLE')
     })
@@ -146,8 +146,8 @@ export function testState(start: () => Promise<StandIns>): void {
     for (const action of ['rotate', 'rollback'] as const) {
       const family = openFamily(settings, new RecordingOperator(), { services: { aws } })
       await change(family, action, { confirm: async () => true })
-      for (const served of [filled, empty]) {
-        const { password } = JSON.parse((await secrets.textOf(served)) ?? '')
+      for (const published of [filled, empty]) {
+        const { password } = JSON.parse((await secrets.textOf(published)) ?? '')
         const { hsms } = await sim.check('CU:app', password)
         expect(hsms.filter(({ match }) => match)).toHaveLength(5)
         expect(password === OLD.reveal()).toBe(action === 'rollback')

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/gl
 import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
 import { ChangeCommand } from '../../src/ui/change-command.js'
 import { changeFlags, recordFlags } from '../../src/ui/flags.js'
-import { listen } from '../aws/stand-ins.js'
+import { listenOnLoopback } from '../aws/stand-ins.js'
 import { run, runClass } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { lockstep } from '../helpers/lockstep.js'
@@ -74,7 +74,7 @@ describe('a change', () => {
     )
   })
 
-  test("a hook's syntax error is an obstacle, and nothing of the hook is run", async () => {
+  test("a hook's syntax error is a blocker, and nothing of the hook is run", async () => {
     const file = await settingsWith('after-change: "touch ran\\nif true; then exit 0 fi"')
     const { exitCode, stderr } = await run('rotate:start payments -y --file', file)
     expect([exitCode, await hsmsWith('TEST-old-1')]).toEqual([2, 4])
@@ -230,7 +230,7 @@ describe('disaster recovery', () => {
       earlier: [{ outcome: 'failed', error: { code: 'PASSWORD_UNUSABLE' } }],
       accounts: ['111122223333'],
       simulated: true,
-      steps: expect.arrayContaining([
+      timeline: expect.arrayContaining([
         expect.objectContaining({ text: expect.stringContaining('user change-password') }),
       ]),
       families: [{ regions: [{ works: true, secondsUntilWorking: expect.any(Number) }] }],
@@ -463,10 +463,10 @@ describe('the process', () => {
     expect(exitCode).toBe(0)
   })
 
-  test("a terminal isn't left empty while AWS is silent", async () => {
-    using silent = await listen(createServer())
+  test("a terminal isn't left empty while AWS is unreachable", async () => {
+    using unreachable = await listenOnLoopback(createServer())
     const screen = lockstepOnScreen(['status', 'payments'], {
-      env: { ...env, AWS_ENDPOINT_URL: silent.url },
+      env: { ...env, AWS_ENDPOINT_URL: unreachable.url },
     })
     await screen.until(/^Working/)
     screen.type('\x03')

@@ -43,12 +43,12 @@ describe('screens', () => {
     expectScreen('rotate-paused.txt', screenOfRun(world, await world.change('rotate')))
   })
 
-  test("a plan with obstacles names each Region's", async () => {
+  test("a plan with blockers names each Region's", async () => {
     const world = new World()
     world.setLost(EU)
     world.setLost(AP)
     await errorOf(world.change('rotate'))
-    expectScreen('plan-obstacles.txt', renderPlan(lastPlan(world), world.settings))
+    expectScreen('plan-blockers.txt', renderPlan(lastPlan(world), world.settings))
   })
 
   test("each plan's first line names its action, and a takeover has its own question", async () => {

@@ -30,13 +30,13 @@ const OTHER = new Secret('TEST-other-1')
 describe('users verify', () => {
   test('each HSM gets one line, and at most one login', async () => {
     const world = newWorld({ clusters: [{ region: US, hsms: 5 }] })
-    const [, refusing = '', locked, lacking, silent = ''] = world.hsms
+    const [, refusing = '', locked, lacking, unreachable = ''] = world.hsms
       .in(US)
       .map(({ hsmId }) => hsmId)
     world.hsms.setPassword(BATCH.name, OTHER, refusing)
     world.hsms.lock(BATCH.name, locked)
     world.hsms.deleteUser(BATCH.name, lacking)
-    world.hsms.setReachable(silent, false)
+    world.hsms.setReachable(unreachable, false)
     expectScreen('users-verify.txt', renderVerification(await verify(world, FIRST_PASSWORD)))
     expect(world.calls.matching({ name: 'login' })).toHaveLength(3)
   })
@@ -101,7 +101,7 @@ describe('users verify', () => {
     ])
   })
 
-  test("the idle user's password that was set by hand leads to no command", async () => {
+  test("the inactive user's password that was set by hand leads to no command", async () => {
     const world = new World({ alternate: true })
     await world.change('rotate')
     world.hsms.setPassword(USER, OTHER)

@@ -17,8 +17,8 @@ import {
   B,
   EU,
   FIRST_PASSWORD,
+  INACTIVE,
   type Layout,
-  STANDBY,
   STATE,
   US,
   USER,
@@ -229,15 +229,15 @@ describe("users sync of a family's user", () => {
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
-  test("an alternating user that isn't served is refused too", async () => {
+  test("an alternating user that isn't published is refused too", async () => {
     const world = new World({ alternate: true })
     await world.change('rotate')
-    expect(world.served(US)[0]?.user.name).toBe(STANDBY)
+    expect(world.published(US)[0]?.user.name).toBe(INACTIVE)
     world.hsms.deleteUser(USER, EU)
     expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')
   })
 
-  test('before the first rotation, a user that a secret serves can be created but not overwritten', async () => {
+  test('before the first rotation, a user that a secret has published can be created but not overwritten', async () => {
     const world = newWorld()
     world.hsms.deleteUser(USER, EU)
     expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')

@@ -38,7 +38,10 @@ export function writeAnswer(replies: readonly HsmReply[], switches: Switches): C
 }
 
 /** CMU shows IDs and failed logins. CloudHSM CLI shows locks, and what differs between the HSMs. */
-export function mergeUsers(lists: readonly (readonly ListedUser[])[], isCmu: boolean): HsmUser[] {
+export function mergeUserListings(
+  lists: readonly (readonly ListedUser[])[],
+  isCmu: boolean,
+): HsmUser[] {
   return [...groupBy(lists.flat(), ({ name }) => name).values()].map((copies) => {
     const [{ id, type, name, mofnPubKey, mfa, failures, locked }] = copies
     const inconsistent = []
@@ -52,7 +55,7 @@ export function mergeUsers(lists: readonly (readonly ListedUser[])[], isCmu: boo
 }
 
 /** Returns one entry for each key that any of the HSMs lists. */
-export function mergeKeys(lists: readonly (readonly ListedKey[])[]): TokenKey[] {
+export function mergeKeyListings(lists: readonly (readonly ListedKey[])[]): TokenKey[] {
   return [...groupBy(lists.flat(), ({ reference }) => reference).values()].map((copies) => {
     const [{ reference, owner, attributes }] = copies
     const names = copies.flatMap((key) => (key.owner ? [key.owner, ...key.sharedWith] : []))

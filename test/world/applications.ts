@@ -1,22 +1,22 @@
-import type { Login } from '../../src/common/password.js'
+import type { Credential } from '../../src/common/password.js'
 import { keyOf } from '../../src/simulator/hsm/user.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 
 /** Each Region's applications. They stay logged in, and keep the passwords that they started with. */
 export class Applications {
   /** The logins of the Regions whose applications are running. */
-  readonly running = new Map<string, readonly Login[]>()
+  readonly running = new Map<string, readonly Credential[]>()
   /** The clients that no hook knows of, each logged in on one HSM. */
   readonly #strays: { readonly on: PlacedHsm; readonly key: string }[] = []
 
   constructor(private readonly hsms: Hsms) {}
 
   /** Starts or restarts them. If an HSM refuses them, they retry until the user is locked there. */
-  start(region: string, logins: readonly Login[]): void {
+  start(region: string, credentials: readonly Credential[]): void {
     this.stop(region)
-    this.running.set(region, logins)
+    this.running.set(region, credentials)
     for (const { hsm, hsmId } of this.hsms.in(region)) {
-      for (const { user, password } of logins) {
+      for (const { user, password } of credentials) {
         if (this.hsms.accept(user.name, password, hsmId))
           hsm.conditions.applicationSessions.set(keyOf(user), 1)
         else this.hsms.lock(user.name, hsmId)
@@ -32,9 +32,9 @@ export class Applications {
   }
 
   /** Logs in a client that no hook stops, on those HSMs of a place that accept it. */
-  startStray(place: string, logins: readonly Login[]): void {
+  startStray(place: string, credentials: readonly Credential[]): void {
     for (const on of this.hsms.in(place)) {
-      for (const { user, password } of logins) {
+      for (const { user, password } of credentials) {
         if (!this.hsms.accept(user.name, password, on.hsmId)) continue
         this.#strays.push({ on, key: keyOf(user) })
         on.hsm.conditions.applicationSessions.set(keyOf(user), 1)

@@ -2,7 +2,7 @@ import type { ClusterId, HsmId, RegionName } from '../../src/common/ids.js'
 import type { Secret } from '../../src/common/secret.js'
 import type { CloudHsmState, ReportedBackup } from '../../src/simulator/aws/cloudhsm.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../../src/simulator/fleet/fleet.js'
-import type { Hsm } from '../../src/simulator/hsm/hsm.js'
+import type { SimulatedHsm } from '../../src/simulator/hsm/hsm.js'
 import { createKey } from '../../src/simulator/hsm/token-key.js'
 import { hashPassword, hasPassword } from '../../src/simulator/hsm/user.js'
 import { HsmFactory } from '../../src/simulator/server/hsm-factory.js'
@@ -15,7 +15,7 @@ export interface PlacedHsm {
   readonly clusterId: ClusterId
   readonly region: RegionName
   readonly address: string
-  readonly hsm: Hsm
+  readonly hsm: SimulatedHsm
   zone: string
   /** What AWS lists. Only an ACTIVE one accepts connections. */
   state: string

@@ -22,7 +22,7 @@ export interface Layout {
   readonly clusters?: readonly (FileFamily['clusters'][number] & { readonly unlisted?: true })[]
   /** Cold Regions that have only a copy of the source's backup. */
   readonly backupRegions?: readonly RegionName[]
-  /** The family's crypto users. By default there is `USER`, and with `alternate` also `STANDBY`. */
+  /** The family's crypto users. By default there is `USER`, and with `alternate` also `INACTIVE`. */
   readonly users?: readonly [string, ...string[]]
   /** As in a fleet file. */
   readonly keys?: FileFamily['keys']
@@ -54,7 +54,7 @@ export const A = clusterIdAt(0)
 export const B = clusterIdAt(1)
 export const C = clusterIdAt(2)
 export const USER = 'app_crypto'
-export const STANDBY = 'app_standby'
+export const INACTIVE = 'app_standby'
 export const ADMIN = 'admin'
 export const SECOND_ADMIN = 'second_admin'
 /** Every crypto user begins with this password. */
@@ -158,12 +158,12 @@ export function settingsOf(layout: Layout): FamilySettings {
 }
 
 /** Tells whether lockstep may act as this user. */
-export function isAdmin(name: string | undefined): boolean {
+export function isAdminName(name: string | undefined): boolean {
   return name === ADMIN || name === SECOND_ADMIN
 }
 
 function usersOf({ users, alternate }: Layout): FamilySettings['users'] {
-  const [first, ...others] = users ?? (alternate ? [USER, STANDBY] : [USER])
+  const [first, ...others] = users ?? (alternate ? [USER, INACTIVE] : [USER])
   return [{ type: 'CU', name: first }, ...others.map((name) => ({ type: 'CU' as const, name }))]
 }
 

@@ -10,7 +10,7 @@ import type { VirtualTime } from './virtual-time.js'
 interface OpenSession {
   readonly isLoggedIn: boolean
   close(): unknown
-  drop(isSilent: boolean): void
+  drop(isUnreachable: boolean): void
 }
 
 /** One run of lockstep on some host. All its calls and waits go through here, and meet their faults. */
@@ -71,8 +71,8 @@ export class Process<Result = unknown> implements Clock, Operator {
    * Breaks its connections to the HSMs, as a firewall does with idle ones, perhaps without a word.
    * @param isHit chooses the sessions, if only some are to break
    */
-  dropConnections(isSilent = false, isHit = (_session: OpenSession) => true): void {
-    for (const session of [...this.sessions].filter(isHit)) session.drop(isSilent)
+  dropConnections(isUnreachable = false, isHit = (_session: OpenSession) => true): void {
+    for (const session of [...this.sessions].filter(isHit)) session.drop(isUnreachable)
   }
 
   /** Sends SIGKILL. Calls that are on their way still arrive. */

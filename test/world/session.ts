@@ -23,7 +23,7 @@ import { handleRequest } from '../../src/simulator/hsm/requests.js'
 import { type HsmReply, refused, STATUS } from '../../src/simulator/hsm/status.js'
 import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import type { Session } from '../../src/simulator/hsm/user.js'
-import { loginAnswer, mergeKeys, mergeUsers, writeAnswer } from './answers.js'
+import { loginAnswer, mergeKeyListings, mergeUserListings, writeAnswer } from './answers.js'
 import type { Call, Subject } from './calls.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 import type { Process } from './process.js'
@@ -88,7 +88,7 @@ export class MemorySession implements UtilitySession {
   listUsers(target: Target): Promise<readonly HsmUser[]> {
     return this.#run(target, { name: 'listUsers' }, (connections) => {
       const lists = connections.map(({ to }): readonly ListedUser[] => to.hsm.users)
-      return mergeUsers(lists, this.#isCmu)
+      return mergeUserListings(lists, this.#isCmu)
     })
   }
 
@@ -223,8 +223,8 @@ export class MemorySession implements UtilitySession {
   }
 
   /** Ends the connections, which the utility notices only at its next command. */
-  drop(isSilent: boolean): void {
-    this.#noticeMs ??= isSilent ? SILENCE_MS : 0
+  drop(isUnreachable: boolean): void {
+    this.#noticeMs ??= isUnreachable ? SILENCE_MS : 0
     this.#endLogins()
   }
 
@@ -247,7 +247,7 @@ export class MemorySession implements UtilitySession {
         return send<{ keys: ListedKey[] }>(connection, { op: 'describe-keys', references })
       })
       const lists = replies.flatMap((reply) => (reply.ok ? [reply.keys] : []))
-      return lists.length > 0 ? mergeKeys(lists) : null
+      return lists.length > 0 ? mergeKeyListings(lists) : null
     })
   }
 

@@ -1,7 +1,7 @@
 import { formatUser } from '../../src/common/hsm-user.js'
 import { cached } from '../../src/common/maps.js'
 import type { RunEvent } from '../../src/common/operator.js'
-import type { Login } from '../../src/common/password.js'
+import type { Credential } from '../../src/common/password.js'
 import type { ForeignText } from '../../src/common/printable.js'
 import { Secret } from '../../src/common/secret.js'
 import type { ShellOptions, ShellResult } from '../../src/common/shell.js'
@@ -73,7 +73,7 @@ export class World {
   signingMs = (_name: string): number => 0
   /** What the commands of `sourceOf` print. */
   readonly #printed = new Map<string, Secret>()
-  /** The judge looks at the same state many times. */
+  /** The checker looks at the same state many times. */
   readonly #parsed = new Map<string, Stored<RegionState> | null>()
 
   /** @param time can be that of another world, for a command that works on both */
@@ -155,9 +155,9 @@ export class World {
   }
 
   /** Returns what a Region's applications would get now, from its secrets or else its state. */
-  served(region: string): Login[] {
+  published(region: string): Credential[] {
     if (this.settings.secret === undefined)
-      return this.loginsOf(region, this.state(region)?.serving)
+      return this.credentialsOf(region, this.state(region)?.lastPublished)
     return this.#firstLogins.flatMap(({ user }) => {
       const text = this.cloud.read(region, this.secretOf(user.name))
       const { username, password } = JSON.parse(text ?? '{}')
@@ -166,7 +166,7 @@ export class World {
   }
 
   /** Returns the logins of a generation, as a Region's state has them. */
-  loginsOf(region: string, generation: string | null | undefined): Login[] {
+  credentialsOf(region: string, generation: string | null | undefined): Credential[] {
     const passwords = this.state(region)?.generations.find(({ id }) => id === generation)?.passwords
     return this.settings.users.flatMap((user) => {
       const password = passwords?.[formatUser(user)]
@@ -174,20 +174,21 @@ export class World {
     })
   }
 
-  /** Tells whether a Region serves something, and all its HSMs accept that. */
+  /** Tells whether a Region has published something, and all its HSMs accept that. */
   works(region: string): boolean {
-    const served = this.served(region)
+    const published = this.published(region)
     return (
-      served.length > 0 &&
-      served.every(({ user, password }) => this.hsms.accept(user.name, password, region))
+      published.length > 0 &&
+      published.every(({ user, password }) => this.hsms.accept(user.name, password, region))
     )
   }
 
   /** Tells whether a Region's applications are running, with passwords that all its HSMs accept. */
   runs(region: string): boolean {
-    const logins = this.applications.running.get(region)
+    const credentials = this.applications.running.get(region)
     return (
-      logins?.every(({ user, password }) => this.hsms.accept(user.name, password, region)) ?? false
+      credentials?.every(({ user, password }) => this.hsms.accept(user.name, password, region)) ??
+      false
     )
   }
 
@@ -206,7 +207,7 @@ export class World {
   }
 
   /** The logins that applications begin with, one for each secret. */
-  get #firstLogins(): Login[] {
+  get #firstLogins(): Credential[] {
     const { users, alternate } = this.settings
     return (alternate ? [users[0]] : users).map((user) => ({ user, password: FIRST_PASSWORD }))
   }
@@ -271,8 +272,8 @@ export class World {
   /** Without a secret, `after-change` gets its passwords as `password get` would give them. */
   #runHook(name: string, region: string, generation: string | undefined): void {
     if (name === 'before-change') this.applications.stop(region)
-    else if (this.settings.secret) this.applications.start(region, this.served(region))
-    else this.applications.start(region, this.loginsOf(region, generation))
+    else if (this.settings.secret) this.applications.start(region, this.published(region))
+    else this.applications.start(region, this.credentialsOf(region, generation))
   }
 }
 

@@ -41,7 +41,7 @@ export default class FailOver extends ChangeCommand {
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
       this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
-      recorder.addStep({ family, type: 'region-checked', text })
+      recorder.addToTimeline({ family, type: 'region-checked', text })
     }
     const ends = await failOver(families, { ...request, lost, start, all, onRegion })
     await this.finishRecoveries(ends, families, failoverView(verbose))

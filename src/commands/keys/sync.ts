@@ -33,7 +33,7 @@ type SyncFlags = Interfaces.InferredFlags<typeof Sync.flags>
 export default class Sync extends ChangeCommand {
   static override summary = "Copy the keys of a family's users to the clusters that lack them."
   static override description =
-    "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. With alternating users, it also shares the idle user's keys with the other. It needs no admin's password, and deletes nothing, so a key that you have deleted in only one Region comes back. If it's interrupted, run it again."
+    "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. With alternating users, it also shares the inactive user's keys with the other. It needs no admin's password, and deletes nothing, so a key that you have deleted in only one Region comes back. If it's interrupted, run it again."
   static override examples = [
     'lockstep keys sync payments',
     'lockstep keys sync payments --from eu-west-1 --to us-east-1 --dry-run',

@@ -45,11 +45,11 @@ export default class GetPassword extends BaseCommand {
   async run(): Promise<{ family: string; user: string; region: string; generation: string }> {
     const { args, flags } = await this.parse(GetPassword)
     const family = await this.openFamily(args.family ?? process.env['LOCKSTEP_FAMILY'])
-    const login = await getPassword(family, flags)
-    await deliverPassword(login, flags, this.operator.signal)
+    const credential = await getPassword(family, flags)
+    await deliverPassword(credential, flags, this.operator.signal)
 
-    const { region, generation } = login
-    const user = formatUser(login.user)
+    const { region, generation } = credential
+    const user = formatUser(credential.user)
     const to = flags.to.kind === 'file' ? flags.to.value : 'the command'
     this.print(
       `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${user} (${region}, ${generation}) to ${to}`,

@@ -90,8 +90,8 @@ function digestsOf({ kind, token }: SigningRequest): readonly Uint8Array[] | nul
   const file = Buffer.from(token, 'base64')
   if (kind === 'mfa')
     return (
-      tryOrNull(() => cli.readMfaToken(file).digests) ??
-      tryOrNull(() => cmu.readMfaToken(file).digests)
+      tryOrNull(() => cli.readCliMfaToken(file).digests) ??
+      tryOrNull(() => cmu.readCmuMfaToken(file).digests)
     )
   const { data } = USER_TOKEN.safeParse(parseJson(file.toString()))
   // CloudHSM CLI wraps the token's binary records in JSON. CMU's file is just the records.

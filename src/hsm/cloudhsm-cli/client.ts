@@ -16,7 +16,7 @@ import { SessionFolder } from '../process/session-folder.js'
 import { explainFailedStart, type RoutedTarget, routeTargets } from '../routes.js'
 import type { Target } from '../target.js'
 import { requireOneWord } from '../typable.js'
-import { type CliDialog, findPrompt } from './commands.js'
+import { type CliDialog, findCliPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
 import { connectFailure, HsmCheck } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
@@ -210,7 +210,7 @@ export class CliClient implements HsmClient {
     if (position === 'before-interactive') args.unshift(...option)
     const driver = startProgram(
       program,
-      { findPrompt, withoutLog },
+      { findPrompt: findCliPrompt, withoutLog },
       { args, cwd: folder.path, ignoredSignals: ['HUP', 'INT', 'TERM'] },
     )
     return new Dialog(driver, {

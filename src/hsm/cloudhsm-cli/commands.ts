@@ -30,7 +30,7 @@ const NAMES = Object.keys(PROMPTS) as CliPrompt[]
  * Returns the name of the prompt if the line is a prompt, or else null. A command prompt counts
  * only on a new line. On the line of the input, it's the old prompt, redrawn by the line editor.
  */
-export function findPrompt(line: string, isOwnLine: boolean): CliPrompt | null {
+export function findCliPrompt(line: string, isOwnLine: boolean): CliPrompt | null {
   return NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
 }
 

@@ -1,7 +1,7 @@
 import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
-import type { Command, Question } from '../dialog.js'
+import type { DialogCommand, Question } from '../dialog.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
@@ -36,9 +36,9 @@ import {
   type ListedToken,
   parseQuorumValues,
   parseTokenList,
-  readMfaToken,
-  readQuorumToken,
-  signedMfaToken,
+  readCliMfaToken,
+  readCliQuorumToken,
+  signedCliMfaToken,
   signedQuorumToken,
 } from './tokens.js'
 
@@ -103,7 +103,7 @@ export class CliSession implements UtilitySession {
     const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (signMfa) {
       const signed = async (file: Uint8Array) =>
-        signedMfaToken(file, await signMfa(readMfaToken(file)))
+        signedCliMfaToken(file, await signMfa(readCliMfaToken(file)))
       questions.push({ prompts: ['tokenFile'], answer: () => this.#folder.sign(token, signed) })
     }
     // One HSM's "busy" can hide that the other HSMs rejected the password. Each retry would then
@@ -190,7 +190,7 @@ export class CliSession implements UtilitySession {
           error,
         )
       }
-      const token = readQuorumToken(this.#folder.read(id))
+      const token = readCliQuorumToken(this.#folder.read(id))
       const listed = (await this.#listTokens(target))?.find(isOwn)
       return { ...token, id, leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_SECONDS) * 1000 }
     })
@@ -294,7 +294,7 @@ export class CliSession implements UtilitySession {
     {
       mayRepeat = true,
       ...command
-    }: Omit<Command<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
+    }: Omit<DialogCommand<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
     interpret: (printed: CliAnswer, answered: number) => CommandResult,
   ): Promise<CommandResult> {
     const work = async () => {

@@ -19,7 +19,7 @@ const QUORUM = z.looseObject({ token: digest })
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
 /** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
-export function readQuorumToken(file: Uint8Array): UnsignedToken {
+export function readCliQuorumToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, QUORUM)
   return { file, digests: [bytesOf(document.token)] }
 }
@@ -38,7 +38,7 @@ export function signedQuorumToken(
 }
 
 /** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
-export function readMfaToken(file: Uint8Array): UnsignedToken {
+export function readCliMfaToken(file: Uint8Array): UnsignedToken {
   const document = documentOf(file, MFA)
   return {
     file,
@@ -47,7 +47,7 @@ export function readMfaToken(file: Uint8Array): UnsignedToken {
 }
 
 /** Returns an MFA file with one signature for each of its tokens. */
-export function signedMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
+export function signedCliMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
   const document = documentOf(file, MFA)
   const tokens = document.tokens.map((token, at) => ({
     ...token,

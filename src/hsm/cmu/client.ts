@@ -9,7 +9,7 @@ import { findProgram, notStartedError, startProgram } from '../process/program.j
 import { SessionFolder } from '../process/session-folder.js'
 import { explainFailedStart, routeTargets } from '../routes.js'
 import type { Target } from '../target.js'
-import { findPrompt } from './screens.js'
+import { findCmuPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
 
@@ -22,7 +22,7 @@ const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 const CONNECT_MS = 120_000
 const RESPONSE_MS = 30_000
 /** A login for a user that doesn't exist, so that it can't lock a real user. */
-const DUMMY_LOGIN = 'loginHSM CU lockstep_no_such_user -hpswd'
+const DUMMY_CREDENTIAL = 'loginHSM CU lockstep_no_such_user -hpswd'
 
 /** The client for CMU. It starts one `cloudhsm_mgmt_util` process for each session. */
 export class CmuClient implements HsmClient {
@@ -53,7 +53,7 @@ export class CmuClient implements HsmClient {
     const { dialog } = await this.#connect([target], signal)
     const { prompt } = await dialog
       .read([target], () =>
-        dialog.enter({ line: DUMMY_LOGIN }, ['password', 'global', 'retryIgnoreAbort']),
+        dialog.enter({ line: DUMMY_CREDENTIAL }, ['password', 'global', 'retryIgnoreAbort']),
       )
       .finally(() => dialog.close())
     this.#asksForPasswords = prompt === 'password'
@@ -100,7 +100,7 @@ export class CmuClient implements HsmClient {
     const folder = new SessionFolder()
     const driver = startProgram(
       program,
-      { findPrompt },
+      { findPrompt: findCmuPrompt },
       {
         args: [folder.write('session.cfg', JSON.stringify(config, null, 2))],
         cwd: folder.path,

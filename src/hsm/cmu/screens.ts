@@ -27,7 +27,7 @@ export type CmuPrompt = keyof typeof PROMPTS
 const NAMES = Object.keys(PROMPTS) as CmuPrompt[]
 
 /** Returns the name of the prompt if the line is a prompt, or else null. */
-export function findPrompt(line: string): CmuPrompt | null {
+export function findCmuPrompt(line: string): CmuPrompt | null {
   return NAMES.find((name) => PROMPTS[name].test(line)) ?? null
 }
 

@@ -1,6 +1,6 @@
 import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
-import type { Command, Question } from '../dialog.js'
+import type { DialogCommand, Question } from '../dialog.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
@@ -15,16 +15,16 @@ import {
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target } from '../target.js'
 import { requireOneWord } from '../typable.js'
-import { parseLogin, parseResult, parseSyncUser } from './results.js'
+import { parseCredential, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
 import type { CmuDialog, Servers } from './servers.js'
 import {
   approvalFile,
   parseMValue,
-  readMfaToken,
-  readQuorumToken,
+  readCmuMfaToken,
+  readCmuQuorumToken,
   SERVICE,
-  signedMfaToken,
+  signedCmuMfaToken,
   validityOf,
 } from './tokens.js'
 
@@ -85,11 +85,11 @@ export class CmuSession implements UtilitySession {
     const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (signMfa) {
       const signed = async (file: Uint8Array) =>
-        signedMfaToken(file, await signMfa(readMfaToken(file)))
+        signedCmuMfaToken(file, await signMfa(readCmuMfaToken(file)))
       questions.push({ prompts: ['filename'], answer: () => this.#folder.sign(token, signed) })
     }
     return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
-      parseLogin(text, this.servers.nameOf(target), answered > 0),
+      parseCredential(text, this.servers.nameOf(target), answered > 0),
     )
   }
 
@@ -150,7 +150,7 @@ export class CmuSession implements UtilitySession {
         await this.servers.listUsers(target)
         throw new UnexpectedOutput(`getToken failed: ${answer.text}`)
       }
-      const token = readQuorumToken(this.#folder.read(id))
+      const token = readCmuQuorumToken(this.#folder.read(id))
       return {
         ...token,
         id,
@@ -213,7 +213,7 @@ export class CmuSession implements UtilitySession {
    */
   #send(
     targets: readonly [Target, ...Target[]],
-    command: Omit<Command<CmuPrompt>, 'ends'>,
+    command: Omit<DialogCommand<CmuPrompt>, 'ends'>,
     interpret: (text: string, answered: number) => CommandResult,
     on = targets[0],
   ): Promise<CommandResult> {

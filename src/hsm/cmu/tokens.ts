@@ -12,7 +12,7 @@ import { requireOneWord } from '../typable.js'
  * signed as a whole.
  * Source: AWS CloudHSM User Guide, quorum authentication.
  */
-export function readQuorumToken(file: Uint8Array): UnsignedToken {
+export function readCmuQuorumToken(file: Uint8Array): UnsignedToken {
   return { file, digests: [sha256(file)] }
 }
 
@@ -53,7 +53,7 @@ function documentOf(file: Uint8Array): z.infer<typeof MFA> {
 }
 
 /** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
-export function readMfaToken(file: Uint8Array): UnsignedToken {
+export function readCmuMfaToken(file: Uint8Array): UnsignedToken {
   return {
     file,
     digests: documentOf(file).Data.map(({ Digest }) => Buffer.from(Digest, 'base64')),
@@ -61,7 +61,7 @@ export function readMfaToken(file: Uint8Array): UnsignedToken {
 }
 
 /** Returns the MFA file with its signatures. */
-export function signedMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
+export function signedCmuMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
   const document = documentOf(file)
   const Data = document.Data.map((entry, at) => ({
     ...entry,

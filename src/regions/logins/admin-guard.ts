@@ -2,7 +2,7 @@ import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
 import { LockstepError, Message, orError } from '../../common/errors.js'
 import { formatUser, sameUser } from '../../common/hsm-user.js'
 import { type Operator, rerunStep } from '../../common/operator.js'
-import type { Login } from '../../common/password.js'
+import type { Credential } from '../../common/password.js'
 import { MistypedPassword } from '../../common/second-try.js'
 import type { Secret } from '../../common/secret.js'
 import type { OpenFamily } from '../../family/family.js'
@@ -13,10 +13,10 @@ import type { Target } from '../../hsm/target.js'
 import { addRefusal, forgetRefusal, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { readValidState } from '../region.js'
-import { includesLogin } from '../slots.js'
+import { includesCredential } from '../slots.js'
 import {
-  type AdminLogin,
-  adminLogins,
+  type AdminCredential,
+  adminCredentials,
   type ClusterWithState,
   readAdminState,
 } from './admin-state.js'
@@ -78,14 +78,14 @@ export class AdminGuard {
 
   /**
    * Logs an admin in on these targets, and returns the login that worked. With `admin-state`, tries
-   * each of `adminLogins` until the targets accept one.
+   * each of `adminCredentials` until the targets accept one.
    * @throws {LockstepError} `ADMIN_REFUSED`
    */
   async logIn(
     session: HsmSession,
     cluster: AdminLoginCluster,
     targets = cluster.targets,
-  ): Promise<Login> {
+  ): Promise<Credential> {
     const { family } = this
     const adminState = await readAdminState(family, cluster)
     if (adminState === null) {
@@ -99,13 +99,13 @@ export class AdminGuard {
 
     const listings = await readListings(session, targets)
     const failures: FailedLogin[] = []
-    for await (const login of adminLogins(family, cluster, adminState)) {
+    for await (const credential of adminCredentials(family, cluster, adminState)) {
       // Skip an admin who is missing or locked on any HSM. The login might still succeed, and
       // changes would then reach only the other HSMs.
-      if (describeMissingOrLocked(listings, login.user)) continue
-      if (!this.#mayTry(cluster, login, adminState)) continue
-      const failure = await this.#tryLogin(session, cluster, targets, login, adminState)
-      if (failure === null) return login
+      if (describeMissingOrLocked(listings, credential.user)) continue
+      if (!this.#mayTry(cluster, credential, adminState)) continue
+      const failure = await this.#tryLogin(session, cluster, targets, credential, adminState)
+      if (failure === null) return credential
       failures.push(failure)
     }
 
@@ -118,17 +118,26 @@ export class AdminGuard {
    * only `admin-state` may hold an admin's password.
    * @throws {LockstepError} `LOGIN_REFUSED`
    */
-  async logInAs(session: HsmSession, cluster: AdminLoginCluster, login: Login): Promise<void> {
-    const failure = await logInEach(this.family.operator, session, cluster.targets, login)
+  async logInAs(
+    session: HsmSession,
+    cluster: AdminLoginCluster,
+    credential: Credential,
+  ): Promise<void> {
+    const failure = await logInEach(this.family.operator, session, cluster.targets, credential)
     if (failure === null) return
-    await recordRefusal(cluster, login, [failure.target])
-    throw refusedError(failure.target, login, failure)
+    await recordRefusal(cluster, credential, [failure.target])
+    throw refusedError(failure.target, credential, failure)
   }
 
   /** A password that was refused before gets another try only if a person allows it. */
-  #mayTry(cluster: AdminLoginCluster, login: AdminLogin, adminState: StoredState): boolean {
-    if (includesLogin(this.family.adminPasswords.refusedOn(cluster.clusterId), login)) return false
-    return this.retry || login.isTyped || !isRefusedAnywhere(adminState, cluster, login)
+  #mayTry(
+    cluster: AdminLoginCluster,
+    credential: AdminCredential,
+    adminState: StoredState,
+  ): boolean {
+    if (includesCredential(this.family.adminPasswords.refusedOn(cluster.clusterId), credential))
+      return false
+    return this.retry || credential.isTyped || !isRefusedAnywhere(adminState, cluster, credential)
   }
 
   /**
@@ -139,17 +148,17 @@ export class AdminGuard {
     session: HsmSession,
     cluster: AdminLoginCluster,
     targets: readonly Target[],
-    login: AdminLogin,
+    credential: AdminCredential,
     adminState: StoredState,
   ): Promise<FailedLogin | null> {
-    const failure = await logInEach(this.family.operator, session, targets, login)
+    const failure = await logInEach(this.family.operator, session, targets, credential)
     if (failure) {
-      this.family.adminPasswords.refusedOn(cluster.clusterId).push(login)
-      await recordWithoutLease(adminState, cluster, login, failure.target)
+      this.family.adminPasswords.refusedOn(cluster.clusterId).push(credential)
+      await recordWithoutLease(adminState, cluster, credential, failure.target)
       // The earlier targets accepted this admin. Log out, or the next admin can't log in there.
       if (failure.target !== targets[0]) await session.logout()
     } else if (targets.length === cluster.targets.length) {
-      await recordWithoutLease(adminState, cluster, login, null)
+      await recordWithoutLease(adminState, cluster, credential, null)
       // Also clear any refusal that a run without `admin-state` left in the family's own state.
       await recordAdminLogin(this.family, cluster, null)
     }
@@ -174,18 +183,23 @@ export async function sendAdminLogins(
   }: { targets: readonly Target[]; password: Secret; isTyped: boolean },
 ): Promise<void> {
   const { family, operator, adminPasswords } = scope
-  const login = { user: cluster.admin, password }
-  if (isTyped) requireOtherPassword(scope, targets, login)
-  const failure = await logInEach(operator, session, targets, login)
+  const credential = { user: cluster.admin, password }
+  if (isTyped) requireOtherPassword(scope, targets, credential)
+  const failure = await logInEach(operator, session, targets, credential)
   const accepting = failure ? targets.slice(0, targets.indexOf(failure.target)) : targets
-  adminPasswords.answers.push(...accepting.map((target) => ({ target, login, failure: null })))
+  adminPasswords.answers.push(...accepting.map((target) => ({ target, credential, failure: null })))
   if (failure) {
     const { target } = failure
-    const { text } = refusedError(target, login, failure)
-    adminPasswords.answers.push({ target, login, failure: text })
-    adminPasswords.refusedOn(cluster.clusterId).push(login)
+    const { text } = refusedError(target, credential, failure)
+    adminPasswords.answers.push({ target, credential, failure: text })
+    adminPasswords.refusedOn(cluster.clusterId).push(credential)
     if (!isTyped) await recordAdminLogin(family, cluster, target)
-    const outdated = await outdatedAdminError(scope, session, { ...failure, targets, login, text })
+    const outdated = await outdatedAdminError(scope, session, {
+      ...failure,
+      targets,
+      credential,
+      text,
+    })
     throw outdated ?? adminRefusedError(scope, cluster, isTyped, text)
   }
   if (targets.length === cluster.targets.length) await recordAdminLogin(family, cluster, null)
@@ -200,10 +214,10 @@ async function logInEach(
   operator: Operator,
   session: HsmSession,
   targets: readonly Target[],
-  login: Login,
+  credential: Credential,
 ): Promise<FailedLogin | null> {
   for (const target of targets) {
-    const failure = await logIn(operator, session, target, login)
+    const failure = await logIn(operator, session, target, credential)
     if (failure) return failure
   }
   return null
@@ -219,9 +233,9 @@ export function isAdminRefused(cluster: AdminLoginCluster): boolean {
 function isRefusedAnywhere(
   { document }: StoredState,
   { clusterId, targets }: AdminLoginCluster,
-  login: Login,
+  credential: Credential,
 ): boolean {
-  return wasRefused(document, { clusterId, hsmIds: hsmIdsOf(targets) }, login)
+  return wasRefused(document, { clusterId, hsmIds: hsmIdsOf(targets) }, credential)
 }
 
 /** Returns the message for a cluster that refused an earlier login of its admin. */
@@ -318,12 +332,12 @@ export async function recordAdminLogin(
 async function recordWithoutLease(
   state: StoredState,
   { clusterId }: AdminLoginCluster,
-  login: Login,
+  credential: Credential,
   refusing: Target | null,
 ): Promise<void> {
   const scope = refusing ? refusalScopeOf(clusterId, [refusing]) : { clusterId }
-  if (wasRefused(state.document, scope, login) === (refusing !== null)) return
+  if (wasRefused(state.document, scope, credential) === (refusing !== null)) return
   await state.updateWithoutLease((draft) =>
-    refusing ? addRefusal(draft, scope, login) : forgetRefusal(draft, clusterId, login),
+    refusing ? addRefusal(draft, scope, credential) : forgetRefusal(draft, clusterId, credential),
   )
 }

@@ -3,7 +3,7 @@
 import { LockstepError, Message } from '../../common/errors.js'
 import { canonicalUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import type { Login } from '../../common/password.js'
+import type { Credential } from '../../common/password.js'
 import type { Secret } from '../../common/secret.js'
 import type { AdminCluster } from '../../family/admin-passwords.js'
 import type { OpenFamily } from '../../family/family.js'
@@ -20,7 +20,7 @@ export interface ClusterWithState extends AdminCluster {
 }
 
 /** An admin's login. A typed password may be tried even if an earlier run saw it refused. */
-export interface AdminLogin extends Login {
+export interface AdminCredential extends Credential {
   readonly isTyped?: boolean
 }
 
@@ -72,27 +72,27 @@ export async function readAdminState(
  * 2. the passwords that `admin-state` records for the cluster
  * 3. `admin-password`, which is read or prompted for only if the caller gets that far
  */
-export async function* adminLogins(
+export async function* adminCredentials(
   family: OpenFamily,
   cluster: AdminCluster,
   adminState: StoredState | null,
-): AsyncGenerator<AdminLogin> {
+): AsyncGenerator<AdminCredential> {
   const { admin: user, clusterId } = cluster
   const { admins } = family
   const isTyped = family.adminPasswords.isTyped(cluster)
   if (family.adminPasswords.wasGiven(clusterId))
     yield { user, password: await family.adminPasswords.read(cluster), isTyped }
   if (admins && adminState)
-    yield* knownLogins(adminState.document, clusterId, admins.settings.users)
+    yield* knownCredentials(adminState.document, clusterId, admins.settings.users)
   yield { user, password: await family.adminPasswords.read(cluster), isTyped }
 }
 
 /** Returns the logins that a state records for these admins on a cluster. */
-function knownLogins(
+function knownCredentials(
   state: RegionState,
   clusterId: ClusterId,
   admins: readonly HsmUserRef[],
-): Login[] {
+): Credential[] {
   return admins.flatMap((user) => {
     const { generation } = userRecord(state, clusterId, user)
     const password = generationById(state, generation)?.passwords[canonicalUser(user)]
@@ -100,13 +100,13 @@ function knownLogins(
   })
 }
 
-/** Returns the most trusted of `adminLogins`, without trying it. */
-export async function firstAdminLogin(
+/** Returns the most trusted of `adminCredentials`, without trying it. */
+export async function firstAdminCredential(
   family: OpenFamily,
   cluster: AdminCluster,
   adminState: StoredState | null,
-): Promise<Login> {
-  const { value } = await adminLogins(family, cluster, adminState).next()
+): Promise<Credential> {
+  const { value } = await adminCredentials(family, cluster, adminState).next()
   return value
 }
 
@@ -119,7 +119,7 @@ export async function readAdminPasswords(
   cluster: AdminCluster,
   adminState: StoredState | null,
 ): Promise<Secret[]> {
-  const { password } = await firstAdminLogin(family, cluster, adminState)
+  const { password } = await firstAdminCredential(family, cluster, adminState)
   const generations = adminState?.document.generations ?? []
   return [password, ...generations.flatMap(({ passwords }) => Object.values(passwords))]
 }

@@ -3,14 +3,14 @@ import { LockstepError, orError } from '../../common/errors.js'
 import { formatUser } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
-import type { Login } from '../../common/password.js'
+import type { Credential } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { HsmSession, KeyCommands, TokenKey } from '../../hsm/hsm-client.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { locationOf, type Target } from '../../hsm/target.js'
 import { setRefusal, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
-import { includesLogin } from '../slots.js'
+import { includesCredential } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
 import { AdminGuard } from './admin-guard.js'
 import {
@@ -33,7 +33,7 @@ export interface GuardedCluster extends ActiveCluster {
 /** A cluster, and a user's password there. */
 export interface ClusterLogin {
   readonly cluster: GuardedCluster
-  readonly login: Login
+  readonly credential: Credential
 }
 
 /**
@@ -58,14 +58,14 @@ export interface LoginResult {
  */
 export class LoginGuard {
   readonly admins: AdminGuard
-  readonly #results: { clusterId: ClusterId; login: Login; result: LoginResult }[] = []
+  readonly #results: { clusterId: ClusterId; credential: Credential; result: LoginResult }[] = []
   /**
    * The last logout on each cluster. A session runs its commands in order, so no login overtakes
    * it.
    */
   readonly #logouts = new Map<ClusterId, Promise<unknown>>()
   /** The passwords that were accepted at their last try, by cluster and user. */
-  readonly #accepted = new Map<string, Login>()
+  readonly #accepted = new Map<string, Credential>()
   /** `withKeys` logs in to a cluster in turn, so that each login knows of the refusal before it. */
   readonly #turns = new Map<ClusterId, ReturnType<typeof pLimit>>()
 
@@ -78,7 +78,7 @@ export class LoginGuard {
     private readonly family: OpenFamily,
     private readonly sessions: SessionPool,
     private readonly retry: boolean,
-    private readonly typed: readonly Login[] = [],
+    private readonly typed: readonly Credential[] = [],
   ) {
     this.admins = new AdminGuard(family, retry)
   }
@@ -87,34 +87,35 @@ export class LoginGuard {
    * Tries a password once on each target of a cluster, except where an earlier refusal forbids it.
    * Calling this again with the same cluster and login returns the first result.
    */
-  async tryPassword(cluster: GuardedCluster, login: Login): Promise<LoginResult> {
+  async tryPassword(cluster: GuardedCluster, credential: Credential): Promise<LoginResult> {
     const { clusterId, state } = cluster
     const earlier = this.#results.find(
-      (made) => made.clusterId === clusterId && includesLogin([made.login], login),
+      (made) => made.clusterId === clusterId && includesCredential([made.credential], credential),
     )
     if (earlier) return earlier.result
 
-    const isAllowed = this.retry || includesLogin(this.typed, login)
+    const isAllowed = this.retry || includesCredential(this.typed, credential)
     const toTry = cluster.targets.filter(
-      (target) => isAllowed || !state || !wasRefused(state.document, locationOf(target), login),
+      (target) =>
+        isAllowed || !state || !wasRefused(state.document, locationOf(target), credential),
     )
     const accepted: Target[] = []
     const failures: FailedLogin[] = []
     for (const [index, target] of toTry.entries()) {
-      const failure = await this.#logInAndOut(cluster, target, login)
+      const failure = await this.#logInAndOut(cluster, target, credential)
       if (failure === null) {
         accepted.push(target)
       } else {
         failures.push(failure)
         // The remaining HSMs will probably refuse too. Include them, and take those out afterward
         // that haven't, so that a large cluster doesn't use up the versions of the state's secret.
-        await recordRefusal(cluster, login, toTry.slice(index))
+        await recordRefusal(cluster, credential, toTry.slice(index))
       }
     }
     const result = { works: accepted.length === cluster.targets.length, accepted, failures }
-    if (result.works) await clearRefusal(cluster, login)
-    else await narrowRefusal(cluster, login, accepted)
-    if (toTry.length > 0) this.#results.push({ clusterId, login, result })
+    if (result.works) await clearRefusal(cluster, credential)
+    else await narrowRefusal(cluster, credential, accepted)
+    if (toTry.length > 0) this.#results.push({ clusterId, credential, result })
     return result
   }
 
@@ -125,20 +126,20 @@ export class LoginGuard {
   async verifyLogin(
     cluster: GuardedCluster,
     target: Target,
-    login: Login,
+    credential: Credential,
   ): Promise<FailedLogin | null> {
-    const failure = await this.#logInAndOut(cluster, target, login)
-    if (failure) await recordRefusal(cluster, login, [target])
+    const failure = await this.#logInAndOut(cluster, target, credential)
+    if (failure) await recordRefusal(cluster, credential, [target])
     return failure
   }
 
   async #logInAndOut(
     cluster: GuardedCluster,
     target: Target,
-    login: Login,
+    credential: Credential,
   ): Promise<FailedLogin | null> {
     const session = await this.sessions.get('user', cluster.targets)
-    const failure = await this.#logIn(session, target, login)
+    const failure = await this.#logIn(session, target, credential)
     // Don't wait for the logout here, because applications may be stopped and waiting. Only a write
     // needs to wait, in `awaitLogout`. If the logout fails, the whole session fails too.
     if (failure === null) this.#logouts.set(cluster.clusterId, orError(session.logout()))
@@ -154,8 +155,8 @@ export class LoginGuard {
   }
 
   /** Lists the keys that a user can see, and logs in for that as `withKeys` does. */
-  listKeys(cluster: GuardedCluster, login: Login): Promise<readonly TokenKey[]> {
-    return this.withKeys([{ cluster, login }], (keys) => keys.list(cluster.targets[0]))
+  listKeys(cluster: GuardedCluster, credential: Credential): Promise<readonly TokenKey[]> {
+    return this.withKeys([{ cluster, credential }], (keys) => keys.list(cluster.targets[0]))
   }
 
   /**
@@ -181,32 +182,36 @@ export class LoginGuard {
     }
   }
 
-  async #requireLogin(session: HsmSession, { cluster, login }: ClusterLogin): Promise<void> {
+  async #requireLogin(session: HsmSession, { cluster, credential }: ClusterLogin): Promise<void> {
     const {
       state,
       targets: [target],
     } = cluster
     // A password that was just set works, although the state keeps its refusal until the stage ends.
     const wasAccepted = this.#accepted
-      .get(subjectOf(cluster, login))
-      ?.password.equals(login.password)
-    if (!wasAccepted && state && wasRefused(state.document, locationOf(target), login))
-      throw refusedError(target, login)
-    const failure = await this.#logIn(session, target, login)
+      .get(subjectOf(cluster, credential))
+      ?.password.equals(credential.password)
+    if (!wasAccepted && state && wasRefused(state.document, locationOf(target), credential))
+      throw refusedError(target, credential)
+    const failure = await this.#logIn(session, target, credential)
     if (failure === null) return
-    await recordRefusal(cluster, login, [target])
-    throw refusedError(target, login, failure)
+    await recordRefusal(cluster, credential, [target])
+    throw refusedError(target, credential, failure)
   }
 
-  async #logIn(session: HsmSession, target: Target, login: Login): Promise<FailedLogin | null> {
-    const failure = await logIn(this.family.operator, session, target, login)
-    if (failure === null) this.#accepted.set(subjectOf(target, login), login)
-    else this.#accepted.delete(subjectOf(target, login))
+  async #logIn(
+    session: HsmSession,
+    target: Target,
+    credential: Credential,
+  ): Promise<FailedLogin | null> {
+    const failure = await logIn(this.family.operator, session, target, credential)
+    if (failure === null) this.#accepted.set(subjectOf(target, credential), credential)
+    else this.#accepted.delete(subjectOf(target, credential))
     return failure
   }
 }
 
-function subjectOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: Login): string {
+function subjectOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: Credential): string {
   return `${clusterId} ${formatUser(user)}`
 }
 
@@ -216,11 +221,11 @@ function subjectOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: L
  */
 async function narrowRefusal(
   { state, clusterId, targets }: GuardedCluster,
-  login: Login,
+  credential: Credential,
   accepted: readonly Target[],
 ): Promise<void> {
   if (state === null) return
-  if (!accepted.some((target) => wasRefused(state.document, locationOf(target), login))) return
+  if (!accepted.some((target) => wasRefused(state.document, locationOf(target), credential))) return
   const refusing = targets.filter((target) => !accepted.includes(target))
-  await state.update((draft) => setRefusal(draft, refusalScopeOf(clusterId, refusing), login))
+  await state.update((draft) => setRefusal(draft, refusalScopeOf(clusterId, refusing), credential))
 }

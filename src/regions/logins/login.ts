@@ -4,7 +4,7 @@ import { LockstepError, Message, Quotation, throwIfInterrupted } from '../../com
 import { formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
-import type { Login } from '../../common/password.js'
+import type { Credential } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 import { asksForPassphrase, type FamilySettings, type Member } from '../../family/settings.js'
 import { type HsmSession, speaksOfPassword } from '../../hsm/hsm-client.js'
@@ -22,7 +22,7 @@ import type { StoredState } from '../../state/stored-state.js'
  * Returns the login that a state records as refused if it must not hold the real password, such as
  * an admin's. Existing states contain the word `other`, so it must not change.
  */
-export function refusalMarker(user: HsmUserRef): Login {
+export function refusalMarker(user: HsmUserRef): Credential {
   return { user, password: new Secret('other') }
 }
 
@@ -55,7 +55,7 @@ export async function logIn(
   operator: Operator,
   session: HsmSession,
   target: Target,
-  { user, password }: Login,
+  { user, password }: Credential,
 ): Promise<FailedLogin | null> {
   const where = locationOf(target)
   const beforeSend = async () => throwIfInterrupted(operator.signal)
@@ -110,7 +110,7 @@ export function quoteFailures(failures: readonly FailedLogin[]): Quotation[] {
  */
 export function refusedError(
   target: Target,
-  { user }: Login,
+  { user }: Credential,
   failure?: FailedLogin,
 ): LockstepError {
   return new LockstepError(
@@ -147,19 +147,19 @@ export function refusalScopeOf(clusterId: ClusterId, targets: readonly Target[])
 /** Records that these targets refuse a password. Writes nothing if the state says so already. */
 export async function recordRefusal(
   { state, clusterId }: RecordingCluster,
-  login: Login,
+  credential: Credential,
   targets: readonly Target[],
 ): Promise<void> {
   if (state === null) return
-  if (targets.every((target) => wasRefused(state.document, locationOf(target), login))) return
-  await state.update((draft) => addRefusal(draft, refusalScopeOf(clusterId, targets), login))
+  if (targets.every((target) => wasRefused(state.document, locationOf(target), credential))) return
+  await state.update((draft) => addRefusal(draft, refusalScopeOf(clusterId, targets), credential))
 }
 
 /** Clears a cluster's refusal of a password. Writes nothing if the state has none. */
 export async function clearRefusal(
   { state, clusterId }: RecordingCluster,
-  login: Login,
+  credential: Credential,
 ): Promise<void> {
-  if (state === null || !wasRefused(state.document, { clusterId }, login)) return
-  await state.update((draft) => forgetRefusal(draft, clusterId, login))
+  if (state === null || !wasRefused(state.document, { clusterId }, credential)) return
+  await state.update((draft) => forgetRefusal(draft, clusterId, credential))
 }

@@ -7,7 +7,7 @@ import { chooseUtility } from '../../client-config/installation.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { LockstepError, type Message, orError } from '../../common/errors.js'
 import type { Operator } from '../../common/operator.js'
-import type { Login } from '../../common/password.js'
+import type { Credential } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { AdminPasswords } from '../../family/admin-passwords.js'
@@ -15,7 +15,7 @@ import type { OpenFamily } from '../../family/family.js'
 import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
 import { targetIdsOf } from '../../hsm/listed-users.js'
 import { formatTarget, type Target } from '../../hsm/target.js'
-import { includesLogin } from '../slots.js'
+import { includesCredential } from '../slots.js'
 import type { FailedLogin } from './login.js'
 
 /** What an admin's login needs to know about its command. */
@@ -27,7 +27,7 @@ export interface AdminScope extends CommandScope {
 /** A login that `target` has just refused. `targets` are all of that cluster that were to be tried. */
 interface Refusal extends FailedLogin {
   readonly targets: readonly Target[]
-  readonly login: Login
+  readonly credential: Credential
   readonly text: Message
 }
 
@@ -60,9 +60,9 @@ export function scopeOfRun(
 export async function outdatedAdminError(
   scope: AdminScope,
   session: HsmSession,
-  { target, words, targets, login, text }: Refusal,
+  { target, words, targets, credential, text }: Refusal,
 ): Promise<LockstepError | null> {
-  const accepting = answersTo(scope, login).find(
+  const accepting = answersTo(scope, credential).find(
     (one) => !one.failure && one.target.id !== target.id,
   )
   if (accepting === undefined) return null
@@ -75,8 +75,8 @@ export async function outdatedAdminError(
   const [first, ...others] = listed instanceof LockstepError ? [] : listed
   if (first === undefined) return new LockstepError('ADMIN_REFUSED', message)
   const where = formatList(targetIdsOf([first, ...others]))
-  const purpose = `Unless ${login.user.name} has another password there on purpose, replace it on ${where} with the one that was accepted`
-  const step = setPasswordStep(scope, login.user, [first, ...others], purpose)
+  const purpose = `Unless ${credential.user.name} has another password there on purpose, replace it on ${where} with the one that was accepted`
+  const step = setPasswordStep(scope, credential.user, [first, ...others], purpose)
   return new LockstepError('ADMIN_REFUSED', message, step)
 }
 
@@ -88,9 +88,9 @@ export async function outdatedAdminError(
 export function requireOtherPassword(
   scope: AdminScope,
   targets: readonly Target[],
-  login: Login,
+  credential: Credential,
 ): void {
-  const failure = answersTo(scope, login).find(
+  const failure = answersTo(scope, credential).find(
     (one) => one.failure && targets.some(({ id }) => id === one.target.id),
   )?.failure
   if (!failure) return
@@ -100,7 +100,7 @@ export function requireOtherPassword(
     {
       instruction: "To see whether other HSMs accept it, at one failed login on each that doesn't:",
       command: scope.command('users verify', {
-        user: userFlagOf(login.user),
+        user: userFlagOf(credential.user),
         skip: scope.skip.names,
       }),
     },
@@ -108,6 +108,11 @@ export function requireOtherPassword(
 }
 
 /** Returns the answers that this login has got during the command. */
-function answersTo({ adminPasswords }: AdminScope, login: Login): AdminPasswords['answers'] {
-  return adminPasswords.answers.filter((answer) => includesLogin([answer.login], login))
+function answersTo(
+  { adminPasswords }: AdminScope,
+  credential: Credential,
+): AdminPasswords['answers'] {
+  return adminPasswords.answers.filter((answer) =>
+    includesCredential([answer.credential], credential),
+  )
 }

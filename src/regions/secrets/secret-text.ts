@@ -5,7 +5,12 @@ import { LockstepError, tryOrNull } from '../../common/errors.js'
 import { type HsmUserRef, sameName } from '../../common/hsm-user.js'
 import { parseJson } from '../../common/json.js'
 import { groupBy } from '../../common/maps.js'
-import { isTypable, LOGIN_KEYS, type Login, withoutUserName } from '../../common/password.js'
+import {
+  CREDENTIAL_KEYS,
+  type Credential,
+  isTypable,
+  withoutUserName,
+} from '../../common/password.js'
 import { encodingsOf, inUri, rememberPassword } from '../../common/redactor.js'
 import { Secret } from '../../common/secret.js'
 
@@ -54,13 +59,13 @@ interface Value {
  * A change from one login to another. `users` lists the users that the secret may name, and `old`
  * is null if the secret is empty.
  */
-interface LoginChange {
+interface CredentialChange {
   readonly users: readonly HsmUserRef[]
-  readonly old: Login | null
-  readonly next: Login
+  readonly old: Credential | null
+  readonly next: Credential
 }
 
-type Replacement = LoginChange & { readonly old: Login }
+type Replacement = CredentialChange & { readonly old: Credential }
 
 /** A secret's user names and passwords, by the `prefixOf` their keys. The first of each counts. */
 type Siblings = Record<'names' | 'passwords', ReadonlyMap<string, readonly [Value, ...Value[]]>>
@@ -75,7 +80,7 @@ export function parseSecretText(
   text: Secret,
   users: readonly HsmUserRef[],
   label: string,
-): Login | null {
+): Credential | null {
   const json = parseObject(text.reveal())
   if (json && Object.keys(json).length === 0) return null
 
@@ -91,7 +96,7 @@ export function parseSecretText(
   const user = found && userNamed(found.name)
   // If the secret has HSM_USER and HSM_PASSWORD, its `username` may be a database's user. So once a
   // pair of keys has matched, the other login keys needn't name one of `users`.
-  const exempt: string[] = found && pairs.includes(found) ? LOGIN_KEYS.flat() : []
+  const exempt: string[] = found && pairs.includes(found) ? CREDENTIAL_KEYS.flat() : []
   const own = values.filter(({ key }) => OWN_KEY.test(key) && !exempt.includes(key))
   const stated = own.flatMap((value) =>
     USER_KEY.test(value.key) ? value.text : findPins([value]).map(({ name }) => name),
@@ -118,7 +123,7 @@ export function parseSecretText(
  */
 export function updateSecretText(
   text: Secret | null,
-  { users, old, next }: LoginChange,
+  { users, old, next }: CredentialChange,
 ): { text: Secret; leftovers: string[] } {
   if (text === null || old === null) {
     const username = next.user.name
@@ -188,7 +193,7 @@ function rememberPasswords(values: readonly Value[]): void {
 }
 
 function findPairs(values: readonly Value[]): { name: string; password: string }[] {
-  return LOGIN_KEYS.flatMap((keys) => {
+  return CREDENTIAL_KEYS.flatMap((keys) => {
     const [name, password] = keys.map((key) => values.findLast((one) => one.key === key)?.text)
     return name === undefined || password === undefined ? [] : { name, password }
   })
@@ -286,19 +291,23 @@ function prefixOf(key: string): string {
   return key.replace(PASSWORD_KEY, '').replace(/user[_-]?(name)?$/i, '')
 }
 
-function isOurs(name: string, { users }: LoginChange): boolean {
+function isOurs(name: string, { users }: CredentialChange): boolean {
   return users.some((user) => sameName(user.name, name))
 }
 
 /**
  * Returns the user name to write. If the user doesn't change, keeps the secret's capitalization.
  */
-function nameFor(written: string, { user }: Login): string {
+function nameFor(written: string, { user }: Credential): string {
   return sameName(written, user.name) ? written : user.name
 }
 
-function noLoginError(label: string, name: string | undefined, hasLogin: boolean): LockstepError {
-  if (!hasLogin) {
+function noLoginError(
+  label: string,
+  name: string | undefined,
+  hasCredential: boolean,
+): LockstepError {
+  if (!hasCredential) {
     return new LockstepError(
       'SECRET_UNUSABLE',
       `${label} has no username and password, or PIN`,

@@ -1,32 +1,32 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
 // It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
 
-import { generatePassword, type Login } from '../../common/password.js'
+import { type Credential, generatePassword } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Member } from '../../family/settings.js'
-import { firstAdminLogin, requireAdmins } from '../../regions/logins/admin-state.js'
+import { firstAdminCredential, requireAdmins } from '../../regions/logins/admin-state.js'
 import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
-import { emptySlots, loginsOf } from '../../regions/slots.js'
+import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
-import { isKnown, mergeHistories, newGeneration, wantedGeneration } from '../../state/history.js'
+import { desiredGeneration, isKnown, mergeHistories, newGeneration } from '../../state/history.js'
 import type { ChangeRequest, ChangeResult } from '../change.js'
 import type { ChangeKind } from '../change-kind.js'
+import { AdminWriter } from '../phases/admin-writer.js'
 import type { ListedRegion } from '../region-condition.js'
 import { runChange } from '../run-change.js'
 import {
   type Choice,
-  type ConfirmedLogin,
+  type ConfirmedCredential,
+  desiredEverywhere,
   type GivenPasswords,
   type LoginSituation,
   NO_SOURCES,
   type Situation,
   storedHistory,
-  wantedEverywhere,
   withOwnDecision,
 } from '../situation.js'
-import { AdminWriter } from '../steps/admin-writer.js'
 
 const ADMINS_KIND: ChangeKind = {
   name: 'admins',
@@ -42,8 +42,8 @@ const ADMINS_KIND: ChangeKind = {
     replacesDamagedState: true,
     // Running it again finishes it.
     refusesUnfinished: false,
-    // A late command could change the very admin whose old password this run relies on.
-    awaitsAllLateCommands: true,
+    // An in-flight write could change the very admin whose old password this run relies on.
+    awaitsAllInFlightWrites: true,
     // A cluster that is restored from a backup needs the admin's password of that day.
     keepsAllGenerations: true,
   },
@@ -90,18 +90,18 @@ export async function rotateAdmins(
 }
 
 /** Finds an admin who can log in on each cluster. So a mistyped password is never stored. */
-async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedLogin[]> {
+async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedCredential[]> {
   const { members } = situation.family.settings
-  const confirmed: ConfirmedLogin[] = []
+  const confirmed: ConfirmedCredential[] = []
   for (const listed of situation.regions) {
     const { name, secrets } = listed.region
     for (const member of members.filter(({ region }) => region === name)) {
-      const { user, password } = await findLogin(situation, listed, member)
+      const { user, password } = await findCredential(situation, listed, member)
       confirmed.push({ user, password, clusterId: member.clusterId })
     }
     // Keep the passwords in the admin's secrets too, because this run will overwrite them. A person
     // may have set one of them, and a cluster that is restored from a backup may need it.
-    confirmed.push(...secrets.flatMap(({ login }) => login ?? []))
+    confirmed.push(...secrets.flatMap(({ credential }) => credential ?? []))
   }
   return confirmed
 }
@@ -110,43 +110,43 @@ async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedLogin
  * Returns an admin's login that works on a cluster. A cold cluster has no HSM to try it on. Its
  * login is returned untried, so that it's stored before `admin-password` changes.
  */
-async function findLogin(
+async function findCredential(
   { family, sessions, guard }: LoginSituation,
   { region, clusters }: ListedRegion,
   member: Member,
-): Promise<Login> {
+): Promise<Credential> {
   const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
-  if (cluster === undefined) return firstAdminLogin(family, member, region.state)
+  if (cluster === undefined) return firstAdminCredential(family, member, region.state)
   const session = await sessions.get('admin', cluster.targets)
-  const login = await guard.admins.logIn(session, cluster)
+  const credential = await guard.admins.logIn(session, cluster)
   await session.prepareWrites?.(cluster.targets[0])
   await session.logout()
-  return login
+  return credential
 }
 
-function choose(situation: Situation, _: GivenPasswords, confirmed: readonly Login[]): Choice {
+function choose(situation: Situation, _: GivenPasswords, confirmed: readonly Credential[]): Choice {
   const { settings, clock } = situation.family
   const generated = settings.users.map((user) => ({ user, password: generatePassword() }))
   const next = unfinishedGeneration(situation) ?? newGeneration(generated, 'generated', clock.now())
 
   let history = storedHistory(situation)
-  for (const login of confirmed) {
-    if (isKnown(history, login)) continue
-    const adopted = newGeneration([login], 'given', Date.parse(next.createdAt))
+  for (const credential of confirmed) {
+    if (isKnown(history, credential)) continue
+    const adopted = newGeneration([credential], 'given', Date.parse(next.createdAt))
     // Only the very first password gets a decision, so that `password get --at` finds it.
     history =
       history.decisions.length === 0
         ? withOwnDecision(situation, history, adopted, { kind: 'adopt' })
         : mergeHistories([history, { generations: [adopted], decisions: [] }])
   }
-  return wantedEverywhere(situation, withOwnDecision(situation, history, next, { kind: 'rotate' }))
+  return desiredEverywhere(situation, withOwnDecision(situation, history, next, { kind: 'rotate' }))
 }
 
 /** Returns the generation of an interrupted run, if any, which this run then finishes. */
 function unfinishedGeneration(situation: Situation): Generation | undefined {
   const { settings } = situation.family
-  const wanted = wantedGeneration(storedHistory(situation))
+  const desired = desiredGeneration(storedHistory(situation))
   const isUnfinished = situation.regions.some(({ region }) => region.state.document.changing)
-  const hasBoth = emptySlots(settings, loginsOf(settings, wanted)).length === 0
-  return isUnfinished && hasBoth ? wanted : undefined
+  const hasBoth = emptySlots(settings, credentialsOf(settings, desired)).length === 0
+  return isUnfinished && hasBoth ? desired : undefined
 }

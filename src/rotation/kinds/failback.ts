@@ -4,9 +4,9 @@
 import { LockstepError, Message } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
-import { servedLogins } from '../../regions/region.js'
+import { publishedCredentials } from '../../regions/region.js'
 import { isUpToDate } from '../../regions/status.js'
-import { wantedGeneration } from '../../state/history.js'
+import { desiredGeneration } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import { hasStages, regionNames } from '../plan/stages.js'
 import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
@@ -26,8 +26,8 @@ export function failbackKind(to: readonly RegionName[]): ChangeKind {
     },
     leavesAlone: (situation, listed) => isLeftAlone(situation, listed, to),
     remedyForUnusableRegion(situation, unusable) {
-      const { name, isSilent } = unusable
-      if (!isSilent || !to.includes(name)) return failOverIfLost(situation, unusable)
+      const { name, isUnreachable } = unusable
+      if (!isUnreachable || !to.includes(name)) return failOverIfLost(situation, unusable)
       return {
         instruction: `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`,
       }
@@ -45,10 +45,10 @@ function isLeftAlone(
 ): boolean {
   const { family } = situation
   const { region, clusters } = listed
-  const served = servedLogins(family.settings, region)
-  if (isDown(listed, served)) return false
+  const published = publishedCredentials(family.settings, region)
+  if (isDown(listed, published)) return false
   if (clusters.length > 0 && !to.includes(region.name)) return true
-  return isUpToDate(family, region, storedHistory(situation)) && !refusesAnywhere(listed, served)
+  return isUpToDate(family, region, storedHistory(situation)) && !refusesAnywhere(listed, published)
 }
 
 /**
@@ -59,9 +59,9 @@ function requireNoSplit(situation: Situation, to: readonly RegionName[]): void {
   const { family, regions } = situation
   if (hasStages(family.settings)) return
   const history = storedHistory(situation)
-  const wanted = wantedGeneration(history)?.id ?? null
+  const desired = desiredGeneration(history)?.id ?? null
   const behind = regions.filter(
-    (one) => isLeftAlone(situation, one, to) && one.region.state.document.serving !== wanted,
+    (one) => isLeftAlone(situation, one, to) && one.region.state.document.lastPublished !== desired,
   )
   if (behind.length === 0) return
   const names = formatList(regionNames(behind))

@@ -4,27 +4,27 @@
 import type { Step } from '../../advice/step.js'
 import type { RegionName } from '../../common/ids.js'
 import { rerunStep } from '../../common/operator.js'
-import { loginsSetByHand, type Region, servedLogins } from '../../regions/region.js'
-import { emptySlots, loginsOf } from '../../regions/slots.js'
+import { credentialsSetByHand, publishedCredentials, type Region } from '../../regions/region.js'
+import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
 import {
   awaitsJob,
+  desiredGeneration,
   fallbackGeneration,
   generationById,
-  wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
+import { HsmWriter } from '../phases/hsm-writer.js'
 import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
 import type { UnusableRegion } from '../remedies.js'
 import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
-import { HsmWriter } from '../steps/hsm-writer.js'
 
 /** @param started the Regions that `--start` has given HSMs, which are set even if a login works */
 export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
     name: 'failover',
     rules: {
-      password: 'served',
+      password: 'published',
       hasApplications: true,
       // Its Regions are down already, so none has to wait for another.
       isStaged: false,
@@ -35,7 +35,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
       // It stores passwords only in the Regions where it sets them, so the state would stay empty.
       replacesDamagedState: false,
       refusesUnfinished: false,
-      awaitsAllLateCommands: false,
+      awaitsAllInFlightWrites: false,
       keepsAllGenerations: false,
     },
     Writer: HsmWriter,
@@ -71,9 +71,9 @@ function needsFailover(
   started: readonly RegionName[],
 ): boolean {
   const { region } = listed
-  if (loginsSetByHand(settings, region, region.state.document).length > 0) return false
+  if (credentialsSetByHand(settings, region, region.state.document).length > 0) return false
   if (started.includes(region.name)) return true
-  return isStopped(listed) || refusesAnywhere(listed, servedLogins(settings, region))
+  return isStopped(listed) || refusesAnywhere(listed, publishedCredentials(settings, region))
 }
 
 /**
@@ -92,8 +92,10 @@ function generationFor({ family, inFlight }: Situation, region: Region): Generat
     settings.secret !== undefined &&
     inFlight.get(region.name)?.generation === changing.generation
   const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
-  const generation = own ?? wantedGeneration(state)
-  return emptySlots(settings, loginsOf(settings, generation)).length === 0 ? generation : undefined
+  const generation = own ?? desiredGeneration(state)
+  return emptySlots(settings, credentialsOf(settings, generation)).length === 0
+    ? generation
+    : undefined
 }
 
 /** Explains why a failover takes over although no other run has a lease. */

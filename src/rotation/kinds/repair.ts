@@ -1,39 +1,44 @@
-// A repair, `repair` or `rotate resume`: sets the wanted password again in every Region. It decides
-// nothing, unless it adopts a current password, which means that it stores it as the wanted one.
+// A repair, `repair` or `rotate resume`: sets the desired password again in every Region. It decides
+// nothing, unless it adopts a current password, which means that it stores it as the desired one.
 
 import { LockstepError } from '../../common/errors.js'
 import { formatUser } from '../../common/hsm-user.js'
-import type { Login } from '../../common/password.js'
+import type { Credential } from '../../common/password.js'
 import type { UserPasswordFlag } from '../../family/given-passwords.js'
-import { emptySlots, includesLogin, loginsOf, oneForEachSlot } from '../../regions/slots.js'
 import {
+  credentialsOf,
+  emptySlots,
+  includesCredential,
+  oneForEachSlot,
+} from '../../regions/slots.js'
+import {
+  desiredGeneration,
   generationWith,
   isKnown,
   isUnfinished,
   newGeneration,
-  wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
   currentSources,
+  publishedInSituation,
   requireNotSetByHand,
-  servedAnywhere,
   tryCurrentPassword,
   wasTyped,
 } from '../current-passwords.js'
+import { HsmWriter } from '../phases/hsm-writer.js'
 import { failOverIfLost, stepForRefusedPassword, stepForUnknownPassword } from '../remedies.js'
 import {
   type Choice,
+  desiredEverywhere,
   type GivenPasswords,
   type LoginSituation,
   nothingToSet,
   type Situation,
   storedHistory,
-  wantedEverywhere,
   withOwnDecision,
 } from '../situation.js'
-import { HsmWriter } from '../steps/hsm-writer.js'
 
 const SURE =
   "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:"
@@ -55,7 +60,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,
-      awaitsAllLateCommands: false,
+      awaitsAllInFlightWrites: false,
       keepsAllGenerations: false,
     },
     Writer: HsmWriter,
@@ -96,17 +101,21 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   }
 }
 
-/** Returns the passwords to set: those that a person gave, or else the wanted or the served ones. */
-function loginsToSet(situation: Situation, given: GivenPasswords): Login[] {
+/** Returns the passwords to set: those that a person gave, or else the desired or the published ones. */
+function credentialsToSet(situation: Situation, given: GivenPasswords): Credential[] {
   const { settings } = situation.family
-  const wanted = loginsOf(settings, wantedGeneration(storedHistory(situation)))
-  return oneForEachSlot(settings, [...given.current, ...wanted, ...servedAnywhere(situation)])
+  const desired = credentialsOf(settings, desiredGeneration(storedHistory(situation)))
+  return oneForEachSlot(settings, [
+    ...given.current,
+    ...desired,
+    ...publishedInSituation(situation),
+  ])
 }
 
 function requireReady(situation: Situation, given: GivenPasswords): void {
   const { family } = situation
-  const logins = loginsToSet(situation, given)
-  const [user] = emptySlots(family.settings, logins).flat()
+  const credentials = credentialsToSet(situation, given)
+  const [user] = emptySlots(family.settings, credentials).flat()
   if (user !== undefined) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
@@ -114,7 +123,7 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
       stepForUnknownPassword(situation, user),
     )
   }
-  requireNotSetByHand(situation, given, 'repair', logins)
+  requireNotSetByHand(situation, given, 'repair', credentials)
 }
 
 function requireAfterChange({ family: { settings } }: Situation): void {
@@ -130,33 +139,39 @@ function requireAfterChange({ family: { settings } }: Situation): void {
  * A repair adopts a password only if two of these three agree on it: a person, a secret and an HSM.
  * That way neither a typo nor a write to the secret can choose the HSMs' password.
  */
-async function confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<Login[]> {
+async function confirmCurrent(
+  situation: LoginSituation,
+  given: GivenPasswords,
+): Promise<Credential[]> {
   const { regions } = situation
   const history = storedHistory(situation)
-  const served = servedAnywhere(situation)
+  const published = publishedInSituation(situation)
   const clusters = regions.flatMap((listed) => listed.clusters)
-  const unknown = loginsToSet(situation, given).filter((login) => !isKnown(history, login))
-  for (const login of unknown) {
-    if (includesLogin(given.current, login) && includesLogin(served, login)) continue
-    const message = await tryCurrentPassword(situation, given, clusters, login)
+  const unknown = credentialsToSet(situation, given).filter(
+    (credential) => !isKnown(history, credential),
+  )
+  for (const credential of unknown) {
+    if (includesCredential(given.current, credential) && includesCredential(published, credential))
+      continue
+    const message = await tryCurrentPassword(situation, given, clusters, credential)
     if (message === null) continue
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
-    const otherWay = wasTyped(given, login)
-      ? stepForRefusedPassword(situation, login.user, SURE)
-      : stepForUnknownPassword(situation, login.user)
-    throw currentRefusedError(situation, given, { login, message, otherWay })
+    const otherWay = wasTyped(given, credential)
+      ? stepForRefusedPassword(situation, credential.user, SURE)
+      : stepForUnknownPassword(situation, credential.user)
+    throw currentRefusedError(situation, given, { credential, message, otherWay })
   }
   return unknown
 }
 
 function choose(situation: Situation, given: GivenPasswords): Choice {
-  const logins = loginsToSet(situation, given)
-  if (logins.length === 0) return nothingToSet(situation)
+  const credentials = credentialsToSet(situation, given)
+  if (credentials.length === 0) return nothingToSet(situation)
   const history = storedHistory(situation)
-  const stored = generationWith(history, logins)
-  const generation = stored ?? newGeneration(logins, 'given', situation.family.clock.now())
-  // This adds no decision if the generation is the wanted one already.
+  const stored = generationWith(history, credentials)
+  const generation = stored ?? newGeneration(credentials, 'given', situation.family.clock.now())
+  // This adds no decision if the generation is the desired one already.
   const decided = withOwnDecision(situation, history, generation, { kind: 'adopt' })
-  return wantedEverywhere(situation, decided, stored ? undefined : generation)
+  return desiredEverywhere(situation, decided, stored ? undefined : generation)
 }

@@ -4,28 +4,28 @@ import { typeCurrentPassword } from '../../advice/changes.js'
 import type { Step } from '../../advice/step.js'
 import { LockstepError } from '../../common/errors.js'
 import { formatMinute } from '../../common/text.js'
-import { emptySlots, loginsOf } from '../../regions/slots.js'
+import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import {
+  desiredGeneration,
   isKnown,
   isUnfinished,
   lastRotation,
   rollbackTarget,
-  wantedGeneration,
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
-import { requireNotSetByHand, servedAnywhere } from '../current-passwords.js'
+import { publishedInSituation, requireNotSetByHand } from '../current-passwords.js'
+import { HsmWriter } from '../phases/hsm-writer.js'
 import { failOverIfLost, inputsOf, stepForRefusedPassword } from '../remedies.js'
 import {
   type Choice,
+  desiredEverywhere,
   type GivenPasswords,
   NO_SOURCES,
   nothingToSet,
   type Situation,
   storedHistory,
-  wantedEverywhere,
   withOwnDecision,
 } from '../situation.js'
-import { HsmWriter } from '../steps/hsm-writer.js'
 
 export function rollbackKind(): ChangeKind {
   return {
@@ -40,7 +40,7 @@ export function rollbackKind(): ChangeKind {
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,
-      awaitsAllLateCommands: false,
+      awaitsAllInFlightWrites: false,
       keepsAllGenerations: false,
     },
     Writer: HsmWriter,
@@ -57,24 +57,26 @@ export function rollbackKind(): ChangeKind {
 
 function requireReady(situation: Situation, given: GivenPasswords): void {
   const { family } = situation
-  const logins = loginsOf(family.settings, rollbackTarget(storedHistory(situation)))
-  if (emptySlots(family.settings, logins).length > 0) {
+  const credentials = credentialsOf(family.settings, rollbackTarget(storedHistory(situation)))
+  if (emptySlots(family.settings, credentials).length > 0) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `${family.settings.name} has no previous password to roll back to`,
       remedyWithoutTarget(situation),
     )
   }
-  requireNotSetByHand(situation, given, 'rollback', logins)
+  requireNotSetByHand(situation, given, 'rollback', credentials)
 }
 
 /** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
 function remedyWithoutTarget(situation: Situation): Step | null {
   const history = storedHistory(situation)
-  const served = servedAnywhere(situation).find((login) => !isKnown(history, login))
-  if (served) {
+  const published = publishedInSituation(situation).find(
+    (credential) => !isKnown(history, credential),
+  )
+  if (published) {
     const instruction = 'If a secret still has the previous password, type it:'
-    return typeCurrentPassword(inputsOf(situation), served.user, instruction)
+    return typeCurrentPassword(inputsOf(situation), published.user, instruction)
   }
   const { alternate, users } = situation.family.settings
   const instruction = 'If you know the previous password, type it as the new one:'
@@ -86,7 +88,7 @@ function choose(situation: Situation): Choice {
   const target = rollbackTarget(history)
   if (target === undefined) return nothingToSet(situation)
   const decided = withOwnDecision(situation, history, target, { kind: 'rollback' })
-  return wantedEverywhere(situation, decided)
+  return desiredEverywhere(situation, decided)
 }
 
 /** Says which rotation is undone, since a person may have pasted this command without knowing that. */
@@ -95,7 +97,7 @@ function notesOnRollback(situation: Situation): string[] {
   const history = storedHistory(situation)
   const rotation = lastRotation(history)
   if (rotation === undefined) return []
-  if (!isUnderWay && rotation.previous === wantedGeneration(history)?.id)
+  if (!isUnderWay && rotation.previous === desiredGeneration(history)?.id)
     return [
       'You have already rolled back. This sets the same password again, and goes no further back.',
     ]

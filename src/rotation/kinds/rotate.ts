@@ -3,33 +3,33 @@
 
 import { LockstepError, Message } from '../../common/errors.js'
 import { formatUser, type HsmUserRef, sameUser } from '../../common/hsm-user.js'
-import { generatePassword, type Login } from '../../common/password.js'
+import { type Credential, generatePassword } from '../../common/password.js'
 import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.js'
 import { PROMPT } from '../../family/password-source.js'
 import type { FamilySettings } from '../../family/settings.js'
-import { servedLogins } from '../../regions/region.js'
-import { emptySlots, includesLogin, oneForEachSlot } from '../../regions/slots.js'
+import { publishedCredentials } from '../../regions/region.js'
+import { emptySlots, includesCredential, oneForEachSlot } from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
+  credentialsInUse,
   currentRefusedError,
   currentSources,
   generationInUse,
-  loginsInUse,
   tryCurrentPassword,
 } from '../current-passwords.js'
+import { HsmWriter } from '../phases/hsm-writer.js'
 import { failOverIfLost, familyStep, stepForUnknownPassword } from '../remedies.js'
 import {
   type Choice,
+  desiredEverywhere,
   type GivenPasswords,
   type LoginSituation,
   type PasswordSources,
   type Situation,
   storedHistory,
-  wantedEverywhere,
   withOwnDecision,
 } from '../situation.js'
-import { HsmWriter } from '../steps/hsm-writer.js'
 
 export interface RotationOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
@@ -51,12 +51,12 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
       replacesDamagedState: true,
       // Otherwise, retrying a failed `rotate start` would generate yet another password.
       refusesUnfinished: true,
-      awaitsAllLateCommands: false,
+      awaitsAllInFlightWrites: false,
       keepsAllGenerations: false,
     },
     Writer: HsmWriter,
     sources: (situation) => sourcesOf(situation, options),
-    requireReady: requireOneServedUser,
+    requireReady: requireOnePublishedUser,
     confirmCurrent,
     choose,
     leavesAlone: () => false,
@@ -72,7 +72,7 @@ function sourcesOf(
 ): PasswordSources {
   const { settings } = situation.family
   const current = currentSources(situation, currentPasswords)
-  const inUse = loginsInUse(situation, [])
+  const inUse = credentialsInUse(situation, [])
   if (situation.request.asksForCurrent) {
     for (const [user] of emptySlots(settings, [...current, ...inUse]))
       current.push({ user, source: PROMPT, mayBeEmpty: true })
@@ -84,7 +84,7 @@ function sourcesOf(
 /** Returns all users or, with `alternate`, the one that applications don't have now. */
 function usersToSet(
   { users, alternate }: FamilySettings,
-  [current]: readonly Pick<Login, 'user'>[],
+  [current]: readonly Pick<Credential, 'user'>[],
 ): readonly HsmUserRef[] {
   if (!alternate) return users
   return users.filter((user) => !current || !sameUser(user, current.user)).slice(0, 1)
@@ -94,14 +94,17 @@ function usersToSet(
  * With `alternate`, throws unless all Regions' applications have the same user. The new password is
  * for the other user, which no application may be using.
  */
-function requireOneServedUser(situation: Situation): void {
+function requireOnePublishedUser(situation: Situation): void {
   const { family, regions } = situation
   if (!family.settings.alternate) return
-  const served = regions.flatMap(({ region }) =>
-    servedLogins(family.settings, region).map(({ user }) => ({ user, region: region.name })),
+  const published = regions.flatMap(({ region }) =>
+    publishedCredentials(family.settings, region).map(({ user }) => ({
+      user,
+      region: region.name,
+    })),
   )
-  const [first] = served
-  const other = served.find(({ user }) => first && !sameUser(user, first.user))
+  const [first] = published
+  const other = published.find(({ user }) => first && !sameUser(user, first.user))
   if (first === undefined || other === undefined) return
   throw new LockstepError(
     'UNFINISHED_CHANGE',
@@ -113,11 +116,14 @@ function requireOneServedUser(situation: Situation): void {
   )
 }
 
-async function confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<Login[]> {
+async function confirmCurrent(
+  situation: LoginSituation,
+  given: GivenPasswords,
+): Promise<Credential[]> {
   const { family, request } = situation
   const history = storedHistory(situation)
-  const current = loginsInUse(situation, given.current)
-  const unknown = current.filter((login) => !isKnown(history, login))
+  const current = credentialsInUse(situation, given.current)
+  const unknown = current.filter((credential) => !isKnown(history, credential))
   const canAdopt = unknown.length > 0 && emptySlots(family.settings, current).length === 0
   if (canAdopt && (await sourceAccepts(situation, given, unknown))) return current
   if (request.attempt && history.decisions.length === 0) {
@@ -138,19 +144,19 @@ async function confirmCurrent(situation: LoginSituation, given: GivenPasswords):
 async function sourceAccepts(
   situation: LoginSituation,
   given: GivenPasswords,
-  logins: readonly Login[],
+  credentials: readonly Credential[],
 ): Promise<boolean> {
   const [source] = situation.regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
-  for (const login of logins) {
-    const message = await tryCurrentPassword(situation, given, [source], login)
+  for (const credential of credentials) {
+    const message = await tryCurrentPassword(situation, given, [source], credential)
     if (message === null) continue
-    if (includesLogin(given.current, login)) {
+    if (includesCredential(given.current, credential)) {
       const otherWay = {
         instruction:
           'A rotation also works if you give no current password, but then you may have no rollback.',
       }
-      throw currentRefusedError(situation, given, { login, message, otherWay })
+      throw currentRefusedError(situation, given, { credential, message, otherWay })
     }
     const warning = message.withDetails("So you can't roll back to the current password.")
     situation.family.operator.report({ type: 'warning', message: warning })
@@ -159,33 +165,39 @@ async function sourceAccepts(
   return true
 }
 
-function choose(situation: Situation, given: GivenPasswords, confirmed: readonly Login[]): Choice {
+function choose(
+  situation: Situation,
+  given: GivenPasswords,
+  confirmed: readonly Credential[],
+): Choice {
   const { settings, clock } = situation.family
-  const current = loginsInUse(situation, given.current)
+  const current = credentialsInUse(situation, given.current)
   let history = storedHistory(situation)
 
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after a
   // leak. Then there is no rollback, which would restore the leaked password.
-  const isStored = current.every((login) => isKnown(history, login))
+  const isStored = current.every((credential) => isKnown(history, credential))
   const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
   const previous = isStored ? generationInUse(situation) : adopted
   if (adopted) history = withOwnDecision(situation, history, adopted, { kind: 'adopt' })
 
   const users = usersToSet(settings, current)
-  const own = given.next.filter((login) => users.some((user) => sameUser(user, login.user)))
+  const own = given.next.filter((credential) =>
+    users.some((user) => sameUser(user, credential.user)),
+  )
   const generated = users.map((user) => ({ user, password: generatePassword() }))
-  const logins = oneForEachSlot(settings, [...own, ...generated])
-  const next = newGeneration(logins, own.length > 0 ? 'given' : 'generated', clock.now())
+  const credentials = oneForEachSlot(settings, [...own, ...generated])
+  const next = newGeneration(credentials, own.length > 0 ? 'given' : 'generated', clock.now())
   history = withOwnDecision(situation, history, next, { kind: 'rotate', previous: previous?.id })
-  return wantedEverywhere(situation, history, adopted)
+  return desiredEverywhere(situation, history, adopted)
 }
 
 function notesOnRollback(
   situation: Situation,
-  standIns: GivenPasswords,
+  placeholders: GivenPasswords,
   sources: PasswordSources,
 ): string[] {
-  const current = loginsInUse(situation, standIns.current)
+  const current = credentialsInUse(situation, placeholders.current)
   if (emptySlots(situation.family.settings, current).length > 0)
     return [
       "You won't be able to roll back, because lockstep doesn't know the current password. To give it, add --current-password.",
@@ -193,6 +205,6 @@ function notesOnRollback(
   if (sources.current.some(({ mayBeEmpty }) => mayBeEmpty))
     return ["lockstep will ask for the current password. Without it, you can't roll back."]
   const history = storedHistory(situation)
-  if (current.every((login) => isKnown(history, login))) return []
+  if (current.every((credential) => isKnown(history, credential))) return []
   return ['lockstep tests the current password, and keeps it so that you can roll back.']
 }

@@ -7,21 +7,26 @@ import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { lacksUser } from '../../hsm/listed-users.js'
 import { formatTarget } from '../../hsm/target.js'
-import { historyOf, nameOfWanted, readableRegions, servedLogins } from '../../regions/region.js'
-import { includesLogins, loginFor, loginsOf } from '../../regions/slots.js'
+import {
+  historyOf,
+  nameOfDesired,
+  publishedCredentials,
+  readableRegions,
+} from '../../regions/region.js'
+import { credentialFor, credentialsOf, includesCredentials } from '../../regions/slots.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import { unlessExpired } from '../../state/document.js'
 import {
+  desiredGeneration,
   generationById,
   hasSameDecision,
   isUnfinished,
   unfinishedKind,
-  wantedGeneration,
 } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { isStopped } from '../region-condition.js'
 import { storedHistory } from '../situation.js'
-import { safeFrom } from './late-commands.js'
+import { safeFrom } from './in-flight-writes.js'
 import {
   expectedStages,
   outdatedSecrets,
@@ -34,15 +39,17 @@ import { bakeTimeOf, regionNames } from './stages.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
-  const { family, kind, request, regions, obstacle } = plan
+  const { family, kind, request, regions, blocker } = plan
   const { settings, clock } = family
   const [first] = readableRegions(plan.allRegions)
-  const logins = [...plan.choice.byRegion.values()].flatMap((one) => loginsOf(settings, one))
-  const users = logins.length > 0 ? logins.map(({ user }) => user) : settings.users
+  const credentials = [...plan.choice.byRegion.values()].flatMap((one) =>
+    credentialsOf(settings, one),
+  )
+  const users = credentials.length > 0 ? credentials.map(({ user }) => user) : settings.users
   const holders = regions.flatMap(
     ({ region }) => unlessExpired(region.state.document.lease, clock.now())?.holder ?? [],
   )
-  const stages = obstacle ? [] : expectedStages(plan)
+  const stages = blocker ? [] : expectedStages(plan)
   return {
     family: settings.name,
     kind: kind.name,
@@ -53,8 +60,8 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     users: [...new Set(users.map(formatUser))],
     password: describePassword(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
-    setsKnownPassword: obstacle === null && kind.rules.password !== 'new',
-    maySet: obstacle === null && logins.length > 0,
+    setsKnownPassword: blocker === null && kind.rules.password !== 'new',
+    maySet: blocker === null && credentials.length > 0,
     regions: settings.regions.map((name) => summarizeRegion(plan, name)),
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
@@ -63,10 +70,10 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     bakeTimeMs: bakeTimeOf(settings, kind.rules, plan.choice.history),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.rules.applicationsStop === 'everywhere',
-    notes: obstacle ? [] : notesOn(plan, stages.flat()),
-    wait: obstacle ? null : describeWait(plan),
+    notes: blocker ? [] : notesOn(plan, stages.flat()),
+    wait: blocker ? null : describeWait(plan),
     takesOver: [...new Set(holders.map(String))],
-    obstacle,
+    blocker,
   }
 }
 
@@ -89,7 +96,7 @@ function describePassword({ kind, allRegions, choice, sources }: Plan): PlanSumm
   const stored = generationById(history, chosen?.id)
   if (stored === undefined) return 'current'
   const name = hasSameDecision(history, choice.history)
-    ? nameOfWanted(regions)
+    ? nameOfDesired(regions)
     : rulesOfLastDecision(choice.history).passwordName
   return { createdAt: stored.createdAt, name }
 }
@@ -100,8 +107,8 @@ function unfinishedChangeKind(
   changed: readonly RegionPlan[],
 ): PlanSummary['finishes'] {
   const finished = changed.find(({ region: { state }, expected }) => {
-    const wanted = loginsOf(family.settings, wantedGeneration(state.document))
-    return isUnfinished(state.document) && includesLogins(wanted, expected)
+    const desired = credentialsOf(family.settings, desiredGeneration(state.document))
+    return isUnfinished(state.document) && includesCredentials(desired, expected)
   })
   return finished ? unfinishedKind(finished.region.state.document) : null
 }
@@ -109,12 +116,12 @@ function unfinishedChangeKind(
 function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
   const planned = plan.regions.find(({ region }) => region.name === name)
   if (planned === undefined) {
-    const obstacle = plan.obstacles.get(name) ?? null
-    const state = obstacle ? 'unknown' : 'skipped'
-    return { region: name, state, account: null, obstacle }
+    const blocker = plan.blockers.get(name) ?? null
+    const state = blocker ? 'unknown' : 'skipped'
+    return { region: name, state, account: null, blocker }
   }
   const state = planned.clusters.length > 0 ? 'running' : 'cold'
-  return { region: name, state, account: accountOf(planned.callerArn), obstacle: null }
+  return { region: name, state, account: accountOf(planned.callerArn), blocker: null }
 }
 
 function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
@@ -139,7 +146,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
   const { commands, copyReplacesPassword } = capabilitiesOf(plan.sessions.client.utility)
   const { setPassword, copyUser } = commands
   if (!copyReplacesPassword) return [setPassword]
-  const isKept = includesLogins(servedLogins(settings, region), expected)
+  const isKept = includesCredentials(publishedCredentials(settings, region), expected)
   if (isKept && !isStopped(planned)) return [`${setPassword} where needed`]
   const hasQuorum = listings.some(({ requiredSigners }) =>
     requiredSigners.some(({ kind }) => kind === 'quorum'),
@@ -152,7 +159,7 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 /** @param changed the Regions of all stages */
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
-    ...plan.kind.notes(plan, plan.standIns, plan.sources),
+    ...plan.kind.notes(plan, plan.placeholders, plan.sources),
     ...notesOnDryRun(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
     ...notesOnKeys(plan, changed),
@@ -171,13 +178,13 @@ function describeWait(plan: Plan): string | null {
   const { family, regions } = plan
   const { rules } = plan.kind
   const now = family.clock.now()
-  const wanted = loginsOf(family.settings, wantedGeneration(storedHistory(plan)))
+  const desired = credentialsOf(family.settings, desiredGeneration(storedHistory(plan)))
   const waits = regions.map(({ region, expected }) => {
     const taken = { ...region.state.document, inFlight: plan.inFlight.get(region.name) ?? null }
     return {
       region: region.name,
       ms: safeFrom({ family, rules }, taken, expected) - now,
-      resumeMs: safeFrom({ family, rules }, taken, wanted) - now,
+      resumeMs: safeFrom({ family, rules }, taken, desired) - now,
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)
@@ -195,7 +202,7 @@ function notesOnKeys({ family, choice, regions }: Plan, changed: readonly Region
   const switching = changed.filter(
     ({ region, clusters, expected }) =>
       clusters.length > 0 &&
-      !expected.some(({ user }) => loginFor([user], servedLogins(settings, region))),
+      !expected.some(({ user }) => credentialFor([user], publishedCredentials(settings, region))),
   )
   const names = new Set(
     switching.flatMap(({ expected }) => expected.map(({ user }) => formatUser(user))),

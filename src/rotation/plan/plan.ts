@@ -1,4 +1,4 @@
-// Works out what a password change would do, and what prevents it (its obstacles), before any
+// Works out what a password change would do, and what prevents it (its blockers), before any
 // prompt for an HSM's password.
 
 import type { Step } from '../../advice/step.js'
@@ -15,9 +15,9 @@ import {
 } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { rerunStep } from '../../common/operator.js'
-import { generatePassword, type Login } from '../../common/password.js'
+import { type Credential, generatePassword } from '../../common/password.js'
 import { formatList, formatMinute } from '../../common/text.js'
-import type { GivenLogin, UserSource } from '../../family/given-passwords.js'
+import type { GivenCredential, UserSource } from '../../family/given-passwords.js'
 import { asksForPassphrase, type FamilySettings } from '../../family/settings.js'
 import { requireHsmsLeft } from '../../family/skip.js'
 import type { RequiredSigners } from '../../hsm/approvals/signers.js'
@@ -33,13 +33,13 @@ import { AdminGuard } from '../../regions/logins/admin-guard.js'
 import { readAdminState } from '../../regions/logins/admin-state.js'
 import {
   damageError,
+  publishedCredentials,
   type Region,
   type RegionsByName,
   readableRegions,
-  servedLogins,
 } from '../../regions/region.js'
-import type { ServedSecret } from '../../regions/secrets/served-secret.js'
-import { loginsOf } from '../../regions/slots.js'
+import type { PublishedSecret } from '../../regions/secrets/published-secret.js'
+import { credentialsOf } from '../../regions/slots.js'
 import {
   type ActiveClusterWithState,
   activeClustersWithState,
@@ -59,7 +59,7 @@ import {
   type Situation,
   storedHistory,
 } from '../situation.js'
-import { inFlightOnTaking } from './late-commands.js'
+import { inFlightOnTaking } from './in-flight-writes.js'
 import { regionNames, requirePausable, stagesOf } from './stages.js'
 
 /** What a command asks for, and what it has to work with. */
@@ -72,26 +72,26 @@ interface PlanInput extends Pick<Situation, 'family' | 'request'> {
 /** A plan whose passwords are chosen, but whose Regions haven't been examined yet. */
 interface Draft extends PlanInput, Situation {
   readonly sources: PasswordSources
-  readonly standIns: GivenPasswords
-  /** What the kind of change has chosen with the `standIns`. The run lets it choose again. */
+  readonly placeholders: GivenPasswords
+  /** What the kind of change has chosen with the `placeholders`. The run lets it choose again. */
   readonly choice: Choice
 }
 
-/** What a command would do. Only a plan without an obstacle may be passed to `converge`. */
+/** What a command would do. Only a plan without a blocker may be passed to `converge`. */
 export interface Plan extends Draft {
-  /** The Regions that have no obstacle. */
+  /** The Regions that have no blocker. */
   readonly regions: readonly RegionPlan[]
-  readonly obstacles: ReadonlyMap<RegionName, LockstepError>
+  readonly blockers: ReadonlyMap<RegionName, LockstepError>
   /** The error that prevents the change, if any: a Region's, or else the whole family's. */
-  readonly obstacle: LockstepError | null
+  readonly blocker: LockstepError | null
 }
 
 /** What a command would do in one Region. */
 export interface RegionPlan extends ListedRegion {
   readonly callerArn: string
   readonly listings: readonly TargetPlan[]
-  /** The passwords to be set here, which may be stand-ins. Empty if none were chosen. */
-  readonly expected: readonly Login[]
+  /** The passwords to be set here, which may be placeholders. Empty if none were chosen. */
+  readonly expected: readonly Credential[]
 }
 
 /** The users on one target, and who must sign a change there. */
@@ -106,7 +106,7 @@ interface TargetPlan extends UserListing {
 }
 
 /**
- * Plans a change: lists the HSMs' users, and finds each Region's first obstacle. It doesn't log
+ * Plans a change: lists the HSMs' users, and finds each Region's first blocker. It doesn't log
  * in, and changes no HSM, state or secret. It only tests that `admin-state` may be written,
  * for which Secrets Manager gets a `PutSecretValue` that changes nothing.
  * @throws {LockstepError} `USAGE`, or `CLUSTER_UNUSABLE` and `NOT_A_CLONE` for clusters that don't
@@ -125,18 +125,18 @@ export async function planChange(input: PlanInput): Promise<Plan> {
   }))
   const planned = await waitForAll(results)
   const regions = withoutErrors(planned.map(({ result }) => result))
-  const obstacles = new Map<RegionName, LockstepError>()
+  const blockers = new Map<RegionName, LockstepError>()
   for (const { name, result } of planned) {
     if (!(result instanceof LockstepError)) continue
-    obstacles.set(name, result.withRemedy(remedyForObstacle(draft, regions, name, result)))
+    blockers.set(name, result.withRemedy(remedyForBlocker(draft, regions, name, result)))
   }
   // What to do about a Region that may be lost comes before any other advice.
-  const errors = [...obstacles.values()]
-  const obstacle = errors.find(isSilence) ?? errors[0] ?? null
+  const errors = [...blockers.values()]
+  const blocker = errors.find(isUnreachableError) ?? errors[0] ?? null
   const caller = regions[0] ? await describeCaller(input, regions[0]) : ''
-  const plan = { ...draft, regions, caller, obstacles, obstacle }
-  const familyObstacle = obstacle ?? (await orError(requireFamilyReady(plan)))
-  if (familyObstacle) return { ...plan, obstacle: familyObstacle }
+  const plan = { ...draft, regions, caller, blockers, blocker }
+  const familyBlocker = blocker ?? (await orError(requireFamilyReady(plan)))
+  if (familyBlocker) return { ...plan, blocker: familyBlocker }
   requirePausable(input.family.settings, input.request, expectedStages(plan))
   return plan
 }
@@ -155,8 +155,8 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
 export function stopsApplications({ family, kind }: PlanInput, planned: RegionPlan): boolean {
   const { settings } = family
   if (kind.rules.applicationsStop === 'everywhere' && settings.hooks['before-change']) return true
-  const served = servedLogins(settings, planned.region)
-  return kind.rules.hasApplications && mustStop(planned, served, planned.expected)
+  const published = publishedCredentials(settings, planned.region)
+  return kind.rules.hasApplications && mustStop(planned, published, planned.expected)
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
@@ -170,8 +170,8 @@ export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]):
 export function outdatedSecrets({
   region,
   expected,
-}: Pick<RegionPlan, 'region' | 'expected'>): ServedSecret[] {
-  return region.secrets.filter((secret) => expected.length > 0 && !secret.servesOneOf(expected))
+}: Pick<RegionPlan, 'region' | 'expected'>): PublishedSecret[] {
+  return region.secrets.filter((secret) => expected.length > 0 && !secret.hasOneOf(expected))
 }
 
 function draftPlan(input: PlanInput): Draft {
@@ -186,11 +186,14 @@ function draftPlan(input: PlanInput): Draft {
   const regions = readable.map((region) => unexamined(input, region))
   const situation = { ...input, regions, inFlight, caller: '' }
   const sources = kind.sources(situation)
-  const standIns = { current: sources.current.map(standInFor), next: sources.next.map(standInFor) }
-  return { ...situation, sources, standIns, choice: kind.choose(situation, standIns, []) }
+  const placeholders = {
+    current: sources.current.map(placeholderFor),
+    next: sources.next.map(placeholderFor),
+  }
+  return { ...situation, sources, placeholders, choice: kind.choose(situation, placeholders, []) }
 }
 
-function standInFor({ user }: UserSource): GivenLogin {
+function placeholderFor({ user }: UserSource): GivenCredential {
   return { user, password: generatePassword(), isTyped: false }
 }
 
@@ -201,18 +204,18 @@ function unexamined({ family, request, sessions }: PlanInput, region: Region): L
   return { region, clusters, listings: [] }
 }
 
-/** Plans one Region, or throws its first obstacle. */
+/** Plans one Region, or throws its first blocker. */
 async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   const { family, kind, request } = draft
   const { settings } = family
   const damage = damageError(family, region.state)
   if (damage && !(request.takeOver && kind.rules.replacesDamagedState)) throw damage
-  if (!request.takeOver) requireIdle(draft, region)
+  if (!request.takeOver) requireNotInUse(draft, region)
 
   const listed = unexamined(draft, region)
   const { clusters } = listed
-  const expected = loginsOf(settings, draft.choice.byRegion.get(region.name))
-  // In a Region that will be left alone if it works, an HSM that is still starting is no obstacle.
+  const expected = credentialsOf(settings, draft.choice.byRegion.get(region.name))
+  // In a Region that will be left alone if it works, an HSM that is still starting is no blocker.
   const isBystander =
     expected.length === 0 || (clusters.length > 0 && kind.leavesAlone(draft, listed))
   if (!isBystander) requireChangeable(settings.members, region.clusters, request.skip)
@@ -229,7 +232,7 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
  * Throws if another run has the Region's lease, or if the change must not start over an unfinished
  * one. `--take-over` overrides both.
  */
-function requireIdle(draft: Draft, { state }: Region): void {
+function requireNotInUse(draft: Draft, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = unlessExpired(state.document.lease, family.clock.now())
   const mustFinish = isUnfinished(state.document) && kind.rules.refusesUnfinished
@@ -261,7 +264,7 @@ function requireIdle(draft: Draft, { state }: Region): void {
 async function planCluster(
   { family, request, sessions }: PlanInput,
   cluster: ActiveClusterWithState,
-  expected: readonly Login[],
+  expected: readonly Credential[],
 ): Promise<TargetPlan[]> {
   if (expected.length === 0) return []
   // Stop early if the admin was refused before. With `admin-state`, that can't be decided yet: a
@@ -281,10 +284,10 @@ async function planCluster(
   return listings
 }
 
-/** Throws an obstacle that concerns the whole family rather than one Region. */
+/** Throws a blocker that concerns the whole family rather than one Region. */
 async function requireFamilyReady(plan: Plan): Promise<void> {
   const { family, kind, regions } = plan
-  if (kind.rules.onlyRestoresService) return kind.requireReady(plan, plan.standIns)
+  if (kind.rules.onlyRestoresService) return kind.requireReady(plan, plan.placeholders)
   if (regions.every(({ clusters }) => clusters.length === 0))
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
@@ -292,7 +295,7 @@ async function requireFamilyReady(plan: Plan): Promise<void> {
     )
   await family.requireValidHooks()
   requireNoPromptInHook(family.settings)
-  kind.requireReady(plan, plan.standIns)
+  kind.requireReady(plan, plan.placeholders)
   if (kind.rules.hasApplications) requireUsersExist(plan)
 }
 
@@ -309,43 +312,43 @@ function requireNoPromptInHook(settings: FamilySettings): void {
 
 /**
  * A user that lockstep has no password for must exist on the HSMs already. Other missing users are
- * created: those with a stored password, and the standby user of `alternate`.
+ * created: those with a stored password, and the inactive user of `alternate`.
  */
 function requireUsersExist(plan: Plan): void {
   const history = storedHistory(plan)
   const listings = plan.regions.flatMap((planned) => planned.listings)
-  for (const user of usersInUse(plan, plan.standIns.current)) {
+  for (const user of usersInUse(plan, plan.placeholders.current)) {
     if (!hasUser(history, user)) requireListed(listings, user)
   }
 }
 
 /**
  * Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed.
- * @param others the Regions without an obstacle
+ * @param others the Regions without a blocker
  */
-function remedyForObstacle(
+function remedyForBlocker(
   draft: Draft,
   others: readonly RegionPlan[],
   name: RegionName,
   error: LockstepError,
 ): Step | null {
-  const isSilent = isSilence(error)
-  if (!isSilent && !hasCode(error, 'CLUSTER_UNUSABLE')) return null
+  const isUnreachable = isUnreachableError(error)
+  if (!isUnreachable && !hasCode(error, 'CLUSTER_UNUSABLE')) return null
   const read = readableRegions(draft.allRegions).find((region) => region.name === name)
-  const mayBeLost = isSilent || read === undefined || !hasActiveHsm(read)
-  const unusable = { name, isSilent, mayBeLost, hasOthers: others.length > 0 }
+  const mayBeLost = isUnreachable || read === undefined || !hasActiveHsm(read)
+  const unusable = { name, isUnreachable, mayBeLost, hasOthers: others.length > 0 }
   return (
-    (read && remedyForSilentHsms(draft, read, error)) ??
+    (read && remedyForUnreachableHsms(draft, read, error)) ??
     draft.kind.remedyForUnusableRegion(draft, unusable)
   )
 }
 
-function isSilence(error: LockstepError): boolean {
+function isUnreachableError(error: LockstepError): boolean {
   return hasCode(error, 'AWS_UNREACHABLE', 'HSM_UNREACHABLE')
 }
 
 /** Returns the remedy for HSMs that don't answer, if their cluster has others that may. */
-function remedyForSilentHsms(
+function remedyForUnreachableHsms(
   { family, request }: PlanInput,
   region: Region,
   error: LockstepError,

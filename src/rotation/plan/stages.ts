@@ -2,7 +2,7 @@ import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
-import { servedLogins } from '../../regions/region.js'
+import { publishedCredentials } from '../../regions/region.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
@@ -22,7 +22,7 @@ export function stagesOf<T extends ListedRegion>(
   function conditionOf(listed: T): 'stopped' | 'troubled' | 'working' {
     const { changing } = listed.region.state.document
     if (changing?.stopped) return 'stopped'
-    const refuses = refusesAnywhere(listed, servedLogins(settings, listed.region))
+    const refuses = refusesAnywhere(listed, publishedCredentials(settings, listed.region))
     return changing || refuses ? 'troubled' : 'working'
   }
 

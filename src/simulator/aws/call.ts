@@ -38,7 +38,7 @@ export function validationError(member: string, constraint: string): AwsError {
  * Returns a text field of a call, or null.
  * @throws {AwsError} if it has another type
  */
-export function optional({ input }: AwsCall, key: string): string | null {
+export function optionalField({ input }: AwsCall, key: string): string | null {
   const value = input[key] ?? null
   if (value === null || typeof value === 'string') return value
   throw new AwsError('SerializationException', `${key} is not a string`)
@@ -48,8 +48,8 @@ export function optional({ input }: AwsCall, key: string): string | null {
  * Returns a text field of a call.
  * @throws {AwsError} if it's missing or empty
  */
-export function required(call: AwsCall, key: string): string {
-  const value = optional(call, key)
+export function requiredField(call: AwsCall, key: string): string {
+  const value = optionalField(call, key)
   if (!value) throw validationError(key, 'something: it must not be null')
   return value
 }

@@ -14,11 +14,11 @@ export function applyFilters<T>(
   fields: Record<string, (item: T) => string | undefined>,
 ): T[] {
   const filters = FILTERS.safeParse(input['Filters'])
-  if (!filters.success) throw invalidRequest('Filters must map names to lists of strings')
+  if (!filters.success) throw invalidCloudHsmRequest('Filters must map names to lists of strings')
   let matching = [...items]
   for (const [name, values] of Object.entries(filters.data)) {
     const fieldOf = fields[name]
-    if (!fieldOf) throw invalidRequest(`Invalid filter name: ${name}`)
+    if (!fieldOf) throw invalidCloudHsmRequest(`Invalid filter name: ${name}`)
     matching = matching.filter((item) => values.includes(fieldOf(item) ?? ''))
   }
   return matching
@@ -31,14 +31,14 @@ export function applyFilters<T>(
 export function paginate<T>(items: readonly T[], { input }: AwsCall, maxResults: number) {
   const size = Number(input['MaxResults'] ?? maxResults)
   if (!Number.isInteger(size) || size < 1 || size > maxResults)
-    throw invalidRequest(`MaxResults must be between 1 and ${maxResults}`)
+    throw invalidCloudHsmRequest(`MaxResults must be between 1 and ${maxResults}`)
   const start = Number(input['NextToken'] ?? 0)
-  if (!Number.isInteger(start) || start < 0) throw invalidRequest('Invalid NextToken')
+  if (!Number.isInteger(start) || start < 0) throw invalidCloudHsmRequest('Invalid NextToken')
   const end = start + size
   return { page: items.slice(start, end), NextToken: end < items.length ? String(end) : undefined }
 }
 
 /** Returns CloudHSM's error for a request that it can't carry out. */
-export function invalidRequest(message: string): AwsError {
+export function invalidCloudHsmRequest(message: string): AwsError {
   return new AwsError('CloudHsmInvalidRequestException', message)
 }

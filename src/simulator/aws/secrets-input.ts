@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Switches } from '../switches.js'
-import { type AwsCall, optional, validationError } from './call.js'
+import { type AwsCall, optionalField, validationError } from './call.js'
 import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
 
 // The fields of a call to Secrets Manager. Source of the limits: its API reference.
@@ -11,8 +11,8 @@ const MAX_LABELS = 20
 /** Returns the text or binary value of a call, or null if it has neither. */
 export function valueIn(call: AwsCall): Value | null {
   const [SecretString, SecretBinary] = [
-    optional(call, 'SecretString'),
-    optional(call, 'SecretBinary'),
+    optionalField(call, 'SecretString'),
+    optionalField(call, 'SecretBinary'),
   ]
   if (SecretBinary !== null && SecretString !== null)
     throw invalidParameter('A version is text or binary, not both.')
@@ -43,7 +43,7 @@ export function versionStages({ input }: AwsCall): readonly string[] {
 
 /** The token becomes the version ID. */
 export function requestToken(call: AwsCall): string {
-  const token = optional(call, 'ClientRequestToken') ?? randomUUID()
+  const token = optionalField(call, 'ClientRequestToken') ?? randomUUID()
   if (!/^.{32,64}$/.test(token)) throw validationError('clientRequestToken', '32 to 64 characters')
   return token
 }

@@ -1,7 +1,7 @@
-import { type AwsCall, optional, required, validationError } from './call.js'
+import { type AwsCall, optionalField, requiredField, validationError } from './call.js'
 import type { AwsFaults } from './faults.js'
 import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
-import type { Secret, Secrets } from './secrets.js'
+import type { Secrets, StoredSecret } from './secrets.js'
 import {
   regionsToAdd,
   regionsToRemove,
@@ -25,7 +25,7 @@ const DAY_SECONDS = 24 * 60 * 60
 /** The calls of Secrets Manager, by their names in the API. The error texts are our own. */
 export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   CreateSecret: (state, call) => {
-    const name = optional(call, 'Name') ?? ''
+    const name = optionalField(call, 'Name') ?? ''
     if (!/^[\w/+=.@-]{1,512}$/.test(name))
       throw validationError('name', 'letters, digits and /_+=.@-')
     const value = valueIn(call)
@@ -66,8 +66,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
     const secret = readable(state, call)
     const versions = state.secrets.visible(secret)
     const { value, versionId, createdAt } = versions.get(
-      optional(call, 'VersionId'),
-      optional(call, 'VersionStage'),
+      optionalField(call, 'VersionId'),
+      optionalField(call, 'VersionStage'),
     )
     return { ...versionOf(secret, versionId, versions), ...value, CreatedDate: createdAt }
   },
@@ -80,8 +80,11 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   UpdateSecretVersionStage: (state, call) => {
     const secret = writable(state, call)
-    const [from, to] = [optional(call, 'RemoveFromVersionId'), optional(call, 'MoveToVersionId')]
-    const label = required(call, 'VersionStage')
+    const [from, to] = [
+      optionalField(call, 'RemoveFromVersionId'),
+      optionalField(call, 'MoveToVersionId'),
+    ]
+    const label = requiredField(call, 'VersionStage')
     state.secrets.write(secret, (versions) => versions.move(label, from, to))
     return namesOf(secret)
   },
@@ -143,11 +146,11 @@ function now({ awsFaults }: State): number {
   return awsFaults.now() / 1000
 }
 
-function named({ secrets }: State, call: AwsCall): Secret {
-  return secrets.get(call, required(call, 'SecretId'))
+function named({ secrets }: State, call: AwsCall): StoredSecret {
+  return secrets.get(call, requiredField(call, 'SecretId'))
 }
 
-function readable(state: State, call: AwsCall): Secret {
+function readable(state: State, call: AwsCall): StoredSecret {
   const secret = named(state, call)
   if (secret.deletedAt === undefined) return secret
   throw invalidRequest(
@@ -155,12 +158,12 @@ function readable(state: State, call: AwsCall): Secret {
   )
 }
 
-function primary(secret: Secret): Secret {
+function primary(secret: StoredSecret): StoredSecret {
   if (secret.primary === null) return secret
   throw invalidParameter('Operation not permitted on a replica secret.')
 }
 
-function writable(state: State, call: AwsCall): Secret {
+function writable(state: State, call: AwsCall): StoredSecret {
   return primary(readable(state, call))
 }
 
@@ -168,7 +171,7 @@ function writable(state: State, call: AwsCall): Secret {
 function put(
   state: State,
   call: AwsCall,
-  secret: Secret,
+  secret: StoredSecret,
   value: Value,
   labels: readonly string[],
 ): string {
@@ -179,18 +182,18 @@ function put(
   return versionId
 }
 
-function update(state: State, call: AwsCall, secret: Secret, value: Value | null) {
+function update(state: State, call: AwsCall, secret: StoredSecret, value: Value | null) {
   return {
     ...namesOf(secret),
     VersionId: value === null ? undefined : put(state, call, secret, value, [CURRENT]),
   }
 }
 
-function namesOf({ arn, name }: Secret) {
+function namesOf({ arn, name }: StoredSecret) {
   return { ARN: arn, Name: name }
 }
 
-function versionOf(secret: Secret, VersionId: string, versions = secret.versions) {
+function versionOf(secret: StoredSecret, VersionId: string, versions = secret.versions) {
   return {
     ...namesOf(secret),
     VersionId,
@@ -198,7 +201,7 @@ function versionOf(secret: Secret, VersionId: string, versions = secret.versions
   }
 }
 
-function detailsOf(secret: Secret) {
+function detailsOf(secret: StoredSecret) {
   return {
     ...namesOf(secret),
     RotationEnabled: secret.rotationEnabled,
@@ -208,7 +211,7 @@ function detailsOf(secret: Secret) {
   }
 }
 
-function replicationOf({ replicas }: Secret) {
+function replicationOf({ replicas }: StoredSecret) {
   const all = [...replicas].map(([Region, { status, failure }]) => ({
     Region,
     Status: status,

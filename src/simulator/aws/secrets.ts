@@ -7,14 +7,14 @@ import { Timeline } from './timeline.js'
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
 /** One secret in one Region. */
-export interface Secret extends Owner {
+export interface StoredSecret extends Owner {
   readonly name: string
   readonly arn: string
   versions: SecretVersions
   /** What stale reads still return, the oldest first. Times are milliseconds since 1970. */
   outdated: readonly { readonly versions: SecretVersions; readonly replacedAt: number }[]
   /** Null unless it's a replica. */
-  primary: Secret | null
+  primary: StoredSecret | null
   /** By Region. */
   replicas: Map<string, Replica>
   /** Seconds since 1970. */
@@ -27,7 +27,7 @@ export interface Secret extends Owner {
 /** A Region that a primary lists. */
 export interface Replica {
   /** Null unless it was created. It may have been promoted since. */
-  secret: Secret | null
+  secret: StoredSecret | null
   /** Why it couldn't be created. */
   failure?: string
   /** As `DescribeSecret` reports it. Only a replica that is `InSync` follows its primary. */
@@ -36,7 +36,7 @@ export interface Replica {
 
 /** The secrets of all accounts and Regions, in memory. */
 export class Secrets {
-  #all: Secret[] = []
+  #all: StoredSecret[] = []
   readonly #timeline: Timeline
   /** How long reads are stale. A Region of null means every Region. */
   #readLags: { readonly region: string | null; readonly ms: number }[] = []
@@ -57,13 +57,17 @@ export class Secrets {
     }
   }
 
-  list({ account, region }: Owner): readonly Secret[] {
+  list({ account, region }: Owner): readonly StoredSecret[] {
     this.#timeline.advance()
     return this.#all.filter((secret) => secret.account === account && secret.region === region)
   }
 
   /** A replica has the ARN of its primary, except for the Region. */
-  create({ account, region }: Owner, name: string, primary: Secret | null = null): Secret {
+  create(
+    { account, region }: Owner,
+    name: string,
+    primary: StoredSecret | null = null,
+  ): StoredSecret {
     const existing = this.#find({ account, region }, name)
     if (existing?.deletedAt)
       throw invalidRequest(`The secret ${name} is already scheduled for deletion.`)
@@ -91,7 +95,7 @@ export class Secrets {
   }
 
   /** @param id a name, an ARN, or an ARN without its random suffix */
-  get(owner: Owner, id: string): Secret {
+  get(owner: Owner, id: string): StoredSecret {
     const secret = this.#find(owner, id)
     if (!secret) throw notFound('secret.')
     this.#deliver(secret.primary ?? secret)
@@ -99,24 +103,24 @@ export class Secrets {
   }
 
   /** The versions that a read returns, which may be outdated. */
-  visible(secret: Secret): SecretVersions {
+  visible(secret: StoredSecret): SecretVersions {
     return this.#stillVisible(secret)[0]?.versions ?? secret.versions
   }
 
   /** Changes the versions of a primary, and sends them to its replicas. */
-  write(secret: Secret, change: (versions: SecretVersions) => void): void {
+  write(secret: StoredSecret, change: (versions: SecretVersions) => void): void {
     const versions = secret.versions.copy()
     change(versions)
     this.#replace(secret, versions)
     this.#deliver(secret)
   }
 
-  remove(secret: Secret): void {
+  remove(secret: StoredSecret): void {
     this.#all = this.#all.filter((other) => other !== secret)
   }
 
   /** Lists the Regions at once. Assumed: a lost Region gets its replica when it's back. */
-  replicate(primary: Secret, regions: readonly string[]): void {
+  replicate(primary: StoredSecret, regions: readonly string[]): void {
     for (const region of regions) {
       if (region === primary.region)
         throw invalidParameter("A replica can't be in the Region of its primary.")
@@ -134,7 +138,7 @@ export class Secrets {
    * Deletes the replicas at once, where AWS takes 40 to 90 s. Assumed: that includes a promoted copy
    * that is still listed, and a Region that isn't listed is refused.
    */
-  removeRegions(primary: Secret, regions: readonly string[]): void {
+  removeRegions(primary: StoredSecret, regions: readonly string[]): void {
     const unlisted = regions.find((region) => !primary.replicas.has(region))
     if (unlisted !== undefined)
       throw invalidParameter(`The secret isn't replicated to ${unlisted}.`)
@@ -146,7 +150,7 @@ export class Secrets {
   }
 
   /** From now on, the two secrets drift apart. The old primary learns of it late, or never. */
-  promote(secret: Secret): void {
+  promote(secret: StoredSecret): void {
     const { primary, region } = secret
     if (primary === null)
       throw invalidParameter("Only a replica can be promoted, in the replica's Region.")
@@ -186,7 +190,7 @@ export class Secrets {
     return replicas.length
   }
 
-  #createReplica(primary: Secret, region: string, replica: Replica): void {
+  #createReplica(primary: StoredSecret, region: string, replica: Replica): void {
     const owner = { account: primary.account, region }
     if (this.#find(owner, primary.name)) {
       replica.failure = `A secret with this name already exists in ${region}.`
@@ -199,7 +203,7 @@ export class Secrets {
   }
 
   /** Runs a step later, unless the Region is removed from the primary's list first. */
-  #whileListed(primary: Secret, region: string, ms: number, step: () => void): void {
+  #whileListed(primary: StoredSecret, region: string, ms: number, step: () => void): void {
     const replica = primary.replicas.get(region)
     this.#timeline.after(ms, [primary.region, region], () => {
       if (primary.replicas.get(region) === replica) step()
@@ -207,7 +211,7 @@ export class Secrets {
   }
 
   /** Brings a primary's replicas up to date, unless they have failed, been promoted or are cut off. */
-  #deliver(primary: Secret): void {
+  #deliver(primary: StoredSecret): void {
     for (const [region, { secret, status }] of primary.replicas) {
       if (secret?.primary !== primary || status !== 'InSync') continue
       if (this.#timeline.isAnyLost([primary.region, region])) continue
@@ -215,18 +219,18 @@ export class Secrets {
     }
   }
 
-  #replace(secret: Secret, versions: SecretVersions): void {
+  #replace(secret: StoredSecret, versions: SecretVersions): void {
     secret.outdated = [...secret.outdated, { versions: secret.versions, replacedAt: this.now() }]
     secret.outdated = this.#stillVisible(secret)
     secret.versions = versions
   }
 
-  #stillVisible({ outdated, region }: Secret): Secret['outdated'] {
+  #stillVisible({ outdated, region }: StoredSecret): StoredSecret['outdated'] {
     const lagMs = this.#readLags.find((lag) => (lag.region ?? region) === region)?.ms ?? 0
     return outdated.filter(({ replacedAt }) => replacedAt > this.now() - lagMs)
   }
 
-  #find(owner: Owner, id: string): Secret | undefined {
+  #find(owner: Owner, id: string): StoredSecret | undefined {
     return this.list(owner).find(({ arn, name }) => [name, arn, arn.slice(0, -7)].includes(id))
   }
 }

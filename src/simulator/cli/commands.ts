@@ -9,18 +9,26 @@ import {
   requestShell,
   requestState,
 } from '../control-client.js'
-import { SimulatorError, suggestNames, usageError } from '../errors.js'
-import { parseUser } from '../faults/options.js'
+import { SimulatorError, simulatorUsageError, suggestNames } from '../errors.js'
+import { parseFaultUser } from '../faults/options.js'
 import { type Fleet, FleetError } from '../fleet/fleet.js'
 import { packageRoot } from '../package-root.js'
-import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT } from './io.js'
+import {
+  BOOLEAN,
+  formatTable,
+  parseFlags,
+  print,
+  readPasswordOption,
+  requiredArgument,
+  TEXT,
+} from './io.js'
 
 // Each command returns its exit code.
 
 /** Runs a fleet until SIGTERM, SIGINT or SIGHUP. */
 export async function start(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { fleet: TEXT })
-  const dir = resolve(required(values.dir, 'dir'))
+  const dir = resolve(requiredArgument(values.dir, 'dir'))
   const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
   const { runSimulator } = await import('../run-simulator.js')
   const stopped = new Promise((stop) => {
@@ -79,11 +87,14 @@ const SHELLS = new Map(Object.entries({ sh: posix, bash: posix, zsh: posix, fish
 /** Prints the shell commands that point lockstep and AWS's clients at a running simulator. */
 export async function env(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { host: TEXT, shell: TEXT, wait: BOOLEAN })
-  const dir = resolve(required(values.dir, 'dir'))
+  const dir = resolve(requiredArgument(values.dir, 'dir'))
   const shellName = values.shell ?? 'sh'
   const shell = SHELLS.get(shellName)
   if (!shell)
-    throw usageError(`unknown shell "${shellName}"`, ...suggestNames(shellName, [...SHELLS.keys()]))
+    throw simulatorUsageError(
+      `unknown shell "${shellName}"`,
+      ...suggestNames(shellName, [...SHELLS.keys()]),
+    )
   const deadline = Date.now() + WAIT_TIMEOUT_MS
   while (!(await isRunning(dir))) {
     if (!values.wait || Date.now() >= deadline) throw notRunning(dir)
@@ -102,7 +113,7 @@ export async function env(args: readonly string[]): Promise<number> {
 /** Prints the users of every HSM, and the messages that SNS has received. */
 export async function state(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { counters: BOOLEAN })
-  const result = await requestState(required(values.dir, 'dir'), values.counters)
+  const result = await requestState(requiredArgument(values.dir, 'dir'), values.counters)
   if (values.json) {
     await print(JSON.stringify(result))
     return 0
@@ -126,12 +137,12 @@ export async function state(args: readonly string[]): Promise<number> {
 /** Prints which HSMs have a password. It doesn't log in, so it can't lock the user. */
 export async function check(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { user: TEXT, password: TEXT })
-  const dir = required(values.dir, 'dir')
-  const user = parseUser(required(values.user, 'user'))
+  const dir = requiredArgument(values.dir, 'dir')
+  const user = parseFaultUser(requiredArgument(values.user, 'user'))
   const { hsms } = await requestCheck(
     dir,
     user,
-    readPassword(required(values.password, 'password')),
+    readPasswordOption(requiredArgument(values.password, 'password')),
   )
   const rows = hsms.map(({ clusterId, hsmId, match }) => [clusterId, hsmId, formatMatch(match)])
   await print(

@@ -1,5 +1,5 @@
 import { requestFault } from '../control-client.js'
-import { didYouMean, usageError } from '../errors.js'
+import { didYouMean, simulatorUsageError } from '../errors.js'
 import {
   FAULTS,
   type FaultDefinition,
@@ -8,7 +8,7 @@ import {
   isFaultName,
 } from '../faults/catalog.js'
 import { FAULT_FLAGS, type FaultFlag, type FaultOptions } from '../faults/options.js'
-import { BOOLEAN, parseFlags, print, readPassword, required } from './io.js'
+import { BOOLEAN, parseFlags, print, readPasswordOption, requiredArgument } from './io.js'
 
 const LIST = { type: 'string', multiple: true } as const
 const SCOPE_FLAGS = {
@@ -24,7 +24,7 @@ const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 /** Turns a fault on or off in a running simulator, and returns the exit code. */
 export async function fault(args: readonly string[]): Promise<number> {
   const { dir, json, request } = parseFault(args)
-  const report = await requestFault(required(dir, 'dir'), request)
+  const report = await requestFault(requiredArgument(dir, 'dir'), request)
   await print(
     json
       ? JSON.stringify(report)
@@ -38,14 +38,18 @@ export function parseFault(args: readonly string[]) {
   const flags = { hsm: LIST, cluster: LIST, region: LIST, off: BOOLEAN, ...FAULT_FLAGS }
   const { positionals, values } = parseFlags(args, flags, true)
   const [kind, extra] = positionals
-  if (kind === undefined) throw usageError('missing fault name', SEE_HELP)
+  if (kind === undefined) throw simulatorUsageError('missing fault name', SEE_HELP)
   if (!isFaultName(kind))
-    throw usageError(`unknown fault "${kind}"`, ...didYouMean(kind, Object.keys(FAULTS)), SEE_HELP)
-  if (extra !== undefined) throw usageError(`unexpected argument "${extra}"`, SEE_HELP)
+    throw simulatorUsageError(
+      `unknown fault "${kind}"`,
+      ...didYouMean(kind, Object.keys(FAULTS)),
+      SEE_HELP,
+    )
+  if (extra !== undefined) throw simulatorUsageError(`unexpected argument "${extra}"`, SEE_HELP)
   const { dir, hsm = [], cluster = [], region = [], json = false, off = false, ...options } = values
   checkScope(kind, { hsm, cluster, region }, off)
   checkOptions(kind, options, off)
-  if (options.password !== undefined) options.password = readPassword(options.password)
+  if (options.password !== undefined) options.password = readPasswordOption(options.password)
   const request: FaultRequest = {
     kind,
     off,
@@ -66,9 +70,10 @@ function checkScope(
   const given = Object.keys(values).filter((flag) => values[flag]?.length)
   const allowed = scope === 'global' ? [] : SCOPE_FLAGS[target]
   const unsupported = given.find((flag) => !allowed.includes(flag))
-  if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
+  if (unsupported)
+    throw simulatorUsageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
   if (scope === 'required' && !off && given.length === 0) {
-    throw usageError(
+    throw simulatorUsageError(
       `fault ${kind} needs ${allowed.map((flag) => `--${flag}`).join(' or ')}`,
       SEE_HELP,
     )
@@ -80,9 +85,10 @@ function checkOptions(kind: FaultName, options: FaultOptions, off: boolean): voi
   const unsupported = (Object.keys(options) as FaultFlag[]).find(
     (flag) => ![...required, ...optional].includes(flag),
   )
-  if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
+  if (unsupported)
+    throw simulatorUsageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
   const missing = required.find((flag) => options[flag] === undefined)
   // Of the required flags, --off needs only --user and --host.
   if (missing && (!off || missing === 'user' || missing === 'host'))
-    throw usageError(`fault ${kind} needs --${missing}`, SEE_HELP)
+    throw simulatorUsageError(`fault ${kind} needs --${missing}`, SEE_HELP)
 }

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { type ParseArgsConfig, parseArgs } from 'node:util'
-import { SimulatorError, usageError } from '../errors.js'
+import { SimulatorError, simulatorUsageError } from '../errors.js'
 
 /** A flag with a value. */
 export const TEXT = { type: 'string' } as const
@@ -26,7 +26,7 @@ export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
     })
   } catch (error) {
     const [firstSentence = ''] = (error as Error).message.split(/\.\s/)
-    throw usageError(
+    throw simulatorUsageError(
       firstSentence.replace(/^Option/, 'flag').replace('Unknown option', 'unknown flag'),
       SEE_HELP,
     )
@@ -34,8 +34,8 @@ export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
 }
 
 /** Returns a flag's value, or throws a usage error. */
-export function required(value: string | undefined, flag: string): string {
-  if (!value) throw usageError(`missing flag --${flag}`, SEE_HELP)
+export function requiredArgument(value: string | undefined, flag: string): string {
+  if (!value) throw simulatorUsageError(`missing flag --${flag}`, SEE_HELP)
   return value
 }
 
@@ -43,10 +43,10 @@ export function required(value: string | undefined, flag: string): string {
  * Reads the SECRET of `--password`. Errors never repeat a literal value or a command: it may be the
  * password.
  */
-export function readPassword(secret: string): string {
+export function readPasswordOption(secret: string): string {
   const [, kind, source = ''] = /^(env|file|command):(.+)$/s.exec(secret) ?? []
   if (kind === undefined) {
-    throw usageError(
+    throw simulatorUsageError(
       "--password doesn't accept the password itself",
       'Use env:NAME, file:PATH or command:CMD.',
     )
@@ -54,7 +54,7 @@ export function readPassword(secret: string): string {
   if (kind === 'env') {
     const value = process.env[source]
     if (value === undefined)
-      throw usageError(`environment variable ${source} of --password isn't set`)
+      throw simulatorUsageError(`environment variable ${source} of --password isn't set`)
     return value
   }
   try {
@@ -67,7 +67,7 @@ export function readPassword(secret: string): string {
           })
     return text.replace(/\r?\n$/, '')
   } catch {
-    throw usageError(
+    throw simulatorUsageError(
       kind === 'file' ? `can't read ${source} for --password` : 'the command of --password failed',
     )
   }

@@ -1,4 +1,4 @@
-import { suggestNames, toSimulatorError, usageError } from '../errors.js'
+import { simulatorUsageError, suggestNames, toSimulatorError } from '../errors.js'
 import { check, env, start, state } from './commands.js'
 import { fault } from './fault.js'
 import { FAULT_HELP, HELP } from './help.js'
@@ -10,7 +10,7 @@ const COMMANDS = new Map(Object.entries({ start, env, state, check, fault }))
  * The program `lockstep-sim`.
  * @returns its exit code
  */
-export async function main(argv: readonly string[]): Promise<number> {
+export async function runSimulatorCli(argv: readonly string[]): Promise<number> {
   const [name, ...args] = argv
   try {
     if (name === undefined || name === 'help' || argv.includes('--help') || argv.includes('-h')) {
@@ -19,7 +19,10 @@ export async function main(argv: readonly string[]): Promise<number> {
     }
     const command = COMMANDS.get(name)
     if (!command)
-      throw usageError(`unknown command "${name}"`, ...suggestNames(name, [...COMMANDS.keys()]))
+      throw simulatorUsageError(
+        `unknown command "${name}"`,
+        ...suggestNames(name, [...COMMANDS.keys()]),
+      )
     return await command(args)
   } catch (error) {
     const { code, exitCode, message, suggestions } = toSimulatorError(error)

@@ -7,7 +7,7 @@ import { HsmConnection } from '../utility/hsm-connection.js'
 import type { ConfiguredCluster, Settings } from './config.js'
 import { CommandFailed, fatal } from './errors.js'
 import { checkNotBusy, commonRefusal, LOST, refusalsIn } from './replies.js'
-import { ASSUMED, TEXTS } from './texts.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /** The user types that each role can mean, the usual one first. */
 export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU'] } as const
@@ -16,7 +16,7 @@ export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU']
 export type Role = keyof typeof ROLE_TYPES
 
 /** What `login` or the variables of single command mode provide. */
-export interface Login {
+export interface LoggedInUser {
   readonly role: Role
   readonly username: string
   readonly password: string
@@ -28,7 +28,7 @@ const UNKNOWN_USER_CODES: readonly number[] = [STATUS.noSuchUser.code, STATUS.un
 
 /** The connections to the HSMs of one cluster, and the user that is logged in. */
 export class ClusterConnection {
-  user: Pick<Login, 'username' | 'role'> | null = null
+  user: Pick<LoggedInUser, 'username' | 'role'> | null = null
   /** Connections on which a request failed. Assumed: they stay lost until a restart. */
   readonly #lost = new Set<HsmConnection>()
 
@@ -48,7 +48,7 @@ export class ClusterConnection {
     settings: Settings,
   ): Promise<ClusterConnection> {
     const hsms = await connectAll(host, cluster, settings)
-    if (hsms.length === 0) throw fatal(TEXTS.cannotConnect)
+    if (hsms.length === 0) throw fatal(CLI_TEXTS.cannotConnect)
     const peers = new Set(settings.cliDiscovery ? hsms.flatMap(({ hello }) => hello.peers) : [])
     for (const { hostname } of cluster.servers) peers.delete(hostname)
     const servers = [...peers].map((hostname) => ({ hostname, port: CLIENT_PORT }))
@@ -71,7 +71,8 @@ export class ClusterConnection {
    * @throws {CommandFailed}
    */
   checkKeyAvailability(): void {
-    if (this.hsms.length < 2 && !this.allowsOneHsm) throw new CommandFailed(TEXTS.keyNotAvailable)
+    if (this.hsms.length < 2 && !this.allowsOneHsm)
+      throw new CommandFailed(CLI_TEXTS.keyNotAvailable)
   }
 
   /** Sends to every HSM at once. A lost connection or a timeout becomes a refusal. */
@@ -107,8 +108,8 @@ export class ClusterConnection {
    * Logs in to every HSM at once. Assumed: if one rejects the login, the others log out.
    * @throws {CommandFailed}
    */
-  async logIn({ password, role, username: name, signatures }: Login): Promise<void> {
-    if (this.user) throw new CommandFailed(ASSUMED.alreadyLoggedIn)
+  async logIn({ password, role, username: name, signatures }: LoggedInUser): Promise<void> {
+    if (this.user) throw new CommandFailed(ASSUMED_CLI_TEXTS.alreadyLoggedIn)
     const replies = await this.#sendLogin(role, (type, index) => {
       return { op: 'login', type, name, password, signature: signatures?.[index] }
     })
@@ -123,11 +124,13 @@ export class ClusterConnection {
     }
     const reason = commonRefusal(replies.filter(({ ok }) => !ok))?.code
     if (someAccepted) await this.send({ op: 'logout' })
-    else if (reason === LOST.code) throw fatal(TEXTS.disconnected)
+    else if (reason === LOST.code) throw fatal(CLI_TEXTS.disconnected)
     if (reason === STATUS.busy.code || this.settings.cliPartialFailure === 'one-refusal')
       checkNotBusy(replies)
     throw new CommandFailed(
-      reason === STATUS.mfaMissing.code ? ASSUMED.mfaMissing : ASSUMED.loginFailed,
+      reason === STATUS.mfaMissing.code
+        ? ASSUMED_CLI_TEXTS.mfaMissing
+        : ASSUMED_CLI_TEXTS.loginFailed,
     )
   }
 
@@ -167,9 +170,9 @@ async function connectAll(
       const isRejected = hsm.hello.enforcesMtls && !hasClientCertificate
       if (!hsm.hello.limited && !isRejected) return [hsm]
       hsm.close()
-      if (isRejected) throw fatal(TEXTS.disconnected)
+      if (isRejected) throw fatal(CLI_TEXTS.disconnected)
     }
-    if (settings.cliUnreachable === 'fail') throw fatal(TEXTS.cannotConnect)
+    if (settings.cliUnreachable === 'fail') throw fatal(CLI_TEXTS.cannotConnect)
     return []
   })
   return (await Promise.all(attempts)).flat()

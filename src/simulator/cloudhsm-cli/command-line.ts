@@ -1,7 +1,7 @@
 import { split } from 'shlex'
 import { type Feature, type Settings, supports } from './config.js'
 import { PlainOutput } from './errors.js'
-import { ASSUMED } from './texts.js'
+import { ASSUMED_CLI_TEXTS } from './texts.js'
 
 // Assumed: errors and help have the format of the parser that the real program appears to use.
 // Node's `parseArgs` has neither that format, nor subcommands, nor options with several words.
@@ -83,7 +83,7 @@ function helpOrVersion(
     }
     case '--version':
     case '-V':
-      return path.length === 0 ? ASSUMED.version(settings.cliVersion) : null
+      return path.length === 0 ? ASSUMED_CLI_TEXTS.version(settings.cliVersion) : null
     default:
       return null
   }

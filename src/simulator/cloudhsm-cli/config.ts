@@ -3,7 +3,7 @@ import { CLIENT_PORT } from '../hsm/protocol.js'
 import type { Host, UtilitySettings } from '../utility/host.js'
 import type { HsmAddress } from '../utility/hsm-connection.js'
 import { fatal } from './errors.js'
-import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
 /** What the simulator writes for the wrapper script. */
 export interface Settings extends UtilitySettings {
@@ -72,11 +72,11 @@ function readConfig(path: string, settings: Settings): readonly ConfiguredCluste
   } catch (error) {
     throw error instanceof SyntaxError
       ? malformed(error.message)
-      : fatal(ASSUMED.configMissing(path))
+      : fatal(ASSUMED_CLI_TEXTS.configMissing(path))
   }
   if (!Array.isArray(clusters) || clusters.length === 0) throw malformed('no clusters')
   if (clusters.length > 1 && !supports(settings, 'multiCluster'))
-    throw fatal(ASSUMED.multiClusterTooOld)
+    throw fatal(ASSUMED_CLI_TEXTS.multiClusterTooOld)
   return clusters.map((entry: unknown, index) => readCluster(entry, `clusters[${index}]`, settings))
 }
 
@@ -89,7 +89,7 @@ function readCluster(entry: unknown, path: string, settings: Settings): Configur
   if (id !== undefined && typeof id !== 'string') throw malformed(`${path}.cluster.cluster_id`)
   if (!Array.isArray(servers) || servers.length === 0) throw malformed(`${path}.cluster.servers`)
   if (settings.ownerCertificateChecked && !(typeof caFile === 'string' && existsSync(caFile))) {
-    throw fatal(TEXTS.fileMissing('hsm_ca_file'))
+    throw fatal(CLI_TEXTS.fileMissing('hsm_ca_file'))
   }
   return {
     clusterId: id ?? null,
@@ -98,7 +98,7 @@ function readCluster(entry: unknown, path: string, settings: Settings): Configur
     servers: servers.flatMap((server: Record<string, unknown> | null) => {
       const { enable, hostname, port = CLIENT_PORT } = server ?? {}
       if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED_HOSTNAME) {
-        throw fatal(TEXTS.hostnameInvalid)
+        throw fatal(CLI_TEXTS.hostnameInvalid)
       }
       if (typeof port !== 'number') throw malformed(`${path}.cluster.servers: port`)
       return enable === false ? [] : [{ hostname, port }]
@@ -107,5 +107,5 @@ function readCluster(entry: unknown, path: string, settings: Settings): Configur
 }
 
 function malformed(reason: string): Error {
-  return fatal(ASSUMED.configMalformed(reason))
+  return fatal(ASSUMED_CLI_TEXTS.configMalformed(reason))
 }

@@ -1,4 +1,4 @@
 import { runAsProcess } from '../utility/host.js'
-import { run } from './run.js'
+import { runCloudHsmCli } from './run.js'
 
-await runAsProcess(run)
+await runAsProcess(runCloudHsmCli)

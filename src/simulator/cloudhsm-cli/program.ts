@@ -1,26 +1,29 @@
 import type { Host } from '../utility/host.js'
-import { ClusterConnection, type Login } from './cluster-connection.js'
+import { ClusterConnection, type LoggedInUser } from './cluster-connection.js'
 import type { Syntax, Values } from './command-line.js'
 import type { ConfiguredCluster, Settings } from './config.js'
 import { CommandFailed, fatal } from './errors.js'
 import type { Prompts } from './prompts.js'
-import { ASSUMED, TEXTS } from './texts.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /** A command of CloudHSM CLI. */
-export interface Command extends Syntax {
+export interface CliCommand extends Syntax {
   /** Returns the `data` of the JSON. */
-  readonly run: (program: Program, values: Values) => Promise<unknown>
+  readonly run: (program: CliProgram, values: Values) => Promise<unknown>
 }
 
 /** One run of CloudHSM CLI: its config and its open connections. */
-export class Program {
+export class CliProgram {
   hasQuit = false
   /** How often `cluster hsm-info` has answered. */
   hsmInfoAnswers = 0
   /** The `--cluster-id` of interactive mode. */
   defaultClusterId: string | undefined
   /** In single command mode, the logins in the environment variables. */
-  logins: { readonly source?: Login | undefined; readonly destination?: Login | undefined } = {}
+  logins: {
+    readonly source?: LoggedInUser | undefined
+    readonly destination?: LoggedInUser | undefined
+  } = {}
   readonly #connections = new Map<ConfiguredCluster, ClusterConnection>()
 
   constructor(
@@ -35,9 +38,9 @@ export class Program {
    * @throws {PlainOutput}
    */
   async connect(id = this.defaultClusterId): Promise<ClusterConnection> {
-    if (id === undefined && this.clusters.length > 1) throw fatal(TEXTS.severalClusters)
+    if (id === undefined && this.clusters.length > 1) throw fatal(CLI_TEXTS.severalClusters)
     const cluster = this.clusters.find(({ clusterId }) => id === undefined || clusterId === id)
-    if (!cluster) throw fatal(ASSUMED.unknownCluster(id ?? ''))
+    if (!cluster) throw fatal(ASSUMED_CLI_TEXTS.unknownCluster(id ?? ''))
     const connection =
       this.#connections.get(cluster) ??
       (await ClusterConnection.open(this.host, cluster, this.settings))
@@ -55,12 +58,12 @@ export class Program {
   /** @throws {CommandFailed} if no user is logged in */
   async connectLoggedIn(
     id: string | undefined,
-    side: keyof Program['logins'] = 'source',
+    side: keyof CliProgram['logins'] = 'source',
   ): Promise<ClusterConnection> {
     const cluster = await this.connect(id)
     const login = this.logins[side]
     if (login) await cluster.logIn(login)
-    if (!cluster.user) throw new CommandFailed(ASSUMED.loginNeeded)
+    if (!cluster.user) throw new CommandFailed(ASSUMED_CLI_TEXTS.loginNeeded)
     return cluster
   }
 
@@ -72,8 +75,8 @@ export class Program {
       )
       .map(([{ clusterId }, { user }]) => `${user?.username}@${clusterId}`)
     return logins.length > 0 && this.clusters.length > 1
-      ? TEXTS.loggedInPrompt(logins.join(', '))
-      : TEXTS.prompt
+      ? CLI_TEXTS.loggedInPrompt(logins.join(', '))
+      : CLI_TEXTS.prompt
   }
 
   close(): void {

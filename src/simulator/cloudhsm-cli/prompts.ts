@@ -1,15 +1,15 @@
 import type { Host, Tty } from '../utility/host.js'
-import { Terminal } from '../utility/terminal.js'
+import { UtilityTerminal } from '../utility/terminal.js'
 import type { Settings } from './config.js'
 import { CommandFailed } from './errors.js'
-import { ASSUMED, TEXTS } from './texts.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /**
  * Asks for passwords and paths, on the stream that `cliPromptStream` selects.
  * Each method throws `CommandFailed` if there is no terminal or the input ends.
  */
 export class Prompts {
-  #terminal: Terminal | undefined
+  #terminal: UtilityTerminal | undefined
   #tty: Tty | undefined
 
   /**
@@ -19,21 +19,21 @@ export class Prompts {
   constructor(
     private readonly host: Host,
     private readonly stream: Settings['cliPromptStream'],
-    terminal?: Terminal,
+    terminal?: UtilityTerminal,
     private readonly decorate = (text: string): string => text,
   ) {
     // If commands come from a pipe, passwords still come from the controlling terminal.
     if (stream !== 'terminal' || host.stdin.isTTY) this.#terminal = terminal
   }
 
-  async password(prompt: string = TEXTS.enterPassword): Promise<string> {
+  async password(prompt: string = CLI_TEXTS.enterPassword): Promise<string> {
     return required(await this.#input().askHidden(prompt, (text) => this.#print(text)))
   }
 
   async newPassword(): Promise<string> {
     const password = await this.password()
-    if ((await this.password(TEXTS.confirmPassword)) !== password)
-      throw new CommandFailed(ASSUMED.passwordsDiffer)
+    if ((await this.password(CLI_TEXTS.confirmPassword)) !== password)
+      throw new CommandFailed(ASSUMED_CLI_TEXTS.passwordsDiffer)
     return password
   }
 
@@ -41,9 +41,9 @@ export class Prompts {
     return required(await this.#input().ask(prompt)).trim()
   }
 
-  #input(): Terminal {
+  #input(): UtilityTerminal {
     const tty = this.stream === 'terminal' ? this.#openTty() : undefined
-    this.#terminal ??= new Terminal(
+    this.#terminal ??= new UtilityTerminal(
       this.host,
       undefined,
       this.host.stdin.isTTY ? undefined : tty?.input,
@@ -61,12 +61,12 @@ export class Prompts {
       this.#tty ??= this.host.openTerminal()
       return this.#tty
     } catch {
-      throw new CommandFailed(ASSUMED.noTerminal)
+      throw new CommandFailed(ASSUMED_CLI_TEXTS.noTerminal)
     }
   }
 }
 
 function required(line: string | null): string {
-  if (line === null) throw new CommandFailed(ASSUMED.inputEnded)
+  if (line === null) throw new CommandFailed(ASSUMED_CLI_TEXTS.inputEnded)
   return line
 }

@@ -1,27 +1,27 @@
 import { type HsmReply, type HsmStatus, STATUS } from '../hsm/status.js'
 import { CommandFailed, fatal } from './errors.js'
-import { ASSUMED, TEXTS } from './texts.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 // Turns the replies of a cluster's HSMs into the one result that the program prints.
 
 /** The connection broke or timed out. */
-export const LOST: HsmStatus = { code: -1, text: TEXTS.disconnected }
+export const LOST: HsmStatus = { code: -1, text: CLI_TEXTS.disconnected }
 
 const MESSAGES = new Map<number, string>([
-  [STATUS.busy.code, TEXTS.busy],
-  [STATUS.noSuchUser.code, TEXTS.noSuchUser],
-  [STATUS.unknownUser.code, TEXTS.noSuchUser],
-  [STATUS.nameTaken.code, TEXTS.userExists],
-  [STATUS.quorumRequired.code, TEXTS.quorumRequired],
-  [STATUS.tooFewApprovals.code, TEXTS.quorumRequired],
-  [STATUS.tokenExists.code, ASSUMED.tokenExists],
-  [STATUS.tokensFull.code, ASSUMED.tokensFull],
-  [STATUS.noToken.code, TEXTS.quorumFailed],
-  [STATUS.badApproval.code, TEXTS.badApproval],
-  [STATUS.notPermitted.code, ASSUMED.adminNeeded],
-  [STATUS.full.code, ASSUMED.full],
-  [STATUS.limitedWrite.code, ASSUMED.limitedWrite],
-  [STATUS.passwordLength.code, ASSUMED.passwordLength],
+  [STATUS.busy.code, CLI_TEXTS.busy],
+  [STATUS.noSuchUser.code, CLI_TEXTS.noSuchUser],
+  [STATUS.unknownUser.code, CLI_TEXTS.noSuchUser],
+  [STATUS.nameTaken.code, CLI_TEXTS.userExists],
+  [STATUS.quorumRequired.code, CLI_TEXTS.quorumRequired],
+  [STATUS.tooFewApprovals.code, CLI_TEXTS.quorumRequired],
+  [STATUS.tokenExists.code, ASSUMED_CLI_TEXTS.tokenExists],
+  [STATUS.tokensFull.code, ASSUMED_CLI_TEXTS.tokensFull],
+  [STATUS.noToken.code, CLI_TEXTS.quorumFailed],
+  [STATUS.badApproval.code, CLI_TEXTS.badApproval],
+  [STATUS.notPermitted.code, ASSUMED_CLI_TEXTS.adminNeeded],
+  [STATUS.full.code, ASSUMED_CLI_TEXTS.full],
+  [STATUS.limitedWrite.code, ASSUMED_CLI_TEXTS.limitedWrite],
+  [STATUS.passwordLength.code, ASSUMED_CLI_TEXTS.passwordLength],
 ])
 
 /** Returns an HSM's refusal in CloudHSM CLI's words. */
@@ -50,7 +50,7 @@ export function commonRefusal(replies: readonly HsmReply[]): HsmStatus | undefin
 /** Assumed: a read fails if any HSM is busy, with the text from AWS's page on throttling. */
 export function checkNotBusy(replies: readonly HsmReply[]): void {
   if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
-    throw new CommandFailed(TEXTS.busy)
+    throw new CommandFailed(CLI_TEXTS.busy)
 }
 
 /**
@@ -64,7 +64,7 @@ export function checkAllSucceeded(
   const failures = refusalsIn(replies).length
   if (failures === 0) return
   const status = commonRefusal(replies)
-  if (status?.code === LOST.code) throw fatal(TEXTS.disconnected)
+  if (status?.code === LOST.code) throw fatal(CLI_TEXTS.disconnected)
   if (status && status.code !== STATUS.refusedByFault.code) throw failureFor(status)
   throw new CommandFailed(formatPartial(failures, replies.length))
 }

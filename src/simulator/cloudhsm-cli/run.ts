@@ -1,21 +1,21 @@
 import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host } from '../utility/host.js'
-import { Terminal } from '../utility/terminal.js'
-import { isRole, type Login } from './cluster-connection.js'
+import { UtilityTerminal } from '../utility/terminal.js'
+import { isRole, type LoggedInUser } from './cluster-connection.js'
 import { parseCommand, splitWords, type Values } from './command-line.js'
 import { INTERACTIVE, INTERACTIVE_COMMANDS, SHELL_COMMANDS } from './commands/index.js'
 import { clustersFor, readSettings, type Settings } from './config.js'
 import { CommandFailed, fatal, PlainOutput } from './errors.js'
 import { LogNoise } from './log-noise.js'
-import { type Command, Program } from './program.js'
+import { type CliCommand, CliProgram } from './program.js'
 import { Prompts } from './prompts.js'
-import { ASSUMED } from './texts.js'
+import { ASSUMED_CLI_TEXTS } from './texts.js'
 
 /**
  * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's
  * arguments. It loads neither zod nor the YAML parser, so that it starts quickly.
  */
-export async function run(
+export async function runCloudHsmCli(
   host: Host,
   [settingsPath = '', ...args]: readonly string[],
 ): Promise<void> {
@@ -47,8 +47,8 @@ async function runInteractive(host: Host, settings: Settings, values: Values): P
   const clusters = clustersFor(values, settings)
   const noise = new LogNoise(settings.cliLogNoise)
   const addNoise = noise.insertInto.bind(noise)
-  const terminal = new Terminal(host, addNoise)
-  const program = new Program(
+  const terminal = new UtilityTerminal(host, addNoise)
+  const program = new CliProgram(
     host,
     settings,
     clusters,
@@ -67,20 +67,24 @@ async function runInteractive(host: Host, settings: Settings, values: Values): P
 
 /** A line that ends with `\` continues on the next one. */
 async function readLine(
-  terminal: Terminal,
-  { host, settings, prompt }: Program,
+  terminal: UtilityTerminal,
+  { host, settings, prompt }: CliProgram,
 ): Promise<string | null> {
   const repaints = settings.cliLineEditor === 'asks-cursor' && host.stdin.isTTY
-  if (repaints && !(await terminal.findCursor())) throw fatal(ASSUMED.noCursor)
+  if (repaints && !(await terminal.findCursor())) throw fatal(ASSUMED_CLI_TEXTS.noCursor)
   let line = await (repaints ? terminal.askRepainting(prompt) : terminal.ask(prompt))
   while (line?.endsWith('\\')) {
-    const next = await terminal.ask(ASSUMED.continuation)
+    const next = await terminal.ask(ASSUMED_CLI_TEXTS.continuation)
     line = next === null ? line.slice(0, -1) : `${line.slice(0, -1)} ${next}`
   }
   return line
 }
 
-async function runLine(program: Program, terminal: Terminal, line: string): Promise<void> {
+async function runLine(
+  program: CliProgram,
+  terminal: UtilityTerminal,
+  line: string,
+): Promise<void> {
   try {
     const words = splitWords(line)
     if (words.length === 0) return
@@ -98,10 +102,15 @@ async function runSingleCommand(
   host: Host,
   settings: Settings,
   values: Values,
-  command: Command,
+  command: CliCommand,
 ): Promise<number> {
   const clusters = clustersFor(values, settings)
-  const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream))
+  const program = new CliProgram(
+    host,
+    settings,
+    clusters,
+    new Prompts(host, settings.cliPromptStream),
+  )
   if (settings.cliLogNoise > 0)
     host.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
   const { errorCode, json } = await toResponse(settings, () => {
@@ -116,14 +125,14 @@ async function runSingleCommand(
 }
 
 /** @throws {CommandFailed} if only one of the two variables is set, or one is invalid */
-function readLogin({ env }: Host, prefix: string): Login | undefined {
+function readLogin({ env }: Host, prefix: string): LoggedInUser | undefined {
   const [roleName, pinName] = [`${prefix}CLOUDHSM_ROLE`, `${prefix}CLOUDHSM_PIN`]
   const [role, pin] = [env[roleName], env[pinName]]
   if (role === undefined && pin === undefined) return undefined
-  if (!isRole(role)) throw new CommandFailed(ASSUMED.wrongRoleVariable(roleName))
+  if (!isRole(role)) throw new CommandFailed(ASSUMED_CLI_TEXTS.wrongRoleVariable(roleName))
   const [, username, password] = /^([^:]+):([^:]*)$/.exec(pin ?? '') ?? []
   if (username === undefined || password === undefined)
-    throw new CommandFailed(ASSUMED.wrongPinVariable(pinName))
+    throw new CommandFailed(ASSUMED_CLI_TEXTS.wrongPinVariable(pinName))
   return { role, username, password }
 }
 

@@ -2,7 +2,7 @@
  * Texts of CloudHSM CLI that have a source: the AWS CloudHSM User Guide (`cloudhsm_cli-*`,
  * `troubleshoot-sdk5-*`) or published output of hsm2m.medium.
  */
-export const TEXTS = {
+export const CLI_TEXTS = {
   prompt: 'aws-cloudhsm > ',
   /** Only if the config has several clusters. */
   loggedInPrompt: (logins: string): string => `${logins} > `,
@@ -39,7 +39,7 @@ export const TEXTS = {
 } as const
 
 /** Texts without a source. If you have output of the real program, correct them here. */
-export const ASSUMED = {
+export const ASSUMED_CLI_TEXTS = {
   version: (version: string): string => `cloudhsm-cli ${version}\n`,
   continuation: '> ',
   passwordsDiffer: 'Passwords do not match',

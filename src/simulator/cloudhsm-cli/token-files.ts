@@ -2,9 +2,9 @@ import { hash } from 'node:crypto'
 import { readHostFile, writeHostFile } from '../utility/host.js'
 import { type ClusterConnection, isRole, ROLE_TYPES } from './cluster-connection.js'
 import { CommandFailed } from './errors.js'
-import type { Program } from './program.js'
+import type { CliProgram } from './program.js'
 import { checkNotBusy, failureFor, refusalsIn, successesIn } from './replies.js'
-import { ASSUMED, TEXTS } from './texts.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 // The files that admins sign. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
 // `cloudhsm_cli-login-mfa-token-sign` and `reference-mfa-cloudhsm-cli`.
@@ -27,7 +27,7 @@ interface MfaFile {
  * @param records one from each HSM, in base64
  */
 export function writeQuorumFile(
-  program: Program,
+  program: CliProgram,
   path: string,
   service: string,
   records: readonly string[],
@@ -47,14 +47,14 @@ export function writeQuorumFile(
  * @throws {CommandFailed} if all HSMs refuse
  */
 export async function submitApproval(
-  program: Program,
+  program: CliProgram,
   cluster: ClusterConnection,
   path?: string,
 ): Promise<void> {
   if (path === undefined) return
   const { approval_data: data = '', signatures = [] } = readTokenFile<QuorumFile>(program, path)
   const approvals = signatures.map(({ username, role, signature }) => {
-    if (!isRole(role)) throw new CommandFailed(ASSUMED.tokenUnreadable(path))
+    if (!isRole(role)) throw new CommandFailed(ASSUMED_CLI_TEXTS.tokenUnreadable(path))
     return { type: ROLE_TYPES[role][0], name: username, signature }
   })
   const replies = await cluster.send({ op: 'approve', data, approvals })
@@ -64,29 +64,33 @@ export async function submitApproval(
 }
 
 /** Writes a digest for each HSM, asks for the signed file, and returns a signature for each HSM. */
-export async function askMfaSignatures(program: Program, cluster: ClusterConnection, path: string) {
+export async function askMfaSignatures(
+  program: CliProgram,
+  cluster: ClusterConnection,
+  path: string,
+) {
   const replies = await cluster.send<{ digest: string }>({ op: 'challenge' })
   checkNotBusy(replies)
-  if (refusalsIn(replies).length > 0) throw new CommandFailed(TEXTS.disconnected)
+  if (refusalsIn(replies).length > 0) throw new CommandFailed(CLI_TEXTS.disconnected)
   const digests = successesIn(replies).map(({ digest }) => digest)
   writeTokenFile(program, path, { tokens: digests.map((unsigned) => ({ unsigned, signed: '' })) })
-  const signedPath = (await program.prompts.path(TEXTS.signedTokenFile)) || path
+  const signedPath = (await program.prompts.path(CLI_TEXTS.signedTokenFile)) || path
   const { tokens = [] } = readTokenFile<MfaFile>(program, signedPath)
   return digests.map((digest) => tokens.find(({ unsigned }) => unsigned === digest)?.signed ?? '')
 }
 
-function readTokenFile<T>({ host }: Program, path: string): T {
+function readTokenFile<T>({ host }: CliProgram, path: string): T {
   try {
     return JSON.parse(readHostFile(host, path).toString())
   } catch {
-    throw new CommandFailed(ASSUMED.tokenUnreadable(path))
+    throw new CommandFailed(ASSUMED_CLI_TEXTS.tokenUnreadable(path))
   }
 }
 
-function writeTokenFile({ host }: Program, path: string, content: object): void {
+function writeTokenFile({ host }: CliProgram, path: string, content: object): void {
   try {
     writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
   } catch {
-    throw new CommandFailed(ASSUMED.tokenUnwritable(path))
+    throw new CommandFailed(ASSUMED_CLI_TEXTS.tokenUnwritable(path))
   }
 }

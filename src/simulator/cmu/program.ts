@@ -1,12 +1,12 @@
-import type { HsmReply, Refusal } from '../hsm/status.js'
+import type { HsmRefusal, HsmReply } from '../hsm/status.js'
 import { errorText } from '../utility/error-text.js'
 import type { Host, UtilitySettings } from '../utility/host.js'
-import type { Terminal } from '../utility/terminal.js'
+import type { UtilityTerminal } from '../utility/terminal.js'
 import type { Server } from './servers.js'
-import { ASSUMED } from './texts.js'
+import { ASSUMED_CMU_TEXTS } from './texts.js'
 
 /** A command of CMU. */
-export interface Command {
+export interface CmuCommand {
   readonly name: string
   /** Its arguments, as the usage line shows them. */
   readonly syntax?: string
@@ -15,18 +15,18 @@ export interface Command {
   /** The only mode that has the command, which is assumed. By default, both have it. */
   readonly mode?: 'global' | 'server'
   /** Undefined if the command isn't simulated. Its name still makes abbreviations ambiguous. */
-  readonly run?: (program: Program, args: readonly string[]) => Promise<void> | void
+  readonly run?: (program: CmuProgram, args: readonly string[]) => Promise<void> | void
 }
 
 /** One run of CMU: its servers and its mode. */
-export class Program {
+export class CmuProgram {
   /** The server of server mode; null in global mode. */
   selected: Server | null = null
   hasQuit = false
 
   constructor(
     readonly host: Host,
-    readonly terminal: Terminal,
+    readonly terminal: UtilityTerminal,
     readonly settings: UtilitySettings,
     private readonly servers: readonly Server[],
   ) {}
@@ -54,9 +54,9 @@ export class Program {
     )
   }
 
-  printFailure(command: string, server: Server, { status }: Refusal, namesServer = true): void {
+  printFailure(command: string, server: Server, { status }: HsmRefusal, namesServer = true): void {
     this.printError(
-      `${command} failed: ${status.text}\n${namesServer ? ASSUMED.failedOnServer(command, server.name) : ''}`,
+      `${command} failed: ${status.text}\n${namesServer ? ASSUMED_CMU_TEXTS.failedOnServer(command, server.name) : ''}`,
     )
   }
 
@@ -67,6 +67,6 @@ export class Program {
 }
 
 /** Returns a command's usage line. */
-export function syntaxOf({ name, syntax }: Command): string {
+export function syntaxOf({ name, syntax }: CmuCommand): string {
   return syntax ? `${name} ${syntax}` : name
 }

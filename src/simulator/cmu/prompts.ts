@@ -1,18 +1,18 @@
 import { readHostFile, writeHostFile } from '../utility/host.js'
-import type { Program } from './program.js'
+import type { CmuProgram } from './program.js'
 import type { Server } from './servers.js'
-import { ASSUMED, caution, TEXTS } from './texts.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS, caution } from './texts.js'
 
 /** Instead of a password, this argument makes CMU prompt for one. */
 export const HIDDEN_PASSWORD = '-hpswd'
 
 /** Asks again after anything but y and n, so input that was typed ahead can become the answer. */
-export async function confirm(program: Program): Promise<boolean> {
+export async function confirm(program: CmuProgram): Promise<boolean> {
   program.print(caution(program.settings))
   for (;;) {
-    const answer = await program.terminal.ask(TEXTS.continueQuestion)
+    const answer = await program.terminal.ask(CMU_TEXTS.continueQuestion)
     if (answer === null || answer === 'y' || answer === 'n') return answer === 'y'
-    program.print(TEXTS.invalidAnswer)
+    program.print(CMU_TEXTS.invalidAnswer)
   }
 }
 
@@ -21,7 +21,7 @@ export async function confirm(program: Program): Promise<boolean> {
  * @returns null if the input ends
  */
 export async function choose(
-  { terminal }: Program,
+  { terminal }: CmuProgram,
   menu: string,
   letters: string,
 ): Promise<string | null> {
@@ -35,12 +35,15 @@ export async function choose(
  * Returns the argument, or asks twice for `-hpswd`. It's null if the entries differ or the input
  * ends.
  */
-export async function readNewPassword(program: Program, argument: string): Promise<string | null> {
+export async function readNewPassword(
+  program: CmuProgram,
+  argument: string,
+): Promise<string | null> {
   if (argument !== HIDDEN_PASSWORD) return argument
-  const first = await program.terminal.askHidden(TEXTS.enterNewPassword)
-  const second = await program.terminal.askHidden(TEXTS.reenterNewPassword)
+  const first = await program.terminal.askHidden(CMU_TEXTS.enterNewPassword)
+  const second = await program.terminal.askHidden(CMU_TEXTS.reenterNewPassword)
   if (first !== null && first === second) return first
-  program.printError(ASSUMED.passwordsDiffer)
+  program.printError(ASSUMED_CMU_TEXTS.passwordsDiffer)
   return null
 }
 
@@ -54,7 +57,7 @@ interface MfaFile {
  * @returns the signatures in base64, which are none without `-2fa`, or null if it fails
  */
 export async function askMfa(
-  program: Program,
+  program: CmuProgram,
   args: readonly string[],
 ): Promise<ReadonlyMap<Server, string> | null> {
   const signatures = new Map<Server, string>()
@@ -75,8 +78,8 @@ export async function askMfa(
     path,
     JSON.stringify({ Version: '1.0', PublicKey: '', Data: unsigned }, null, 2),
   )
-  program.print(TEXTS.authenticationData(path))
-  const answer = await program.terminal.ask(TEXTS.enterFilename)
+  program.print(CMU_TEXTS.authenticationData(path))
+  const answer = await program.terminal.ask(CMU_TEXTS.enterFilename)
   if (answer === null) return null
   const signedPath = answer.trim() || path
   try {
@@ -87,7 +90,7 @@ export async function askMfa(
     }
     return signatures
   } catch (error) {
-    program.printError(ASSUMED.unreadable(signedPath, (error as Error).message))
+    program.printError(ASSUMED_CMU_TEXTS.unreadable(signedPath, (error as Error).message))
     return null
   }
 }

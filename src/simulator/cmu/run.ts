@@ -1,33 +1,33 @@
 import { readFileSync } from 'node:fs'
 import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host, type UtilitySettings } from '../utility/host.js'
-import { Terminal } from '../utility/terminal.js'
+import { UtilityTerminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
-import { Program, syntaxOf } from './program.js'
+import { CmuProgram, syntaxOf } from './program.js'
 import { connectServers, readServers } from './servers.js'
-import { ASSUMED, prompt } from './texts.js'
+import { ASSUMED_CMU_TEXTS, prompt } from './texts.js'
 
 /**
  * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's
  * argument. It imports only Node's own modules, so that it starts quickly. Its exit codes are
  * assumed.
  */
-export async function run(
+export async function runCmu(
   host: Host,
   [settingsPath = '', configPath, ...extra]: readonly string[],
 ): Promise<void> {
-  const terminal = new Terminal(host)
+  const terminal = new UtilityTerminal(host)
   const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as UtilitySettings
   const servers =
     configPath === undefined || extra.length > 0
-      ? ASSUMED.usage('cloudhsm_mgmt_util <configuration file>')
+      ? ASSUMED_CMU_TEXTS.usage('cloudhsm_mgmt_util <configuration file>')
       : readServers(configPath)
   if (typeof servers === 'string') {
     terminal.print(errorText(settings, servers))
     return flushAndExit(host, 1)
   }
   if (!(await connectServers(host, settings, servers))) return flushAndExit(host, 1)
-  const program = new Program(host, terminal, settings, servers)
+  const program = new CmuProgram(host, terminal, settings, servers)
   while (!program.hasQuit) {
     const line = await terminal.ask(prompt(settings, program.selected?.id))
     if (line === null) break
@@ -37,17 +37,21 @@ export async function run(
   flushAndExit(host, 0)
 }
 
-async function runCommand(program: Program, word: string, args: readonly string[]): Promise<void> {
+async function runCommand(
+  program: CmuProgram,
+  word: string,
+  args: readonly string[],
+): Promise<void> {
   const matches = findCommands(word)
   const names = matches.map(({ name }) => name)
   const [command] = matches
-  if (!command) return program.printError(ASSUMED.unknownCommand(word))
-  if (matches.length > 1) return program.printError(ASSUMED.ambiguousCommand(word, names))
+  if (!command) return program.printError(ASSUMED_CMU_TEXTS.unknownCommand(word))
+  if (matches.length > 1) return program.printError(ASSUMED_CMU_TEXTS.ambiguousCommand(word, names))
   const { name, mode, argumentCount: [min, max] = [0, 0] } = command
-  if (!command.run) return program.printError(ASSUMED.notSimulated(name))
+  if (!command.run) return program.printError(ASSUMED_CMU_TEXTS.notSimulated(name))
   if (mode && mode !== (program.selected ? 'server' : 'global'))
-    return program.printError(ASSUMED.wrongMode(name, mode))
+    return program.printError(ASSUMED_CMU_TEXTS.wrongMode(name, mode))
   if (args.length < min || args.length > max)
-    return program.printError(ASSUMED.usage(syntaxOf(command)))
+    return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(command)))
   await command.run(program, args)
 }

@@ -4,7 +4,7 @@ import { type HsmReply, refused, STATUS } from '../hsm/status.js'
 import { errorText } from '../utility/error-text.js'
 import type { Host, UtilitySettings } from '../utility/host.js'
 import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
-import { ASSUMED, TEXTS } from './texts.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from './texts.js'
 
 /** Assumed: the code that `syncUser` prints for a lost connection. */
 const LOST_CODE = 0xff
@@ -44,7 +44,7 @@ export class Server {
     if (this.connection && this.isLimited && !['list', 'e2e'].includes(request.op))
       return refused(STATUS.limited)
     const reply = await this.connection?.request<T>(request)
-    return reply ?? refused({ code: LOST_CODE, text: ASSUMED.connectionLost(this.name) })
+    return reply ?? refused({ code: LOST_CODE, text: ASSUMED_CMU_TEXTS.connectionLost(this.name) })
   }
 }
 
@@ -59,8 +59,8 @@ export function readServers(path: string): readonly Server[] | string {
     return servers.flatMap(parseEntry).map((config, id) => new Server(id, config))
   } catch (error) {
     return error instanceof SyntaxError
-      ? ASSUMED.configMalformed(path, error.message)
-      : ASSUMED.configMissing(path)
+      ? ASSUMED_CMU_TEXTS.configMalformed(path, error.message)
+      : ASSUMED_CMU_TEXTS.configMissing(path)
   }
 }
 
@@ -92,7 +92,7 @@ export async function connectServers(
   function printError(text: string): void {
     print(errorText(settings, text))
   }
-  print(`${settings.ignoringE2eLine ? TEXTS.ignoringE2e : ''}${TEXTS.banner}`)
+  print(`${settings.ignoringE2eLine ? CMU_TEXTS.ignoringE2e : ''}${CMU_TEXTS.banner}`)
   for (const server of servers) {
     const { hostname, label, port, ownerCertificate } = server.config
     print(`Connecting to server '${label}': hostname '${hostname}', port ${port}...\n`)
@@ -102,17 +102,17 @@ export async function connectServers(
         `Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`,
       )
       if (!settings.unreachableEndsUtility) continue
-      printError(TEXTS.oneServerFailed)
+      printError(CMU_TEXTS.oneServerFailed)
       return false
     }
     print(`Connected to server '${label}': hostname '${hostname}', port ${port}.\n`)
     server.connection = connection
     server.isLimited = connection.hello.limited || server.isOwnerCertificateMissing(settings)
-    if (server.isLimited) printError(TEXTS.limitedMode(server.name, ownerCertificate))
+    if (server.isLimited) printError(CMU_TEXTS.limitedMode(server.name, ownerCertificate))
     else print('\n')
   }
   for (const { connection, isLimited, name } of servers) {
-    if (settings.e2eLines && connection?.isOpen && !isLimited) print(TEXTS.e2eEnabled(name))
+    if (settings.e2eLines && connection?.isOpen && !isLimited) print(CMU_TEXTS.e2eEnabled(name))
   }
   return true
 }
@@ -127,5 +127,5 @@ async function connect(
   if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium')
     return connection
   connection.close()
-  return ASSUMED.unsupportedHsmType
+  return ASSUMED_CMU_TEXTS.unsupportedHsmType
 }

@@ -7,7 +7,7 @@ import type { Switches } from '../switches.js'
  * Texts of CMU that have a source: the AWS CloudHSM User Guide (`cloudhsm_mgmt_util-*`) or public
  * transcripts.
  */
-export const TEXTS = {
+export const CMU_TEXTS = {
   banner:
     'Connecting to the server(s), it may take time\ndepending on the server(s) load, please wait...\n\n',
   ignoringE2e: 'Ignoring E2E enable flag in the configuration file\n',
@@ -66,7 +66,7 @@ export function prompt({ promptStyle }: Switches, serverId: number | undefined):
 }
 
 /** Texts without a source. If you have output of the real utility, correct them here. */
-export const ASSUMED = {
+export const ASSUMED_CMU_TEXTS = {
   usage: (syntax: string): string => `Usage: ${syntax}\n`,
   configMissing: (path: string): string => `Failed to open the configuration file ${path}\n`,
   configMalformed: (path: string, reason: string): string =>

@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto'
-import { usageError } from '../errors.js'
+import { simulatorUsageError } from '../errors.js'
 
 // AWS knows a named host by its access key, and an HSM by the address that it connects from.
 
 /** Returns the value of `--host`, which becomes part of paths and of access keys. */
 export function parseHost(name: string): string {
   if (/^\w[\w-]{0,31}$/.test(name)) return name
-  throw usageError(`invalid host "${name}"`, 'Use up to 32 letters, digits, "_" or "-".')
+  throw simulatorUsageError(`invalid host "${name}"`, 'Use up to 32 letters, digits, "_" or "-".')
 }
 
 /** A host's address is in 127.8.0.0/13, which no simulator claims for its HSMs. */

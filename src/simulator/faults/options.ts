@@ -1,4 +1,4 @@
-import { suggestNames, usageError } from '../errors.js'
+import { simulatorUsageError, suggestNames } from '../errors.js'
 import { OPERATIONS, type Operation } from '../hsm/protocol.js'
 import type { UserName } from '../hsm/user.js'
 
@@ -46,7 +46,7 @@ export function numberOption(
   if (text === undefined) return null
   const value = Number(text)
   if (Number.isInteger(value) && value >= min) return value
-  throw usageError(`--${flag} must be a whole number of at least ${min}, not "${text}"`)
+  throw simulatorUsageError(`--${flag} must be a whole number of at least ${min}, not "${text}"`)
 }
 
 /** Reads `--operation`. */
@@ -54,20 +54,26 @@ export function operationOption({ operation }: FaultOptions): Operation | null {
   if (operation === undefined) return null
   const known = OPERATIONS.find((name) => name === operation)
   if (!known)
-    throw usageError(`unknown operation "${operation}"`, ...suggestNames(operation, OPERATIONS))
+    throw simulatorUsageError(
+      `unknown operation "${operation}"`,
+      ...suggestNames(operation, OPERATIONS),
+    )
   return known
 }
 
 /** Reads `--users`, which says where a new HSM gets its users. */
 export function usersOption({ users }: FaultOptions): 'sibling' | 'original' | null {
   if (users === undefined || users === 'sibling' || users === 'original') return users ?? null
-  throw usageError(`--users must be "sibling" or "original", not "${users}"`)
+  throw simulatorUsageError(`--users must be "sibling" or "original", not "${users}"`)
 }
 
 /** Reads a user such as `CU:app_crypto`, which must be given. */
-export function parseUser(text = ''): UserName {
+export function parseFaultUser(text = ''): UserName {
   const [, type, name] = /^(CO|CU|AU|PCO|PRECO):(\w{1,31})$/.exec(text) ?? []
   if (!type || !name)
-    throw usageError(`invalid user "${text}"`, 'Write TYPE:NAME, for example CU:app_crypto.')
+    throw simulatorUsageError(
+      `invalid user "${text}"`,
+      'Write TYPE:NAME, for example CU:app_crypto.',
+    )
   return { type, name }
 }

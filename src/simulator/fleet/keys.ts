@@ -1,6 +1,6 @@
 import { keyOf, type UserName } from '../hsm/user.js'
 import { FleetError, type FleetKey } from './fleet.js'
-import type { FileKey } from './schema.js'
+import type { KeyInFleetFile } from './schema.js'
 
 /**
  * The keys of one cluster. The cluster's list overrides the fields of the family's keys with the
@@ -9,10 +9,10 @@ import type { FileKey } from './schema.js'
  * @throws {FleetError} for a key without an owner, or a user that doesn't exist
  */
 export function mergeKeys(
-  lists: readonly { path: string; keys: readonly FileKey[] }[],
+  lists: readonly { path: string; keys: readonly KeyInFleetFile[] }[],
   users: readonly UserName[],
 ): FleetKey[] {
-  const merged = new Map<string, FileKey & { path: string }>()
+  const merged = new Map<string, KeyInFleetFile & { path: string }>()
   for (const { path, keys } of lists) {
     for (const [index, key] of keys.entries()) {
       merged.set(key.label, { ...merged.get(key.label), ...key, path: `${path}[${index}]` })

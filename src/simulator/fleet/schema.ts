@@ -157,7 +157,7 @@ export type FleetFile = z.infer<typeof fleetFile>
 export type FileFamily = z.infer<typeof family>
 export type FileCluster = z.infer<typeof cluster>
 export type FileHsm = z.infer<typeof hsm>
-export type FileKey = z.infer<typeof key>
+export type KeyInFleetFile = z.infer<typeof key>
 export type FileUser = z.infer<typeof user>
 
 /** Rejects unknown keys, and lists the valid ones. */

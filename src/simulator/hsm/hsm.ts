@@ -51,7 +51,7 @@ class Conditions {
  * One HSM's users, keys, sessions and logins, without a network. `requests.ts` leads to its other
  * operations.
  */
-export class Hsm {
+export class SimulatedHsm {
   readonly conditions = new Conditions()
   readonly tokens = new Tokens()
   /** By `keyOf`. */

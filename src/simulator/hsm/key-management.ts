@@ -1,19 +1,23 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Hsm } from './hsm.js'
+import type { SimulatedHsm } from './hsm.js'
 import type { KeyRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { type ListedKey, MAX_SHARED_USERS } from './token-key.js'
 import { isAdmin, type Session } from './user.js'
 
 /** A shared user can use a key. Only its owner can share, unshare or delete it. */
-export function handleKeyRequest(hsm: Hsm, session: Session, request: KeyRequest): HsmReply {
+export function handleKeyRequest(
+  hsm: SimulatedHsm,
+  session: Session,
+  request: KeyRequest,
+): HsmReply {
   if (request.op === 'extract-keys') return extractKeys(hsm, session, request.filter)
   if (request.op === 'insert-key') return insertKey(hsm, session, request.key)
   return handleAsCryptoUser(hsm, session, request)
 }
 
 function handleAsCryptoUser(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   { user }: Session,
   request: Exclude<KeyRequest, { op: 'extract-keys' | 'insert-key' }>,
 ): HsmReply {
@@ -41,7 +45,7 @@ function handleAsCryptoUser(
 }
 
 /** Assumed: a new user with the name of a deleted one doesn't get its shares. */
-export function removeShares({ keys }: Hsm, name: string): void {
+export function removeShares({ keys }: SimulatedHsm, name: string): void {
   for (const key of keys.values()) keys.set(key.reference, withoutShare(key, name.toLowerCase()))
 }
 
@@ -62,13 +66,13 @@ function toMatcher(condition: string): (key: ListedKey) => boolean {
   return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
 }
 
-function keysMatching({ keys }: Hsm, filter: readonly string[]): ListedKey[] {
+function keysMatching({ keys }: SimulatedHsm, filter: readonly string[]): ListedKey[] {
   const matchers = filter.map(toMatcher)
   return [...keys.values()].filter((key) => matchers.every((matches) => matches(key)))
 }
 
 function listKeys(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   name: string,
   filter: readonly string[],
 ): HsmReply<{ references: string[] }> {
@@ -78,7 +82,7 @@ function listKeys(
 
 /** The source's half of `key replicate`, which an admin may run for any key. */
 function extractKeys(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   { user }: Session,
   filter: readonly string[],
 ): HsmReply<{ keys: ListedKey[] }> {
@@ -90,7 +94,7 @@ function extractKeys(
 }
 
 /** The destination's half. A key that is there already keeps its shares. */
-function insertKey(hsm: Hsm, { user }: Session, key: ListedKey): HsmReply {
+function insertKey(hsm: SimulatedHsm, { user }: Session, key: ListedKey): HsmReply {
   if (user?.name.toLowerCase() !== key.owner && !isAdmin(user)) return refused(STATUS.notOwner)
   if (!hsm.find({ type: 'CU', name: key.owner ?? '' })) return refused(STATUS.noSuchUser)
   const existing = hsm.keys.get(key.reference)
@@ -99,7 +103,7 @@ function insertKey(hsm: Hsm, { user }: Session, key: ListedKey): HsmReply {
 }
 
 function describeKeys(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   name: string,
   references: readonly string[],
 ): HsmReply<{ keys: ListedKey[] }> {
@@ -114,7 +118,7 @@ function describeKeys(
   return { ok: true, keys }
 }
 
-function putKey(hsm: Hsm, key: ListedKey): HsmReply {
+function putKey(hsm: SimulatedHsm, key: ListedKey): HsmReply {
   if (key.sharedWith.length > MAX_SHARED_USERS) return refused(STATUS.tooManyShares)
   if (key.sharedWith.some((name) => !hsm.find({ type: 'CU', name })))
     return refused(STATUS.noSuchUser)

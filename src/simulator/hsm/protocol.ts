@@ -41,7 +41,7 @@ export interface LoginRequest extends UserName {
 }
 
 /** A user with the password that it's to get. */
-export interface PasswordRequest extends UserName {
+export interface ChangePasswordRequest extends UserName {
   readonly password: string
 }
 
@@ -59,7 +59,7 @@ export type KeyRequest =
 export type HsmRequest =
   | KeyRequest
   | ({ readonly op: 'login' } & LoginRequest)
-  | ({ readonly op: 'change' | 'create' } & PasswordRequest)
+  | ({ readonly op: 'change' | 'create' } & ChangePasswordRequest)
   | ({ readonly op: 'delete' } & UserName)
   | { readonly op: 'extract'; readonly userId: number }
   | { readonly op: 'insert' | 'restore'; readonly object: string }
@@ -106,7 +106,7 @@ export type Operation = (typeof OPERATIONS)[number]
 export type ListedUser = Readonly<Omit<User, 'password' | 'quorumKey' | 'mfaKey'>>
 
 /** A quorum token as one HSM lists it. */
-export interface ListedToken {
+export interface TokenListing {
   readonly user: string
   readonly service: number
   readonly secondsLeft: number

@@ -1,19 +1,19 @@
 import { hash } from 'node:crypto'
-import type { Hsm } from './hsm.js'
-import { type Approval, type ListedToken, SERVICE } from './protocol.js'
+import type { SimulatedHsm } from './hsm.js'
+import { type Approval, SERVICE, type TokenListing } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import { isSignedBy } from './tokens.js'
 import { isAdmin, type Session } from './user.js'
 
 /** AWS's "M value"; 0 without a quorum. */
-export function requiredApprovals({ conditions }: Hsm, service: number): number {
+export function requiredApprovals({ conditions }: SimulatedHsm, service: number): number {
   if (service === SERVICE.userManagement) return conditions.quorum
   return service === SERVICE.cloning ? conditions.cloningQuorum : 0
 }
 
 /** A service can have one token, or one of each admin: `tokenLimit` decides. */
 export function createToken(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   session: Session,
   service: number,
 ): HsmReply<{ record: string }> {
@@ -39,7 +39,7 @@ export function createToken(
  * @param data the records of all HSMs, concatenated, in base64
  */
 export function approveToken(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   session: Session,
   data: string,
   approvals: readonly Approval[],
@@ -65,7 +65,7 @@ export function approveToken(
 }
 
 /** Lists the tokens that haven't expired. It needs no login. */
-export function listTokens(hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> {
+export function listTokens(hsm: SimulatedHsm): HsmReply<{ tokens: TokenListing[] }> {
   return {
     ok: true,
     tokens: hsm.tokens.active.map(({ owner, service, expiresAt, approvers }) => ({
@@ -79,7 +79,7 @@ export function listTokens(hsm: Hsm): HsmReply<{ tokens: ListedToken[] }> {
 }
 
 /** Deletes the logged-in admin's tokens, or those of all users. */
-export function deleteTokens(hsm: Hsm, session: Session, scope: 'user' | 'all'): HsmReply {
+export function deleteTokens(hsm: SimulatedHsm, session: Session, scope: 'user' | 'all'): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   hsm.tokens.remove(({ owner }) => scope === 'all' || owner === session.user)
   return OK
@@ -90,7 +90,7 @@ export function deleteTokens(hsm: Hsm, session: Session, scope: 'user' | 'all'):
  * up the token.
  */
 export function withApproval<T>(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   session: Session,
   service: number,
   operation: () => HsmReply<T>,

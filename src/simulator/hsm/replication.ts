@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
-import type { Hsm } from './hsm.js'
+import type { SimulatedHsm } from './hsm.js'
 import { SERVICE } from './protocol.js'
 import { requiredApprovals, withApproval } from './quorum.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
@@ -11,20 +11,24 @@ const NONCE_BYTES = 12
 const HEADER_BYTES = NONCE_BYTES + 16
 
 /** The source's half of `syncUser` and of `user replicate`. */
-export function extract(hsm: Hsm, session: Session, userId: number): HsmReply<{ object: string }> {
+export function extract(
+  hsm: SimulatedHsm,
+  session: Session,
+  userId: number,
+): HsmReply<{ object: string }> {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = hsm.findById(userId)
   return user ? { ok: true, object: mask(hsm, user) } : refused(STATUS.noSuchUser)
 }
 
 /** The destination's half of CMU's `syncUser`. */
-export function insert(hsm: Hsm, session: Session, object: string): HsmReply {
+export function insert(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
   return withUnmasked(hsm, session, object, (incoming) =>
     withApproval(hsm, session, SERVICE.cloning, () => syncUser(hsm, incoming)),
   )
 }
 
-function syncUser(hsm: Hsm, incoming: User): HsmReply {
+function syncUser(hsm: SimulatedHsm, incoming: User): HsmReply {
   const sameNamed = hsm.findByName(incoming.name)
   const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : sameNamed
   if (!existing) return sameNamed ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
@@ -43,7 +47,12 @@ function syncUser(hsm: Hsm, incoming: User): HsmReply {
  * if its other attributes match.
  * @param locked whether the user is locked at the source
  */
-export function replicate(hsm: Hsm, session: Session, object: string, locked: boolean): HsmReply {
+export function replicate(
+  hsm: SimulatedHsm,
+  session: Session,
+  object: string,
+  locked: boolean,
+): HsmReply {
   return withUnmasked(hsm, session, object, (incoming) => {
     // Assumed: a quorum blocks the command, which accepts no approval.
     if (requiredApprovals(hsm, SERVICE.userManagement) > 1) return refused(STATUS.quorumRequired)
@@ -54,7 +63,12 @@ export function replicate(hsm: Hsm, session: Session, object: string, locked: bo
 }
 
 /** Assumed: the user keeps its ID, and the caller's own session doesn't block the change. */
-function replicateOnto(hsm: Hsm, session: Session, existing: User, incoming: User): HsmReply {
+function replicateOnto(
+  hsm: SimulatedHsm,
+  session: Session,
+  existing: User,
+  incoming: User,
+): HsmReply {
   const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
   if (attributes.some((key) => existing[key] !== incoming[key]))
     return refused(STATUS.attributesDiffer)
@@ -65,7 +79,7 @@ function replicateOnto(hsm: Hsm, session: Session, existing: User, incoming: Use
 }
 
 /** Restores a deleted user with its ID. */
-export function restore(hsm: Hsm, session: Session, object: string): HsmReply {
+export function restore(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
   return withUnmasked(hsm, session, object, (user) => {
     if (hsm.findByName(user.name)) return refused(STATUS.nameTaken)
     hsm.put(user)
@@ -74,7 +88,7 @@ export function restore(hsm: Hsm, session: Session, object: string): HsmReply {
 }
 
 function withUnmasked(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   session: Session,
   object: string,
   write: (user: User) => HsmReply,
@@ -86,13 +100,18 @@ function withUnmasked(
 }
 
 /** Assumed: a new user keeps its ID if that is free. */
-function add(hsm: Hsm, user: User): HsmReply {
+function add(hsm: SimulatedHsm, user: User): HsmReply {
   if (hsm.conditions.full) return refused(STATUS.full)
   hsm.put({ ...user, id: hsm.findById(user.id) ? hsm.nextId() : user.id })
   return OK
 }
 
-function overwrite(hsm: Hsm, existing: User, incoming: User, otherSessions: number): HsmReply {
+function overwrite(
+  hsm: SimulatedHsm,
+  existing: User,
+  incoming: User,
+  otherSessions: number,
+): HsmReply {
   if (hsm.rules.syncUserOntoLoggedIn === 'deny' && otherSessions > 0)
     return refused(STATUS.loggedInElsewhere)
   const { password, mofnPubKey, mfa, quorumKey, mfaKey } = incoming
@@ -102,7 +121,7 @@ function overwrite(hsm: Hsm, existing: User, incoming: User, otherSessions: numb
 }
 
 /** Encrypts a user, so that only the HSMs of its family can read it. */
-export function mask({ maskingKey, hsmType }: Hsm, user: User): string {
+export function mask({ maskingKey, hsmType }: SimulatedHsm, user: User): string {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
   // Assumed: failed logins and the lock stay on one HSM, while MFA and quorum keys move.
@@ -115,7 +134,7 @@ export function mask({ maskingKey, hsmType }: Hsm, user: User): string {
  * Returns null if the object is damaged or from another family. Assumed: an hsm1.medium can't read
  * one from an hsm2m.medium either.
  */
-function unmask(hsm: Hsm, object: string): User | null {
+function unmask(hsm: SimulatedHsm, object: string): User | null {
   const bytes = Buffer.from(object, 'base64')
   if (bytes.length < HEADER_BYTES) return null
   const decipher = createDecipheriv('aes-256-gcm', hsm.maskingKey, bytes.subarray(0, NONCE_BYTES))

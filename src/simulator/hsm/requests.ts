@@ -1,4 +1,4 @@
-import type { Hsm } from './hsm.js'
+import type { SimulatedHsm } from './hsm.js'
 import { handleKeyRequest } from './key-management.js'
 import type { HsmRequest, ListedUser } from './protocol.js'
 import { approveToken, createToken, deleteTokens, listTokens, requiredApprovals } from './quorum.js'
@@ -8,7 +8,7 @@ import type { Session, User } from './user.js'
 import { changePassword, createUser, deleteUser } from './user-management.js'
 
 /** Carries out one request on one HSM. A refusal is returned, not thrown. */
-export function handleRequest(hsm: Hsm, session: Session, request: HsmRequest): HsmReply {
+export function handleRequest(hsm: SimulatedHsm, session: Session, request: HsmRequest): HsmReply {
   // A busy HSM still ends a session.
   if (request.op !== 'logout' && hsm.conditions.busyRequests > 0) {
     hsm.conditions.busyRequests -= 1

@@ -5,16 +5,16 @@ export interface HsmStatus {
 }
 
 /** The reply to a request that an HSM didn't carry out. */
-export type Refusal = { readonly ok: false; readonly status: HsmStatus }
+export type HsmRefusal = { readonly ok: false; readonly status: HsmStatus }
 
 /** An HSM's reply, which has the fields of `T` if it succeeded. */
-export type HsmReply<T = object> = ({ readonly ok: true } & T) | Refusal
+export type HsmReply<T = object> = ({ readonly ok: true } & T) | HsmRefusal
 
 /** A success without fields. */
 export const OK = { ok: true } as const
 
 /** Returns the reply for a status. */
-export function refused(status: HsmStatus): Refusal {
+export function refused(status: HsmStatus): HsmRefusal {
   return { ok: false, status }
 }
 

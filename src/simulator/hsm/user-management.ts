@@ -1,6 +1,6 @@
-import type { Hsm } from './hsm.js'
+import type { SimulatedHsm } from './hsm.js'
 import { removeShares } from './key-management.js'
-import { type PasswordRequest, SERVICE } from './protocol.js'
+import { type ChangePasswordRequest, SERVICE } from './protocol.js'
 import { withApproval } from './quorum.js'
 import { mask } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
@@ -18,9 +18,9 @@ import {
 
 /** Admins can change any password, other users only their own. */
 export function changePassword(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   session: Session,
-  { password, ...name }: PasswordRequest,
+  { password, ...name }: ChangePasswordRequest,
 ): HsmReply {
   const user = hsm.find(name)
   const isOwn = session.user === user
@@ -37,7 +37,7 @@ export function changePassword(
   })
 }
 
-function setPassword(hsm: Hsm, user: User, password: string): HsmReply {
+function setPassword(hsm: SimulatedHsm, user: User, password: string): HsmReply {
   if (!hsm.rules.acceptsSamePassword && hasPassword(user, password))
     return refused(STATUS.invalidInput)
   user.password = hashPassword(password)
@@ -50,9 +50,9 @@ function setPassword(hsm: Hsm, user: User, password: string): HsmReply {
 
 /** Creates a user with the next ID of this HSM. */
 export function createUser(
-  hsm: Hsm,
+  hsm: SimulatedHsm,
   session: Session,
-  { type, name, password }: PasswordRequest,
+  { type, name, password }: ChangePasswordRequest,
 ): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(type)) return refused(STATUS.invalidUserType)
@@ -69,7 +69,11 @@ export function createUser(
 }
 
 /** Returns the deleted user as a masked object, so that CMU can roll back. */
-export function deleteUser(hsm: Hsm, session: Session, name: UserName): HsmReply<{ undo: string }> {
+export function deleteUser(
+  hsm: SimulatedHsm,
+  session: Session,
+  name: UserName,
+): HsmReply<{ undo: string }> {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(name.type)) return refused(STATUS.invalidUserType)
   const user = hsm.find(name)

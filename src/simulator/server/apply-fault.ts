@@ -2,7 +2,7 @@ import type { Secrets } from '../aws/secrets.js'
 import { SimulatorError, suggestNames } from '../errors.js'
 import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from '../faults/catalog.js'
 import { addressOfHost, parseHost } from '../faults/hosts.js'
-import { numberOption, parseUser } from '../faults/options.js'
+import { numberOption, parseFaultUser } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'
 import { CLUSTER_FAULTS } from './cluster-faults.js'
 import { HSM_FAULTS } from './hsm-faults.js'
@@ -35,7 +35,7 @@ async function applyToHsms(simulator: Simulator, request: FaultRequest) {
   const { kind, off, options } = request
   const servers = selectHsms(simulator, request)
   if (!off && options.user !== undefined) {
-    const user = parseUser(options.user)
+    const user = parseFaultUser(options.user)
     if (!servers.some(({ hsm }) => hsm.find(user))) {
       throw new SimulatorError('USER_NOT_FOUND', `none of the HSMs has the user ${options.user}`)
     }

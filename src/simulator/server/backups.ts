@@ -1,13 +1,13 @@
 import type { ReportedBackup } from '../aws/cloudhsm.js'
 import type { Fleet, FleetCluster } from '../fleet/fleet.js'
 import { deriveId } from '../fleet/ids.js'
-import type { Hsm } from '../hsm/hsm.js'
+import type { SimulatedHsm } from '../hsm/hsm.js'
 
 /** What a new HSM starts with. Null means what the fleet file says about its cluster. */
-export type Contents = Pick<Hsm, 'users' | 'keys'> | null
+export type Contents = Pick<SimulatedHsm, 'users' | 'keys'> | null
 
 /** A backup with what it holds. */
-export interface Backup extends ReportedBackup {
+export interface SimulatedBackup extends ReportedBackup {
   state: ReportedBackup['state']
   readonly cluster: FleetCluster
   readonly contents: Contents
@@ -16,7 +16,7 @@ export interface Backup extends ReportedBackup {
 /** The backups of all accounts and Regions. */
 export class Backups {
   /** In the order in which they were made. */
-  all: readonly Backup[]
+  all: readonly SimulatedBackup[]
   #made = 0
 
   constructor(fleet: Fleet) {
@@ -28,7 +28,11 @@ export class Backups {
   }
 
   /** @param createdAt seconds since 1970 */
-  create(cluster: FleetCluster, contents: Contents, createdAt = Date.now() / 1000): Backup {
+  create(
+    cluster: FleetCluster,
+    contents: Contents,
+    createdAt = Date.now() / 1000,
+  ): SimulatedBackup {
     const { clusterId, region, account, hsmType, mode } = cluster
     return this.#add({
       clusterId,
@@ -43,23 +47,23 @@ export class Backups {
     })
   }
 
-  copy(source: Backup, region: string): Backup {
+  copy(source: SimulatedBackup, region: string): SimulatedBackup {
     const copiedAt = Math.max(source.createdAt, Date.now() / 1000)
     const copy = { region: source.region, backupId: source.backupId, copiedAt }
     return this.#add({ ...source, region, copy })
   }
 
   /** Finds the cluster's latest backup or, if it never had one, the one that it was created from. */
-  findToRestore(cluster: FleetCluster): Backup | undefined {
+  findToRestore(cluster: FleetCluster): SimulatedBackup | undefined {
     const own = this.all.filter((backup) => backup.cluster === cluster && backup.copy === null)
     const source = this.all.filter(({ backupId }) => backupId === cluster.sourceBackupId)
     // Assumed: a deleted backup isn't used.
     return (own.length > 0 ? own : source).findLast(({ state }) => state === 'READY')
   }
 
-  #add(fields: Omit<Backup, 'backupId' | 'sharedWith' | 'state'>): Backup {
+  #add(fields: Omit<SimulatedBackup, 'backupId' | 'sharedWith' | 'state'>): SimulatedBackup {
     const backupId = deriveId('backup', fields.clusterId, 'made', this.#made)
-    const backup: Backup = { ...fields, backupId, sharedWith: [], state: 'READY' }
+    const backup: SimulatedBackup = { ...fields, backupId, sharedWith: [], state: 'READY' }
     this.#made += 1
     this.all = [...this.all, backup]
     return backup
@@ -67,7 +71,7 @@ export class Backups {
 }
 
 /** Copies an HSM's users and keys, so that later changes don't reach them. */
-export function contentsOf({ users, keys }: Hsm): Contents {
+export function contentsOf({ users, keys }: SimulatedHsm): Contents {
   return {
     users: users.map((user) => ({ ...user })),
     keys: new Map(keys),

@@ -2,7 +2,7 @@ import { SimulatorError } from '../errors.js'
 import type { FaultOf } from '../faults/catalog.js'
 import { type FaultOptions, numberOption, usersOption } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'
-import { type Backup, type Contents, contentsOf } from './backups.js'
+import { type Contents, contentsOf, type SimulatedBackup } from './backups.js'
 import { HSM_FAULTS } from './hsm-faults.js'
 import type { HsmServer } from './hsm-server.js'
 import type { Simulator } from './simulator.js'
@@ -21,7 +21,7 @@ type Toggle = (
 /** What these faults created, for `--off`. */
 const added = new WeakSet<HsmServer>()
 const joining = new WeakSet<HsmServer>()
-const backedUp = new WeakSet<Backup>()
+const backedUp = new WeakSet<SimulatedBackup>()
 
 /** What each fault of a cluster does. */
 export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {

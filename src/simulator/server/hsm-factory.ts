@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { SimulatorError } from '../errors.js'
 import type { Fleet, FleetCluster, FleetHsm, FleetKey, FleetUser } from '../fleet/fleet.js'
-import { Hsm } from '../hsm/hsm.js'
+import { SimulatedHsm } from '../hsm/hsm.js'
 import { createKey, type ListedKey } from '../hsm/token-key.js'
 import { hashPassword, type PasswordHash, type User } from '../hsm/user.js'
 
@@ -25,13 +25,16 @@ export class HsmFactory {
   ) {}
 
   /** @throws {SimulatorError} `KEY_UNUSABLE` */
-  create({ family, quorum, cloningQuorum, keys }: FleetCluster, { users, hsmType }: FleetHsm): Hsm {
+  create(
+    { family, quorum, cloningQuorum, keys }: FleetCluster,
+    { users, hsmType }: FleetHsm,
+  ): SimulatedHsm {
     const { switches, lockoutLimit } = this.fleet
     const maskingKey = cached(this.#maskingKeys, family, () => randomBytes(32))
     const hsmUsers = cached(this.#userLists, users, () =>
       users.map((user) => this.#createUser(user)),
     )
-    const hsm = new Hsm(maskingKey, { ...switches, lockoutLimit }, hsmUsers, hsmType)
+    const hsm = new SimulatedHsm(maskingKey, { ...switches, lockoutLimit }, hsmUsers, hsmType)
     Object.assign(hsm.conditions, { quorum, cloningQuorum })
     const tokenKeys = cached(this.#keyLists, keys, () =>
       keys.flatMap((key) => createKeys(family, key)),

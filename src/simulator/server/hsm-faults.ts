@@ -4,7 +4,7 @@ import {
   type FaultOptions,
   numberOption,
   operationOption,
-  parseUser,
+  parseFaultUser,
   usersOption,
 } from '../faults/options.js'
 import { deriveId } from '../fleet/ids.js'
@@ -91,7 +91,7 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
       : (savedAt(server).get(key)?.password ?? user.password)
   }),
   'missing-user': (server, options, on) => {
-    const name = parseUser(options.user)
+    const name = parseFaultUser(options.user)
     const key = `missing-user ${keyOf(name)}`
     const [present, removed] = [server.hsm.find(name), savedAt(server).get(key)]
     if (on && present) {
@@ -100,13 +100,13 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
     } else if (!on && !present && removed) server.hsm.put(removed)
   },
   'logged-in': ({ hsm }, options, on) => {
-    const user = parseUser(options.user)
+    const user = parseFaultUser(options.user)
     const sessions = hsm.conditions.applicationSessions
     if (!on) sessions.delete(keyOf(user))
     else if (hsm.find(user)) sessions.set(keyOf(user), (sessions.get(keyOf(user)) ?? 0) + 1)
   },
   'stale-clients': ({ hsm }, options, on) => {
-    const user = parseUser(options.user)
+    const user = parseFaultUser(options.user)
     const password = hsm.find(user)?.password
     if (on && password) hsm.conditions.staleClients.set(keyOf(user), password)
     else hsm.conditions.staleClients.delete(keyOf(user))
@@ -125,7 +125,7 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
 function connectionFault(kind: ConnectionFault['kind']): Toggle {
   return ({ faults }, options, on) => {
     const operation = operationOption(options)
-    const user = options.user === undefined ? null : keyOf(parseUser(options.user))
+    const user = options.user === undefined ? null : keyOf(parseFaultUser(options.user))
     if (!on) return faults.remove(kind, operation, user)
     faults.add({
       kind,
@@ -145,7 +145,7 @@ function userFault(
   toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void,
 ): Toggle {
   return (server, options, on) => {
-    const user = server.hsm.find(parseUser(options.user))
+    const user = server.hsm.find(parseFaultUser(options.user))
     if (user) toggle(server, user, options, on)
   }
 }

@@ -2,7 +2,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import type { ReportedHsm } from '../aws/cloudhsm.js'
 import type { Outages } from '../faults/outages.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../fleet/fleet.js'
-import type { Hsm } from '../hsm/hsm.js'
+import type { SimulatedHsm } from '../hsm/hsm.js'
 import {
   CLIENT_PORT,
   CMU_PORT,
@@ -55,7 +55,7 @@ export class HsmServer {
 
   constructor(
     readonly cluster: FleetCluster,
-    readonly hsm: Hsm,
+    readonly hsm: SimulatedHsm,
     private readonly options: HsmServerOptions,
   ) {
     this.originalId = options.hsmId

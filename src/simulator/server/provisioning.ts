@@ -1,9 +1,9 @@
-import { type AwsCall, AwsError, optional, required } from '../aws/call.js'
+import { type AwsCall, AwsError, optionalField, requiredField } from '../aws/call.js'
 import { ownedBy, subnetOf, toBackupRecord, toClusterRecord, toHsmRecord } from '../aws/cloudhsm.js'
-import { invalidRequest } from '../aws/filters-and-pages.js'
+import { invalidCloudHsmRequest } from '../aws/filters-and-pages.js'
 import type { FleetCluster } from '../fleet/fleet.js'
 import { deriveId, zonesOf } from '../fleet/ids.js'
-import { type Backup, contentsOf } from './backups.js'
+import { contentsOf, type SimulatedBackup } from './backups.js'
 import type { Provisioning, Simulator } from './simulator.js'
 
 // Source: the CloudHSM v2 API, and AWS CloudHSM User Guide, "Cluster backups". The error texts are
@@ -25,15 +25,15 @@ export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
 /** `CreateHsm` has no idempotency token, so a repeated call makes another HSM. */
 async function createHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   const cluster = findCluster(simulator, call)
-  const zone = required(call, 'AvailabilityZone')
+  const zone = requiredField(call, 'AvailabilityZone')
   if (!cluster.zones.includes(zone))
-    throw invalidRequest(`${cluster.clusterId} has no subnet in ${zone}`)
+    throw invalidCloudHsmRequest(`${cluster.clusterId} has no subnet in ${zone}`)
   checkCanAddHsm(simulator, cluster)
   const sibling = simulator.serversOf(cluster).find(({ isRunning }) => isRunning)
   const backup = sibling
     ? simulator.backupStore.create(cluster, contentsOf(sibling.hsm))
     : simulator.backupStore.findToRestore(cluster)
-  if (!backup) throw invalidRequest(`${cluster.clusterId} has no backup to restore`)
+  if (!backup) throw invalidCloudHsmRequest(`${cluster.clusterId} has no backup to restore`)
 
   const server = simulator.addHsm(cluster, backup.contents, zone)
   const Hsm = toHsmRecord(cluster, server.report())
@@ -44,24 +44,25 @@ async function createHsm(simulator: Simulator, call: AwsCall): Promise<object> {
 function checkCanAddHsm(simulator: Simulator, cluster: FleetCluster): void {
   const state = simulator.clusterStates.get(cluster) ?? cluster.state
   if (state !== 'ACTIVE' && state !== 'DEGRADED')
-    throw invalidRequest(`${cluster.clusterId} is in state ${state}`)
+    throw invalidCloudHsmRequest(`${cluster.clusterId} is in state ${state}`)
   const isCreating = simulator.serversOf(cluster).some((hsm) => hsm.state === 'CREATE_IN_PROGRESS')
   // Assumed: a cluster creates one HSM at a time.
-  if (isCreating) throw invalidRequest(`${cluster.clusterId} is already creating an HSM`)
+  if (isCreating) throw invalidCloudHsmRequest(`${cluster.clusterId} is already creating an HSM`)
   const inRegion = ownedBy(cluster, simulator.clusters()).flatMap(({ hsms }) => hsms)
   if (inRegion.length >= HSM_QUOTA)
-    throw invalidRequest(`The limit of ${HSM_QUOTA} HSMs in ${cluster.region} is reached`)
+    throw invalidCloudHsmRequest(`The limit of ${HSM_QUOTA} HSMs in ${cluster.region} is reached`)
 }
 
 async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   const cluster = findCluster(simulator, call)
-  const id = optional(call, 'EniId') ?? optional(call, 'EniIp') ?? required(call, 'HsmId')
+  const id =
+    optionalField(call, 'EniId') ?? optionalField(call, 'EniIp') ?? requiredField(call, 'HsmId')
   const server = simulator.serversOf(cluster).find((server) => {
     const { HsmId, EniId, EniIp } = toHsmRecord(cluster, server.report())
     return [HsmId, EniId, EniIp].includes(id)
   })
   if (!server) throw notFound(id)
-  if (!server.isRunning) throw invalidRequest(`${id} is in state ${server.state}`)
+  if (!server.isRunning) throw invalidCloudHsmRequest(`${id} is in state ${server.state}`)
   simulator.backupStore.create(cluster, contentsOf(server.hsm))
   server.state = 'DELETE_IN_PROGRESS'
   await server.stop()
@@ -71,9 +72,10 @@ async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {
 
 /** As at AWS, the answer lacks the ID of the copy. */
 async function copyBackupToRegion(simulator: Simulator, call: AwsCall): Promise<object> {
-  const source = findReady(ownedBy(call, simulator.backups()), required(call, 'BackupId'))
-  const region = required(call, 'DestinationRegion')
-  if (region === source.region) throw invalidRequest(`${source.backupId} is already in ${region}`)
+  const source = findReady(ownedBy(call, simulator.backups()), requiredField(call, 'BackupId'))
+  const region = requiredField(call, 'DestinationRegion')
+  if (region === source.region)
+    throw invalidCloudHsmRequest(`${source.backupId} is already in ${region}`)
   const copy = simulator.backupStore.copy(source, region)
   copy.state = 'CREATE_IN_PROGRESS'
   await simulator.provision(() => {
@@ -84,15 +86,16 @@ async function copyBackupToRegion(simulator: Simulator, call: AwsCall): Promise<
 }
 
 async function deleteBackup(simulator: Simulator, call: AwsCall): Promise<object> {
-  const backup = findReady(ownedBy(call, simulator.backups()), required(call, 'BackupId'))
+  const backup = findReady(ownedBy(call, simulator.backups()), requiredField(call, 'BackupId'))
   backup.state = 'PENDING_DELETION'
   return { Backup: toBackupRecord(backup) }
 }
 
 async function restoreBackup(simulator: Simulator, call: AwsCall): Promise<object> {
-  const id = required(call, 'BackupId')
+  const id = requiredField(call, 'BackupId')
   const backup = ownedBy(call, simulator.backups()).find(({ backupId }) => backupId === id)
-  if (backup?.state !== 'PENDING_DELETION') throw invalidRequest(`${id} isn't pending deletion`)
+  if (backup?.state !== 'PENDING_DELETION')
+    throw invalidCloudHsmRequest(`${id} isn't pending deletion`)
   backup.state = 'READY'
   return { Backup: toBackupRecord(backup) }
 }
@@ -100,12 +103,12 @@ async function restoreBackup(simulator: Simulator, call: AwsCall): Promise<objec
 async function createCluster(simulator: Simulator, call: AwsCall): Promise<object> {
   const { account, region } = call
   const backup = findSourceBackup(simulator, call)
-  const hsmType = required(call, 'HsmType')
+  const hsmType = requiredField(call, 'HsmType')
   if (hsmType !== backup.hsmType && hsmType !== 'hsm2m.medium')
-    throw invalidRequest(`A backup of ${backup.hsmType} can't be restored to ${hsmType}`)
-  const mode = optional(call, 'Mode') ?? backup.mode ?? 'FIPS'
+    throw invalidCloudHsmRequest(`A backup of ${backup.hsmType} can't be restored to ${hsmType}`)
+  const mode = optionalField(call, 'Mode') ?? backup.mode ?? 'FIPS'
   if (mode !== (backup.mode ?? 'FIPS'))
-    throw invalidRequest(`${backup.backupId} can't be restored in mode ${mode}`)
+    throw invalidCloudHsmRequest(`${backup.backupId} can't be restored in mode ${mode}`)
   const tags = (call.input['TagList'] ?? []) as { Key: string; Value: string }[]
   const cluster: FleetCluster = {
     ...backup.cluster,
@@ -135,23 +138,24 @@ function notFound(id: string): AwsError {
 }
 
 function findCluster({ allClusters }: Simulator, call: AwsCall): FleetCluster {
-  const id = required(call, 'ClusterId')
+  const id = requiredField(call, 'ClusterId')
   const cluster = ownedBy(call, allClusters).find(({ clusterId }) => clusterId === id)
   if (!cluster) throw notFound(id)
   return cluster
 }
 
 /** @param id an ID or an ARN */
-function findReady(backups: readonly Backup[], id: string): Backup {
+function findReady(backups: readonly SimulatedBackup[], id: string): SimulatedBackup {
   const backup = backups.find(({ backupId }) => backupId === id.split('/').at(-1))
   if (!backup) throw notFound(id)
-  if (backup.state !== 'READY') throw invalidRequest(`${id} is in state ${backup.state}`)
+  if (backup.state !== 'READY') throw invalidCloudHsmRequest(`${id} is in state ${backup.state}`)
   return backup
 }
 
-function findSourceBackup(simulator: Simulator, call: AwsCall): Backup {
-  const id = optional(call, 'SourceBackupId')
-  if (id === null) throw invalidRequest('This simulator creates clusters only from a backup')
+function findSourceBackup(simulator: Simulator, call: AwsCall): SimulatedBackup {
+  const id = optionalField(call, 'SourceBackupId')
+  if (id === null)
+    throw invalidCloudHsmRequest('This simulator creates clusters only from a backup')
   const usable = simulator
     .backups()
     .filter(
@@ -166,6 +170,6 @@ function zonesOfSubnets({ account, region, input }: AwsCall): readonly string[] 
     const zone = zonesOf(region).find((zone) => subnetOf(account, zone) === id)
     if (zone !== undefined) return zone
     const known = zonesOf(region).map((zone) => subnetOf(account, zone))
-    throw invalidRequest(`${region} has no subnet ${id}, only ${known.join(', ')}`)
+    throw invalidCloudHsmRequest(`${region} has no subnet ${id}, only ${known.join(', ')}`)
   })
 }

@@ -14,7 +14,7 @@ import type { Fleet, FleetCluster, FleetHsm, FleetSecret } from '../fleet/fleet.
 import { deriveId } from '../fleet/ids.js'
 import { listen, stopListening } from '../network.js'
 import type { AddressBlock } from './address-block.js'
-import { type Backup, Backups, type Contents } from './backups.js'
+import { Backups, type Contents, type SimulatedBackup } from './backups.js'
 import type { HsmFactory } from './hsm-factory.js'
 import { HsmServer } from './hsm-server.js'
 
@@ -117,7 +117,7 @@ export class Simulator implements AwsState {
     }
   }
 
-  backups(): readonly Backup[] {
+  backups(): readonly SimulatedBackup[] {
     return this.backupStore.all
   }
 

@@ -15,7 +15,7 @@ const CURSOR_WAIT_MS = 2_000
  * Reads lines from a terminal or a pipe. Assumed: input that is typed ahead is kept. It does its
  * own echo, because Node's readline can't hide passwords and prints escape sequences of its own.
  */
-export class Terminal {
+export class UtilityTerminal {
   readonly #lines: string[] = []
   #partial = ''
   #ended = false

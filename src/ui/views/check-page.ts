@@ -23,13 +23,13 @@ import {
   describePassword,
   groupFindings,
   headlineOf,
+  listWorkingRegions,
   READINESS,
   reasonOf,
   SEVERITIES,
   type ShownFinding,
   verdictOnRegion,
   withOwnRemedies,
-  workingRegions,
   worstLast,
 } from './check.js'
 import { historyRows } from './status.js'
@@ -46,7 +46,7 @@ const TERMS: readonly Fact[] = [
     'A standby without HSMs. No login was possible, and it has to be started from its backup.',
   ],
   [
-    'Login',
+    'Credential',
     "A login on each of the Region's clusters, with the password that its applications get.",
   ],
   ['Keys', 'How many private and secret keys the users saw.'],
@@ -77,7 +77,7 @@ function overviewArticle(families: readonly FamilyCheck[]): Content {
   const rows = families.map((check) => [
     markup`<a href="#family-${check.family}"><b>${check.family}</b></a>`,
     verdictLabel(READINESS[check.state]),
-    workingRegions(check),
+    listWorkingRegions(check),
     reasonOf(check),
   ])
   return markup`<article>${heading(READINESS[worst].tone, `${ready.length} of ${families.length} families ready`)}
@@ -96,13 +96,13 @@ function familyArticle(check: FamilyCheck, checkedAt: string, repeated: Repeated
     verdictLabel(verdictOnRegion(region)),
     ...cellsOf(region),
   ])
-  const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']
+  const head = ['Region', 'State', 'HSMs', 'Credential', 'Keys', 'Newest backup']
   const decisions = table(['When', 'What', 'By', 'Reason'], historyRows(history).toReversed())
-  const working = workingRegions(check)
-  const remark =
+  const working = listWorkingRegions(check)
+  const summary =
     working === '' ? 'No Region was seen to work.' : `Every login succeeded in ${working}.`
   return markup`<article id="family-${family}"><header>${heading(READINESS[state].tone, headlineOf(check))}
-<p class="remarks">${remark}</p>
+<p class="summary">${summary}</p>
 ${facts}</header>
 ${rows.length > 0 && section(`${family}-regions`, 'Regions', table(head, rows))}
 ${section(`${family}-findings`, 'Findings', findingList(withOwnRemedies(findings, next, true), repeated))}

@@ -45,7 +45,7 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
   const rows = worstLast(families).map((family) => [
     family.family,
     painted(READINESS[family.state]),
-    workingRegions(family) || '-',
+    listWorkingRegions(family) || '-',
     reasonOf(family),
   ])
   const ready = families.filter(({ state }) => state === 'ready')
@@ -62,7 +62,7 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
 export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false): Line[] {
   const { state, regions, findings, password, notChecked } = check
   const lines = [marked(READINESS[state].tone, `${headlineOf(check)} ${when}`.trimEnd())]
-  const working = workingRegions(check)
+  const working = listWorkingRegions(check)
   if (state !== 'ready' && working !== '') lines.push(marked('ok', `Logins work in ${working}`))
 
   const rows = regions.map((region) => [
@@ -133,13 +133,13 @@ export function groupFindings(
  * unless all of them are.
  */
 export function headlineOf({ family, state, regions, findings }: FamilyCheck): string {
-  const silent = findings.flatMap(
+  const unreachable = findings.flatMap(
     ({ code, region }) => (code === 'AWS_UNREACHABLE' && region) || [],
   )
-  if (silent.length > 0 && state !== 'ready') {
+  if (unreachable.length > 0 && state !== 'ready') {
     const verdict =
       state === 'unknown' ? `can't tell whether ${family} is ready` : `${family} isn't ready`
-    return `${verdict}, and there is no answer from ${formatList([...new Set(silent)])}`
+    return `${verdict}, and there is no answer from ${formatList([...new Set(unreachable)])}`
   }
   const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
   const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
@@ -175,7 +175,7 @@ export function describePassword({
 }
 
 /** Lists the Regions that work, as "a, b and c". Empty if no Region is known to work. */
-export function workingRegions({
+export function listWorkingRegions({
   regions,
 }: {
   regions: readonly Pick<RegionCheck, 'region' | 'works'>[]

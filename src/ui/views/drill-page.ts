@@ -121,7 +121,7 @@ function commandsSection(record: DrillRecord): Content {
     `${index + 1}: ${titleOf(run)}`,
     markup`<time>${formatSecond(run.startedAt)}</time>`,
     verdictLabel(OUTCOMES[run.outcome]),
-    remarkOn(run),
+    detailOf(run),
   ])
   return section(
     'commands',
@@ -130,19 +130,19 @@ function commandsSection(record: DrillRecord): Content {
   )
 }
 
-/** Returns a run's remark: its confirmed plans if it succeeded or never ended, or else what went wrong. */
-function remarkOn({ outcome, error, families, steps }: RunRecord): string {
+/** Returns a run's summary: its confirmed plans if it succeeded or never ended, or else what went wrong. */
+function detailOf({ outcome, error, families, timeline }: RunRecord): string {
   if (outcome === 'done' || outcome === 'unfinished') {
     const plans = groupBy(
-      steps.filter(({ type }) => type === 'plan-confirmed'),
+      timeline.filter(({ type }) => type === 'plan-confirmed'),
       ({ text }) => text,
     )
-    const remarks = [...plans].map(([text, alike]) =>
+    const summary = [...plans].map(([text, alike]) =>
       families.length > 1
         ? `${text} (${formatList(alike.flatMap(({ family }) => family ?? []))})`
         : text,
     )
-    return shortenList(remarks, '; ')
+    return shortenList(summary, '; ')
   }
   const declined = families.filter((family) => family.outcome === 'declined')
   if (declined.length > 0) return `the plan for ${namesOf(declined)} was declined`
@@ -234,8 +234,8 @@ function auditLogSection({ auditLog }: DrillRecord): Content {
 }
 
 function runArticle(run: RunRecord, index: number): Content {
-  const { families, steps } = run
-  const timeline = steps.map(({ at, family, text }) => [
+  const { families } = run
+  const timeline = run.timeline.map(({ at, family, text }) => [
     markup`<time>${at.slice(11, 21)}</time>`,
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])

@@ -12,7 +12,7 @@ import type { FamilyOutcome } from '../../family/families.js'
 import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
 import { type Row, renderTable } from '../table.js'
-import { renderFamilyCheck, renderFindings, withOwnRemedies, workingRegions } from './check.js'
+import { listWorkingRegions, renderFamilyCheck, renderFindings, withOwnRemedies } from './check.js'
 import { renderPause } from './results.js'
 
 /** The parts of the final screen that differ between a failover and a failback. */
@@ -103,7 +103,9 @@ function rowOf({ family, result }: FamilyOutcome<Recovery>): Row {
     return [family, paint('failed', 'failed'), 'not known', result.text.headline]
   const { tone, text } = RESULTS[result.outcome]
   const regions = result.regions.length > 0 ? result.regions : null
-  const working = regions ? workingRegions({ regions }) : formatList(result.change?.working ?? [])
+  const working = regions
+    ? listWorkingRegions({ regions })
+    : formatList(result.change?.working ?? [])
   return [
     family,
     paint(tone, text),
@@ -166,7 +168,10 @@ function verdictOnFailover(failover: Failover): Line[] {
   const without = lost.length > 0 ? ` without ${formatList(lost)}` : ''
   if (outcome === 'done')
     return [
-      marked('ok', `${family} works${without}: a login succeeded in ${workingRegions(failover)}`),
+      marked(
+        'ok',
+        `${family} works${without}: a login succeeded in ${listWorkingRegions(failover)}`,
+      ),
     ]
   const verdicts = regions.map(verdictOnRemaining)
   return [`The failover of ${family} isn't complete:`, ...verdicts.map(withMark)]
@@ -193,6 +198,6 @@ function verdictOnFailback(failback: Failback): Line[] {
   const { family, outcome, regions } = failback
   if (outcome !== 'done') return [marked('warning', `The failback of ${family} isn't complete.`)]
   const hasKeys = regions.every(({ works, keys }) => !works || keys !== null)
-  const proof = `logins work in ${workingRegions(failback)}${hasKeys ? ", and each has the keys that the others' applications see" : ''}`
+  const proof = `logins work in ${listWorkingRegions(failback)}${hasKeys ? ", and each has the keys that the others' applications see" : ''}`
   return [marked('ok', `The failback of ${family} is complete: ${proof}`)]
 }

@@ -52,13 +52,13 @@ export function renderAdminOffer({ name, regions, cluster }: AdminOffer): Line[]
 
 /** Renders what was done about the secrets, what wasn't, and the next step. */
 export function renderPreparedSecrets(family: string, prepared: PreparedSecrets): Line[] {
-  const { created, filled, problems, next } = prepared
+  const { created, filled, errors, next } = prepared
   const canceled = created.length > 0 ? 'Canceled.' : 'Canceled. No secret was created.'
   const lines = [
     ...placesOf(created).map((place) => marked('ok', `Created ${place}`)),
     ...placesOf(filled).map((place) => marked('ok', `Stored the admin's password in ${place}`)),
-    ...problems.flatMap((error) =>
-      error.code === 'INTERRUPTED' ? canceled : renderSecretProblem(error),
+    ...errors.flatMap((error) =>
+      error.code === 'INTERRUPTED' ? canceled : renderSecretError(error),
     ),
   ]
   if (lines.length === 0) lines.push(marked('ok', `No secret of ${family} is missing`))
@@ -73,7 +73,7 @@ function placesOf(secrets: PreparedSecrets['filled']): string[] {
 }
 
 /** Leaves out a remedy that has a command, since the screen ends with the only one. */
-function renderSecretProblem({ text, remedy }: LockstepError): Line[] {
+function renderSecretError({ text, remedy }: LockstepError): Line[] {
   const advice = remedy?.command ? [] : stepLines(remedy)
   return [marked('failed', text.headline), ...indented([...text.details, ...advice])]
 }

@@ -7,7 +7,7 @@ import { foreignText } from '../../common/printable.js'
 import { counted, formatList } from '../../common/text.js'
 import { hasArrived, type KeySync, type SyncedKey } from '../../keys/sync-keys.js'
 import { formatKey } from '../../regions/keys.js'
-import { renderProblem } from '../errors.js'
+import { renderErrorMessage } from '../errors.js'
 import { type Line, paragraphs, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
 import { columns, renderTable } from '../table.js'
@@ -79,7 +79,7 @@ export function renderKeySyncs(results: readonly KeySync[]): Line[] {
     }))
     return [
       ...renderFindings(findings),
-      ...(result.error ? renderProblem(result.error, prefix) : []),
+      ...(result.error ? renderErrorMessage(result.error, prefix) : []),
     ]
   })
   const verdicts = results.map((result) => ({ family: result.family, ...verdictOnSync(result) }))

@@ -70,7 +70,7 @@ const INTERRUPTED: Record<NonNullable<PlanSummary['finishes']>, string> = {
 
 /** Says in one line what a plan would do. */
 export function planHeadline(plan: PlanSummary): string {
-  return plan.obstacle === null ? wordingOf(plan).headline : "Can't change anything yet"
+  return plan.blocker === null ? wordingOf(plan).headline : "Can't change anything yet"
 }
 
 /** Returns the question that follows a plan. */
@@ -87,7 +87,7 @@ export function startHeadline({ cluster, creates, restores, backupAt }: StartPla
   return `Start ${formatCluster(cluster)}${backup}: ${work} the current password`
 }
 
-/** Returns the one question about several plans, none of which has an obstacle. */
+/** Returns the one question about several plans, none of which has a blocker. */
 export function jointQuestion(plans: readonly PlanSummary[], starts: readonly StartPlan[]): string {
   const families = formatList([...new Set([...plans, ...starts].map(({ family }) => family))])
   const takesOver = plans.some((plan) => plan.takesOver.length > 0)

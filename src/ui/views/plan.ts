@@ -32,7 +32,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
     ...(plan.risk ? [describeRisk(plan.risk), ''] : []),
     ...(rows.length > 0 ? [...columns([head, ...rows]), ''] : []),
     ...columns([
-      ...plan.regions.flatMap((region) => remarksOn(region, plan)),
+      ...plan.regions.flatMap((region) => rowsBelowTable(region, plan)),
       ...facts,
       accountRow([plan]),
       ['Stored in', plan.storedIn],
@@ -56,8 +56,8 @@ export function renderPlans(
   verbose = false,
 ): Line[][] {
   const quiet = plans.filter(
-    ({ stages, notes, wait, takesOver, obstacle }) =>
-      !verbose && !wait && !obstacle && stages.length + notes.length + takesOver.length === 0,
+    ({ stages, notes, wait, takesOver, blocker }) =>
+      !verbose && !wait && !blocker && stages.length + notes.length + takesOver.length === 0,
   )
   const headlines = quiet.map((plan) => paint('heading', `${plan.family}: ${planHeadline(plan)}`))
   const others = plans.filter((plan) => !quiet.includes(plan))
@@ -151,8 +151,8 @@ function isDowntimeUnknown({ password, restartsAll }: PlanSummary): boolean {
   return password === 'current' && !restartsAll
 }
 
-function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary): Row[] {
-  if (obstacle !== null) return [[paint('failed', region), obstacle.text.headline]]
+function rowsBelowTable({ region, state, blocker }: RegionSummary, plan: PlanSummary): Row[] {
+  if (blocker !== null) return [[paint('failed', region), blocker.text.headline]]
   if (state === 'skipped' && !KIND_VIEWS[plan.kind].listsSkipped) return []
   if (state === 'skipped')
     return [['Skipped', `${region} isn't contacted, and keeps the password that it has`]]
@@ -164,7 +164,7 @@ function remarksOn({ region, state, obstacle }: RegionSummary, plan: PlanSummary
       ],
     ]
   const isChanged = plan.stages.flat().some((change) => change.region === region)
-  if (isChanged || plan.obstacle !== null) return []
+  if (isChanged || plan.blocker !== null) return []
   return [['Left alone', `${region} keeps its password, and its applications aren't touched`]]
 }
 

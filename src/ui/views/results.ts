@@ -50,7 +50,7 @@ function describeRegions(result: ChangeResult): Verdict[] {
 
 /** @param names the Regions that the sentence is about */
 function conditionOf(
-  { region, serves, clusters }: RegionStatus,
+  { region, published, clusters }: RegionStatus,
   { working, stopped, undone, status, error }: ChangeResult,
   names: string,
 ): Verdict {
@@ -64,10 +64,10 @@ function conditionOf(
   const undo = undone.includes(region) ? ' lockstep has undone the change there.' : ''
   if (working.includes(region)) {
     const password =
-      serves === null || serves === 'other' ? 'current password' : nameOf(serves, status)
+      published === null || published === 'other' ? 'current password' : nameOf(published, status)
     return { tone: 'ok', text: `Logins work in ${names} with the ${password}.${undo}` }
   }
-  const users = status.wanted?.users ?? []
+  const users = status.desired?.users ?? []
   if (clusters.some(({ refused }) => refused.some((user) => users.includes(user))))
     return {
       tone: 'failed',

@@ -60,7 +60,7 @@ export function renderStatus(
       marked('failed', headline),
       ...indented(details),
     ]),
-    ...remarksOn(status),
+    ...factsOf(status),
     ...(history.length > 0 ? ['', ...renderTable(['WHEN', 'WHAT', 'BY', 'REASON'], history)] : []),
   ]
 }
@@ -78,7 +78,7 @@ function errorsOf({ regions }: Status): Message[] {
 }
 
 /** Returns the headline of a status: the most serious problem, or else what was last verified. */
-export function verdictOn({ family, state, regions, wanted, history }: Status): Verdict {
+export function verdictOn({ family, state, regions, desired, history }: Status): Verdict {
   const { tone } = STATES[state]
   const where = nameRegions(regions, (region) => region.state === state)
   const stopped = nameRegions(regions, (region) => region.stopped)
@@ -93,7 +93,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
   if (state === 'pending')
     return { tone, text: `A password change of ${family} hasn't reached ${where} yet` }
   if (state === 'behind') return { tone, text: `${family} needs a repair in ${where}` }
-  if (wanted === null) return { tone, text: `lockstep hasn't rotated ${family} yet` }
+  if (desired === null) return { tone, text: `lockstep hasn't rotated ${family} yet` }
   const skipped = nameRegions(regions, (region) => region.state === 'skipped')
   if (skipped !== '')
     return {
@@ -110,7 +110,7 @@ export function verdictOn({ family, state, regions, wanted, history }: Status): 
   const [oldest] = running.flatMap(({ verified }) => verified?.at ?? []).sort()
   if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
   const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
-  const verified = `verified ${summarizeUsers(wanted.users)} on ${hsms} (${formatDay(oldest)})`
+  const verified = `verified ${summarizeUsers(desired.users)} on ${hsms} (${formatDay(oldest)})`
   const fact = DECISIONS[history.at(-1)?.kind ?? 'rotate'].family
   return { tone, text: `${family} ${fact}: ${verified}` }
 }
@@ -133,25 +133,25 @@ function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdict {
       tone: 'warning',
       text: `${nameOf(verified.generation, status)} on ${hsms.length - joined} of ${hsms.length} HSMs`,
     }
-  const tone = verified.generation.id === status.wanted?.id ? 'ok' : 'warning'
+  const tone = verified.generation.id === status.desired?.id ? 'ok' : 'warning'
   return { tone, text: nameOf(verified.generation, status) }
 }
 
-/** Returns the sentences below the table of clusters: the password's dates, and remarks on Regions. */
-function remarksOn(status: Status): string[] {
-  const { wanted, dueAt, regions } = status
-  if (wanted === null) return []
+/** Returns the sentences below the table of clusters: the password's dates, and facts about Regions. */
+function factsOf(status: Status): string[] {
+  const { desired, dueAt, regions } = status
+  if (desired === null) return []
   const due =
     dueAt === null || status.state !== 'current'
       ? ''
       : ` The next rotation is due on ${formatDay(dueAt)}.`
-  const remarks = [`The ${nameOf(wanted, status)} dates from ${formatDay(wanted.createdAt)}.${due}`]
-  // Regions often have the same remark, so print each remark once, with all its Regions.
-  for (const remark of new Set(regions.flatMap((region) => remarksOnRegion(region, status)))) {
-    const where = nameRegions(regions, (region) => remarksOnRegion(region, status).includes(remark))
-    remarks.push(`In ${where}, ${remark}.`)
+  const facts = [`The ${nameOf(desired, status)} dates from ${formatDay(desired.createdAt)}.${due}`]
+  // Regions often have the same fact, so print each fact once, with all its Regions.
+  for (const fact of new Set(regions.flatMap((region) => factsOfRegion(region, status)))) {
+    const where = nameRegions(regions, (region) => factsOfRegion(region, status).includes(fact))
+    facts.push(`In ${where}, ${fact}.`)
   }
-  return remarks
+  return facts
 }
 
 /** Returns the rows of the history, oldest first: when a decision was made, what, by whom, and why. */
@@ -190,34 +190,33 @@ function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[
   })
 }
 
-function remarksOnRegion(
-  { serves, pausedBy, inUse, clusters }: RegionStatus,
+function factsOfRegion(
+  { published, pausedBy, inUse, clusters }: RegionStatus,
   status: Status,
 ): string[] {
-  const remarks: string[] = []
+  const facts: string[] = []
   if (inUse !== null)
-    remarks.push(
+    facts.push(
       `a run is still going, or was killed (${inUse.holder}). Scheduled rotations can't start before ${formatMinute(inUse.until)}`,
     )
   else if (pausedBy !== null && !['INTERRUPTED', 'PAUSE_REQUESTED'].includes(pausedBy))
-    remarks.push(`the change paused at the error ${pausedBy}`)
-  if (serves === 'other') remarks.push("the secret has a password that lockstep didn't set")
-  else if (serves !== null && serves.id !== status.wanted?.id) {
-    remarks.push(`applications still get the ${nameOf(serves, status)}`)
+    facts.push(`the change paused at the error ${pausedBy}`)
+  if (published === 'other') facts.push("the secret has a password that lockstep didn't set")
+  else if (published !== null && published.id !== status.desired?.id) {
+    facts.push(`applications still get the ${nameOf(published, status)}`)
   }
   const joined = clusters.flatMap((cluster) => cluster.joined)
-  if (joined.length > 0)
-    remarks.push(`AWS added ${formatList(joined)} after the last verified login`)
+  if (joined.length > 0) facts.push(`AWS added ${formatList(joined)} after the last verified login`)
   const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
   if (approvers.size > 0)
-    remarks.push(`${foreignText(formatList([...approvers]))} approved the last change`)
-  return remarks
+    facts.push(`${foreignText(formatList([...approvers]))} approved the last change`)
+  return facts
 }
 
 /** Names a generation for people, by comparing it with the one that the family should have. */
-export function nameOf({ id, createdAt }: GenerationStatus, { wanted }: Status): string {
-  if (wanted === null || id === wanted.id) return `${wanted?.name ?? 'current'} password`
-  return createdAt <= wanted.createdAt ? 'previous password' : 'new password'
+export function nameOf({ id, createdAt }: GenerationStatus, { desired }: Status): string {
+  if (desired === null || id === desired.id) return `${desired?.name ?? 'current'} password`
+  return createdAt <= desired.createdAt ? 'previous password' : 'new password'
 }
 
 function nameRegions(

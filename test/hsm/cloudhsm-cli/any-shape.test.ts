@@ -11,8 +11,8 @@ import {
 import {
   parseQuorumValues,
   parseTokenList,
-  readMfaToken,
-  readQuorumToken,
+  readCliMfaToken,
+  readCliQuorumToken,
 } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { pageOf, readKeys } from './printed.js'
 
@@ -91,14 +91,14 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
   [
     'a quorum token',
     (any) =>
-      readQuorumToken(file({ token: DIGEST, ...any('approval_data', 'signatures') })).digests
+      readCliQuorumToken(file({ token: DIGEST, ...any('approval_data', 'signatures') })).digests
         .length,
     1,
   ],
   [
     'an MFA token',
     (any) =>
-      readMfaToken(file({ tokens: [{ unsigned: DIGEST, ...any('signed') }], ...any('version') }))
+      readCliMfaToken(file({ tokens: [{ unsigned: DIGEST, ...any('signed') }], ...any('version') }))
         .digests.length,
     1,
   ],

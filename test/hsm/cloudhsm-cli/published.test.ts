@@ -2,7 +2,7 @@
 // None is a recording. A name in parentheses is a page of the AWS CloudHSM User Guide, or a public
 // repository.
 import { describe, expect, test } from '@jest/globals'
-import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
@@ -74,7 +74,7 @@ describe('whole answers', () => {
     ['Enter password:', 'password'],
     ['Confirm password:', 'confirmation'],
   ])('"%s" asks for a %s (cloudhsm_cli-user-replicate, -change-password)', (line, prompt) => {
-    expect(findPrompt(line, true)).toBe(prompt)
+    expect(findCliPrompt(line, true)).toBe(prompt)
   })
 
   test('list-quorum-values of hsm2m has a third service (cloudhsm_cli-qm-token-list-qm)', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import {
@@ -115,7 +115,7 @@ test.each([
   'Authentication failed',
   'HSM Error: RET_USER_LOGIN_FAILURE. Internal error code: 0x000000A3',
   'Twas brillig',
-  'Login failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
+  'Credential failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
   'Communication with the device was lost during the execution of the function. Response Code: 187',
 ])('"%s" refuses a login only after the password was typed', (text) => {
   expect(loginResult(failed(text), APP, true)).toEqual({
@@ -170,11 +170,11 @@ test("names that look like prompts aren't prompts while their answer arrives", (
   const starts = printed({ users })
     .split('\n')
     .flatMap((line) => [...line].map((_, end) => line.slice(0, end + 1)))
-  expect(starts.filter((line) => findPrompt(line, true) !== null)).toEqual([])
+  expect(starts.filter((line) => findCliPrompt(line, true) !== null)).toEqual([])
 })
 
 test("a command prompt that is drawn again around the input isn't a new one", () => {
-  expect([true, false].map((isOwnLine) => findPrompt('aws-cloudhsm>', isOwnLine))).toEqual([
+  expect([true, false].map((isOwnLine) => findCliPrompt('aws-cloudhsm>', isOwnLine))).toEqual([
     'command',
     null,
   ])

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
 import {
-  findPrompt,
+  findCmuPrompt,
   parseBanner,
   parseInfoServer,
   serverOfPrompt,
@@ -153,6 +153,9 @@ test('getMValue is read for one service', () => {
 })
 
 test('a prompt is a whole line, and may name a server', () => {
-  expect(['server 12> ', 'a user called aws-cloudhsm>'].map(findPrompt)).toEqual(['server', null])
+  expect(['server 12> ', 'a user called aws-cloudhsm>'].map(findCmuPrompt)).toEqual([
+    'server',
+    null,
+  ])
   expect(['server 12> ', 'aws-cloudhsm>'].map(serverOfPrompt)).toEqual([12, null])
 })

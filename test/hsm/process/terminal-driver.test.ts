@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals'
-import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { withoutLog } from '../../../src/hsm/cloudhsm-cli/log.js'
 import { TerminalDriver } from '../../../src/hsm/process/terminal-driver.js'
 
@@ -15,7 +15,7 @@ afterEach(() => void jest.useRealTimers())
 function startDriver() {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
-  const driver = new TerminalDriver(terminal, { findPrompt, withoutLog })
+  const driver = new TerminalDriver(terminal, { findPrompt: findCliPrompt, withoutLog })
   return { driver, terminal, print: (piece: string) => onOutput.mock.calls[0]?.[0](piece) }
 }
 

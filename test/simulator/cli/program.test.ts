@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { FAULTS } from '../../../src/simulator/faults/catalog.js'
-import { type Ended, startProgram } from '../../helpers/lockstep.js'
+import { type Ended, startBin } from '../../helpers/lockstep.js'
 import { projectPath } from '../../helpers/project.js'
 import { fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
 
 const PROGRAM = projectPath('bin/lockstep-sim.js')
 
 function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
-  return startProgram(process.execPath, [PROGRAM, ...args], { env }).ended
+  return startBin(process.execPath, [PROGRAM, ...args], { env }).ended
 }
 
 let sim: RunningFleet

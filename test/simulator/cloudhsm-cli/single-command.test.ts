@@ -7,7 +7,7 @@ import {
   CliRunner,
   changeTo,
   cliFleet,
-  replicate,
+  replicateCommand,
   runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
@@ -157,35 +157,39 @@ describe('user replicate', () => {
   test('user replicate fails for different attributes, an inconsistent source and an unknown user', async () => {
     const [hsm = '', , , there = ''] = hsmIds
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--count', '5')
-    expect((await cli.run(replicate())).answer).toEqual(failedOn(1, 2))
+    expect((await cli.run(replicateCommand())).answer).toEqual(failedOn(1, 2))
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--off')
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
     const inconsistent = {
       error_code: 1,
       data: 'Specified user is inconsistent across the cluster',
     }
-    expect((await cli.run(replicate('app_batch'))).answer).toEqual(inconsistent)
+    expect((await cli.run(replicateCommand('app_batch'))).answer).toEqual(inconsistent)
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch', '--off')
-    expect((await cli.run(replicate('unknown'))).answer?.data).toBe('Specified user does not exist')
+    expect((await cli.run(replicateCommand('unknown'))).answer?.data).toBe(
+      'Specified user does not exist',
+    )
   })
 
   test("user replicate fails on all connections of a cluster that isn't a clone", async () => {
     await cli.sim.fault('wrong-masking-key', '--cluster', B)
-    const { answer } = await cli.run(replicate())
+    const { answer } = await cli.run(replicateCommand())
     await cli.sim.fault('wrong-masking-key', '--cluster', B, '--off')
     expect(answer).toEqual(failedOn(2, 2))
   })
 
   test('user replicate fails if the destination has a quorum or no login', async () => {
     await cli.sim.fault('quorum', '--cluster', B)
-    expect((await cli.run(replicate())).answer?.data).toBe(
+    expect((await cli.run(replicateCommand())).answer?.data).toBe(
       'Quorum approval is required for this operation',
     )
     const values = await cli.run(`quorum token-sign list-quorum-values --cluster-id ${B}`, {})
     await cli.sim.fault('quorum', '--cluster', B, '--off')
     expect(values.answer?.data).toMatchObject({ user: 2 })
     const { CLOUDHSM_PIN, CLOUDHSM_ROLE } = ADMIN
-    expect((await cli.run(replicate(), { CLOUDHSM_PIN, CLOUDHSM_ROLE })).answer?.error_code).toBe(1)
+    expect(
+      (await cli.run(replicateCommand(), { CLOUDHSM_PIN, CLOUDHSM_ROLE })).answer?.error_code,
+    ).toBe(1)
   })
 })
 
@@ -194,7 +198,7 @@ describe('errors', () => {
     await cli.sim.fault('limited-write', '--cluster', A)
     const refused = [
       await cli.run(changeTo('TEST-new-12')),
-      await cli.run(replicate('app_crypto', 'crypto-user', B, A)),
+      await cli.run(replicateCommand('app_crypto', 'crypto-user', B, A)),
     ]
     await cli.sim.fault('limited-write', '--cluster', A, '--off')
     expect(refused.map(({ code }) => code)).toEqual([1, 1])

@@ -7,11 +7,11 @@ import {
   CliRunner,
   changeTo,
   cliFleet,
-  replicate,
+  replicateCommand,
   runProgram,
   writeCliConfig,
 } from '../support/cloudhsm-cli.js'
-import { TypedSession, writeConfig } from '../support/typed-session.js'
+import { TypedSession, writeCmuConfig } from '../support/typed-session.js'
 
 let cli: CliRunner
 afterEach(() => cli.stop())
@@ -129,7 +129,7 @@ describe('switches of CloudHSM CLI', () => {
       code: 0,
       stdout: expect.stringContaining('5.14.0'),
     })
-    expect(await older.run(replicate())).toMatchObject({
+    expect(await older.run(replicateCommand())).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("error: unrecognized subcommand 'replicate'"),
     })
@@ -164,8 +164,10 @@ describe('HSM types and MFA', () => {
 
   test('user replicate works from hsm1.medium to hsm2m.medium, but not in reverse', async () => {
     await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] })
-    expect((await cli.run(replicate('app_crypto', 'crypto-user', A, B))).answer?.error_code).toBe(0)
-    const back = await cli.run(replicate('app_crypto', 'crypto-user', B, A))
+    expect(
+      (await cli.run(replicateCommand('app_crypto', 'crypto-user', A, B))).answer?.error_code,
+    ).toBe(0)
+    const back = await cli.run(replicateCommand('app_crypto', 'crypto-user', B, A))
     expect(back.answer).toEqual({
       error_code: 1,
       data: 'User replicate failed on 3 of 3 connections',
@@ -176,7 +178,10 @@ describe('HSM types and MFA', () => {
     const { sim } = await start({})
     const [hsm] = (await cli.sim.state()).hsms
     for (const port of [2225, 2223]) {
-      const config = await writeConfig(sim.dir, [hsm?.eniIp ?? ''], (entry) => ({ ...entry, port }))
+      const config = await writeCmuConfig(sim.dir, [hsm?.eniIp ?? ''], (entry) => ({
+        ...entry,
+        port,
+      }))
       const session = new TypedSession(sim.ready.managementUtility, [config])
       expect(await session.ended).toBe(1)
       expect(session.transcript).toMatch(/failed:Connection re/)

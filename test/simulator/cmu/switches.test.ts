@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../helpers/simulator.js'
-import { PROMPT, TypedSession, writeConfig } from '../support/typed-session.js'
+import { PROMPT, TypedSession, writeCmuConfig } from '../support/typed-session.js'
 
 function fleet(behaviour: object, more: object = {}): object {
   return {
@@ -123,7 +123,7 @@ describe('switches of CMU', () => {
 
   test('with ownerCertificateChecked, a missing certificate leads to limited commands mode', async () => {
     const { addresses, sim } = await start({ ownerCertificateChecked: true })
-    const config = await writeConfig(sim.dir, addresses, (entry, index) =>
+    const config = await writeCmuConfig(sim.dir, addresses, (entry, index) =>
       index === 0
         ? entry
         : { ...entry, e2e_encryption: { enable: 'yes', owner_cert_path: sim.ready.control } },

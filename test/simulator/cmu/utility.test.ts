@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { type RunningFleet, simulate } from '../../helpers/simulator.js'
-import { PROMPT, TypedSession, writeConfig } from '../support/typed-session.js'
+import { PROMPT, TypedSession, writeCmuConfig } from '../support/typed-session.js'
 
 const users = [
   { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
@@ -341,7 +341,7 @@ describe('CMU without a terminal', () => {
   test('CMU reads commands from a pipe', async () => {
     const [a, b] = pair()
     const { code, output } = await piped(
-      await writeConfig(sim.dir, [a, b]),
+      await writeCmuConfig(sim.dir, [a, b]),
       'loginHSM CO admin TEST-officer-1\nlogoutHSM\nquit\n',
     )
     expect(code).toBe(0)
@@ -354,7 +354,7 @@ describe('CMU without a terminal', () => {
       code: 1,
       output: 'Failed to open the configuration file /nonexistent.cfg\n',
     })
-    const config = await writeConfig(sim.dir, ['127.0.0.1'], (entry) => ({
+    const config = await writeCmuConfig(sim.dir, ['127.0.0.1'], (entry) => ({
       ...entry,
       port: 'many',
     }))
@@ -366,7 +366,7 @@ describe('CMU without a terminal', () => {
 
   test('CMU skips disabled servers in its config', async () => {
     const [a, b] = [addresses[0] ?? '', addresses[1] ?? '']
-    const config = await writeConfig(sim.dir, [a, b], (entry, index) => ({
+    const config = await writeCmuConfig(sim.dir, [a, b], (entry, index) => ({
       ...entry,
       name: `server${index}`,
       enable: index === 0 ? 'no' : 'yes',

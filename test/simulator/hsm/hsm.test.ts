@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
-import { Hsm, type HsmRules } from '../../../src/simulator/hsm/hsm.js'
+import { type HsmRules, SimulatedHsm } from '../../../src/simulator/hsm/hsm.js'
 import { requiredApprovals } from '../../../src/simulator/hsm/quorum.js'
 import { extract, insert, restore } from '../../../src/simulator/hsm/replication.js'
 import type { HsmReply } from '../../../src/simulator/hsm/status.js'
@@ -39,8 +39,8 @@ function hsmWith(
   change: Partial<HsmRules> = {},
   users: readonly User[] = USERS,
   key = FAMILY_KEY,
-): Hsm {
-  return new Hsm(key, { ...DEFAULTS, ...change }, users)
+): SimulatedHsm {
+  return new SimulatedHsm(key, { ...DEFAULTS, ...change }, users)
 }
 
 const USERS = [
@@ -60,7 +60,7 @@ function withPassword(text: string, password: string) {
   return { ...parseUser(text), password }
 }
 
-function adminSession(hsm: Hsm): Session {
+function adminSession(hsm: SimulatedHsm): Session {
   const session = hsm.openSession()
   expect(hsm.login(session, withPassword('CO:admin', 'TEST-officer-1')).ok).toBe(true)
   return session
@@ -70,7 +70,7 @@ function reason(reply: HsmReply<object>): string {
   return reply.ok ? 'done' : reply.status.text
 }
 
-function find(hsm: Hsm, name: string): User {
+function find(hsm: SimulatedHsm, name: string): User {
   const found = hsm.users.find((entry) => entry.name === name)
   if (!found) throw new Error(`no user ${name}`)
   return found
@@ -276,7 +276,7 @@ describe('creating and deleting users', () => {
 })
 
 /** Copies a user as syncUser does. */
-function sync(source: Hsm, destination: Hsm, userId: number): string {
+function sync(source: SimulatedHsm, destination: SimulatedHsm, userId: number): string {
   const extracted = extract(source, adminSession(source), userId)
   if (!extracted.ok) return extracted.status.text
   const session = adminSession(destination)
@@ -286,7 +286,7 @@ function sync(source: Hsm, destination: Hsm, userId: number): string {
 }
 
 /** A source on which app_crypto has the new password. */
-function changedSource(): Hsm {
+function changedSource(): SimulatedHsm {
   const hsm = hsmWith()
   expect(
     reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),

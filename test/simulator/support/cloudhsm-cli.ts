@@ -150,6 +150,11 @@ export function changeTo(password: string, user = 'app_crypto', role = 'crypto-u
   return `user change-password --username ${user} --role ${role} --password ${password} --cluster-id ${A}`
 }
 
-export function replicate(user = 'app_crypto', role = 'crypto-user', from = A, to = B): string {
+export function replicateCommand(
+  user = 'app_crypto',
+  role = 'crypto-user',
+  from = A,
+  to = B,
+): string {
   return `user replicate --username ${user} --role ${role} --source-cluster-id ${from} --destination-cluster-id ${to}`
 }

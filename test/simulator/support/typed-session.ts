@@ -9,7 +9,7 @@ export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
 let files = 0
 
 /** Writes a CMU config with these addresses. */
-export async function writeConfig(
+export async function writeCmuConfig(
   dir: string,
   hostnames: readonly string[],
   change: (entry: Record<string, unknown>, index: number) => Record<string, unknown> = (entry) =>
@@ -68,7 +68,7 @@ export class TypedSession {
   /** Starts CMU and waits for its first prompt. */
   static async open(sim: RunningFleet, hostnames: readonly string[]): Promise<TypedSession> {
     const session = new TypedSession(sim.ready.managementUtility, [
-      await writeConfig(sim.dir, hostnames),
+      await writeCmuConfig(sim.dir, hostnames),
     ])
     await session.expect(PROMPT)
     return session

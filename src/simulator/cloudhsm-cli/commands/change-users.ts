@@ -1,9 +1,9 @@
 import { type HsmReply, type HsmStatus, OK, STATUS } from '../../hsm/status.js'
 import { ROLE_TYPES } from '../cluster-connection.js'
 import { CommandFailed } from '../errors.js'
-import type { Command, Program } from '../program.js'
+import type { CliCommand, CliProgram } from '../program.js'
 import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
-import { ASSUMED } from '../texts.js'
+import { ASSUMED_CLI_TEXTS } from '../texts.js'
 import { submitApproval } from '../token-files.js'
 import { APPROVAL, CLUSTER_ID, PASSWORD, ROLE, USERNAME, userOf, userResponse } from './options.js'
 
@@ -11,7 +11,7 @@ import { APPROVAL, CLUSTER_ID, PASSWORD, ROLE, USERNAME, userOf, userResponse } 
  * `user change-password` never asks for the old password. Assumed: `--deregister-*` changes
  * nothing.
  */
-export const changePassword: Command = {
+export const userChangePasswordCommand: CliCommand = {
   name: 'user change-password',
   about: 'Change a user’s password',
   options: [
@@ -40,15 +40,17 @@ export const changePassword: Command = {
 }
 
 /** Creates a user on every HSM. Assumed: repeating the command completes a partial one. */
-export const createUser: Command = {
+export const userCreateCommand: CliCommand = {
   name: 'user create',
   about: 'Create a new user',
   options: [CLUSTER_ID, USERNAME, ROLE, PASSWORD, APPROVAL],
   run: async (program, values) => {
     const { name, role } = userOf(values)
     const [invalidCharacter] = /\W/.exec(name) ?? []
-    if (invalidCharacter) throw new CommandFailed(ASSUMED.invalidUsername(invalidCharacter))
-    if (name.length < 1 || name.length > 31) throw new CommandFailed(ASSUMED.usernameLength)
+    if (invalidCharacter)
+      throw new CommandFailed(ASSUMED_CLI_TEXTS.invalidUsername(invalidCharacter))
+    if (name.length < 1 || name.length > 31)
+      throw new CommandFailed(ASSUMED_CLI_TEXTS.usernameLength)
     const cluster = await program.connectLoggedIn(values['cluster-id'])
     const password = await readNewPassword(program, values['password'])
     await submitApproval(program, cluster, values['approval'])
@@ -59,7 +61,7 @@ export const createUser: Command = {
 }
 
 /** Deletes a user on every HSM, even one that owns keys. */
-export const deleteUser: Command = {
+export const userDeleteCommand: CliCommand = {
   name: 'user delete',
   about: 'Delete a user',
   options: [CLUSTER_ID, USERNAME, ROLE, APPROVAL],
@@ -75,12 +77,13 @@ export const deleteUser: Command = {
 
 /** Assumed: the program itself checks the length, before any HSM does. */
 async function readNewPassword(
-  { prompts }: Program,
+  { prompts }: CliProgram,
   optionValue: string | undefined,
 ): Promise<string> {
   const password = optionValue ?? (await prompts.newPassword())
-  if (password.length < 8 || password.length > 32) throw new CommandFailed(ASSUMED.passwordLength)
-  if (password.includes(':')) throw new CommandFailed(ASSUMED.passwordColon)
+  if (password.length < 8 || password.length > 32)
+    throw new CommandFailed(ASSUMED_CLI_TEXTS.passwordLength)
+  if (password.includes(':')) throw new CommandFailed(ASSUMED_CLI_TEXTS.passwordColon)
   return password
 }
 
@@ -89,7 +92,7 @@ async function readNewPassword(
  *   a partial one
  */
 function checkChanged(
-  { settings }: Program,
+  { settings }: CliProgram,
   command: string,
   replies: readonly HsmReply[],
   alreadyDone?: HsmStatus,
@@ -101,6 +104,6 @@ function checkChanged(
   checkAllSucceeded(results, (failures, connections) => {
     const [first] = refusalsIn(results)
     if (first && settings.cliPartialFailure === 'one-refusal') return failureFor(first).message
-    return ASSUMED.changeFailed(command, failures, connections)
+    return ASSUMED_CLI_TEXTS.changeFailed(command, failures, connections)
   })
 }

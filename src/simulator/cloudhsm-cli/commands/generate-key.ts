@@ -2,23 +2,23 @@ import { randomUUID } from 'node:crypto'
 import { createKey, type ListedKey } from '../../hsm/token-key.js'
 import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf } from '../command-line.js'
-import type { Command } from '../program.js'
+import type { CliCommand } from '../program.js'
 import { checkAllSucceeded } from '../replies.js'
-import { ASSUMED } from '../texts.js'
+import { ASSUMED_CLI_TEXTS } from '../texts.js'
 import { describeKey } from './keys.js'
-import { CLUSTER_ID, list, required } from './options.js'
+import { CLUSTER_ID, list, requiredOption } from './options.js'
 
 /**
  * `key generate-symmetric aes` gives a new key to every HSM of one cluster.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-generate-*`.
  */
-export const generateAes: Command = {
+export const generateAes: CliCommand = {
   name: 'key generate-symmetric aes',
   about: 'Generate an AES key',
   options: [
     CLUSTER_ID,
-    required('label', 'Label of the key'),
-    required('key-length-bytes', 'Length of the key', ['16', '24', '32']),
+    requiredOption('label', 'Label of the key'),
+    requiredOption('key-length-bytes', 'Length of the key', ['16', '24', '32']),
     list('share-crypto-users', 'Crypto users that can use the key too'),
   ],
   run: async (program, values) => {
@@ -37,14 +37,14 @@ export const generateAes: Command = {
  * `key generate-asymmetric-pair ec` gives both halves of a new pair to every HSM of one cluster.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-generate-asymmetric-pair-ec`.
  */
-export const generateEcPair: Command = {
+export const generateEcPair: CliCommand = {
   name: 'key generate-asymmetric-pair ec',
   about: 'Generate an EC key pair',
   options: [
     CLUSTER_ID,
-    required('public-label', 'Label of the public key'),
-    required('private-label', 'Label of the private key'),
-    required('curve', 'Elliptic curve of the pair'),
+    requiredOption('public-label', 'Label of the public key'),
+    requiredOption('private-label', 'Label of the private key'),
+    requiredOption('curve', 'Elliptic curve of the pair'),
     list('private-attributes', 'Attributes of the private key; only id=0x… is simulated'),
   ],
   run: async (program, values) => {
@@ -67,6 +67,8 @@ export const generateEcPair: Command = {
 /** Sends a new key to every HSM, and returns it as the answer shows it. */
 async function store(cluster: ClusterConnection, key: ListedKey): Promise<object> {
   const replies = await cluster.send({ op: 'create-key', key })
-  checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key generation', ...counts))
+  checkAllSucceeded(replies, (...counts) =>
+    ASSUMED_CLI_TEXTS.changeFailed('Key generation', ...counts),
+  )
   return describeKey({ ...key, copies: [key], hsms: 1 })
 }

@@ -1,22 +1,22 @@
 import { CommandFailed } from '../errors.js'
-import type { Command } from '../program.js'
-import { ASSUMED } from '../texts.js'
-import { changePassword, createUser, deleteUser } from './change-users.js'
+import type { CliCommand } from '../program.js'
+import { ASSUMED_CLI_TEXTS } from '../texts.js'
+import { userChangePasswordCommand, userCreateCommand, userDeleteCommand } from './change-users.js'
 import { generateAes, generateEcPair } from './generate-key.js'
-import { deleteKey, listKeys, replicateKey, shareKey, unshareKey } from './keys.js'
-import { listUsers, replicateUser } from './list-and-replicate.js'
+import { deleteKey, keyListCommand, replicateKey, shareKey, unshareKey } from './keys.js'
+import { replicateUser, userListCommand } from './list-and-replicate.js'
 import { CLUSTER_ID } from './options.js'
-import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
-import { hsmInfo, login, loginWithMfa, logout, quit } from './session.js'
+import { generateToken, listQuorumValues, tokenDeleteCommand, tokenListCommand } from './quorum.js'
+import { hsmInfo, loginCommand, loginWithMfa, logoutCommand, quitCliCommand } from './session.js'
 
-const COMMANDS: readonly Command[] = [
-  login,
+const COMMANDS: readonly CliCommand[] = [
+  loginCommand,
   loginWithMfa,
-  logout,
-  listUsers,
-  createUser,
-  changePassword,
-  deleteUser,
+  logoutCommand,
+  userListCommand,
+  userCreateCommand,
+  userChangePasswordCommand,
+  userDeleteCommand,
   replicateUser,
   notSimulated('user change-mfa'),
   notSimulated('user change-quorum'),
@@ -25,13 +25,13 @@ const COMMANDS: readonly Command[] = [
   notSimulated('cluster mtls'),
   listQuorumValues,
   generateToken,
-  listTokens,
-  deleteTokens,
+  tokenListCommand,
+  tokenDeleteCommand,
   notSimulated('quorum token-sign list-timeouts'),
   notSimulated('quorum token-sign set-quorum-value'),
   notSimulated('quorum token-sign set-timeout'),
   replicateKey,
-  listKeys,
+  keyListCommand,
   shareKey,
   unshareKey,
   deleteKey,
@@ -49,16 +49,16 @@ export const INTERACTIVE = {
 }
 
 /** The commands that can be the program's arguments. */
-export const SHELL_COMMANDS: readonly Command[] = [INTERACTIVE, ...COMMANDS]
+export const SHELL_COMMANDS: readonly CliCommand[] = [INTERACTIVE, ...COMMANDS]
 
 /** The commands that can be typed at its prompt. */
-export const INTERACTIVE_COMMANDS: readonly Command[] = [...COMMANDS, quit]
+export const INTERACTIVE_COMMANDS: readonly CliCommand[] = [...COMMANDS, quitCliCommand]
 
-function notSimulated(name: string): Command {
+function notSimulated(name: string): CliCommand {
   return {
     name,
     about: 'Not available in the simulator',
     options: [],
-    run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
+    run: () => Promise.reject(new CommandFailed(ASSUMED_CLI_TEXTS.notSimulated)),
   }
 }

@@ -5,7 +5,7 @@ import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf, type Option } from '../command-line.js'
 import type { Settings } from '../config.js'
 import { CommandFailed, fatal } from '../errors.js'
-import type { Command } from '../program.js'
+import type { CliCommand } from '../program.js'
 import {
   checkAllSucceeded,
   checkNotBusy,
@@ -15,8 +15,16 @@ import {
   refusalsIn,
   successesIn,
 } from '../replies.js'
-import { ASSUMED, TEXTS } from '../texts.js'
-import { CLUSTER_ID, list, optional, ROLE, required, USERNAME, userOf } from './options.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../texts.js'
+import {
+  CLUSTER_ID,
+  list,
+  optionalOption,
+  ROLE,
+  requiredOption,
+  USERNAME,
+  userOf,
+} from './options.js'
 
 // Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-*`.
 
@@ -30,14 +38,14 @@ interface FoundKey extends ListedKey {
 }
 
 /** Lists one page of keys. Assumed: the oldest comes first. */
-export const listKeys: Command = {
+export const keyListCommand: CliCommand = {
   name: 'key list',
   about: 'List the keys that the user owns or shares, and all public keys',
   options: [
     CLUSTER_ID,
     FILTER,
-    optional('max-items', 'The most keys to list; 10 if absent'),
-    optional('starting-token', 'The next_token of the page before'),
+    optionalOption('max-items', 'The most keys to list; 10 if absent'),
+    optionalOption('starting-token', 'The next_token of the page before'),
     { name: 'verbose', about: 'Show the users and all attributes of each key' },
   ],
   run: async (program, values) => {
@@ -58,17 +66,21 @@ export const listKeys: Command = {
 }
 
 /** Shares a key in one cluster. Assumed: sharing it twice succeeds. */
-export const shareKey = shareCommand('share', 'Let another crypto user use a key', TEXTS.keyShared)
+export const shareKey = shareCommand(
+  'share',
+  'Let another crypto user use a key',
+  CLI_TEXTS.keyShared,
+)
 
 /** Ends a share in one cluster. Assumed: ending it twice succeeds. */
 export const unshareKey = shareCommand(
   'unshare',
   'Stop sharing a key with a crypto user',
-  TEXTS.keyUnshared,
+  CLI_TEXTS.keyUnshared,
 )
 
 /** Deletes a key in one cluster. Its clones keep theirs. */
-export const deleteKey: Command = {
+export const deleteKey: CliCommand = {
   name: 'key delete',
   about: 'Delete a key',
   options: [CLUSTER_ID, ONE_KEY],
@@ -78,8 +90,10 @@ export const deleteKey: Command = {
       op: 'delete-key',
       reference: await findOne(cluster, values['filter']),
     })
-    checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key delete', ...counts))
-    return { message: TEXTS.keyDeleted }
+    checkAllSucceeded(replies, (...counts) =>
+      ASSUMED_CLI_TEXTS.changeFailed('Key delete', ...counts),
+    )
+    return { message: CLI_TEXTS.keyDeleted }
   },
 }
 
@@ -87,26 +101,30 @@ export const deleteKey: Command = {
  * Copies one key to every HSM of a clone. Assumed: it keeps its owner and attributes, and a key
  * that is there already stays as it is.
  */
-export const replicateKey: Command = {
+export const replicateKey: CliCommand = {
   name: 'key replicate',
   about: 'Replicate a key from a source to a destination cluster',
   feature: 'multiCluster',
   options: [
     ONE_KEY,
-    required('source-cluster-id', 'Source cluster ID'),
-    required('destination-cluster-id', 'Destination cluster ID'),
+    requiredOption('source-cluster-id', 'Source cluster ID'),
+    requiredOption('destination-cluster-id', 'Destination cluster ID'),
   ],
   run: async (program, values) => {
     const { 'source-cluster-id': sourceId, 'destination-cluster-id': destinationId } = values
-    if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
+    if (sourceId === destinationId) throw new CommandFailed(ASSUMED_CLI_TEXTS.sameCluster)
     const source = await program.connectLoggedIn(sourceId)
     const destination = await program.connectLoggedIn(destinationId, 'destination')
     const key = copyOf(await extractOne(source, listOf(values['filter'])), program.settings)
     destination.checkKeyAvailability()
     const replies = await destination.send({ op: 'insert-key', key })
     const failures = refusalsIn(replies).length
-    if (failures > 0) throw new CommandFailed(TEXTS.keyReplicateFailed(failures, replies.length))
-    return { key: describeKey({ ...key, copies: [key], hsms: 1 }), message: TEXTS.keyReplicated }
+    if (failures > 0)
+      throw new CommandFailed(CLI_TEXTS.keyReplicateFailed(failures, replies.length))
+    return {
+      key: describeKey({ ...key, copies: [key], hsms: 1 }),
+      message: CLI_TEXTS.keyReplicated,
+    }
   },
 }
 
@@ -127,13 +145,13 @@ async function extractOne(
   const lists = await read<{ keys: ListedKey[] }>(source, { op: 'extract-keys', filter })
   const copies = lists.flatMap(({ keys }) => keys)
   const count = new Set(copies.map(({ reference }) => reference)).size
-  if (copies[0] === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
-  if (count > 1) throw new CommandFailed(ASSUMED.severalKeys(count))
-  if (copies.length < lists.length) throw new CommandFailed(TEXTS.keyInconsistent)
+  if (copies[0] === undefined) throw new CommandFailed(ASSUMED_CLI_TEXTS.noSuchKey)
+  if (count > 1) throw new CommandFailed(ASSUMED_CLI_TEXTS.severalKeys(count))
+  if (copies.length < lists.length) throw new CommandFailed(CLI_TEXTS.keyInconsistent)
   return copies[0]
 }
 
-function shareCommand(op: 'share' | 'unshare', about: string, message: string): Command {
+function shareCommand(op: 'share' | 'unshare', about: string, message: string): CliCommand {
   return {
     name: `key ${op}`,
     about,
@@ -141,13 +159,15 @@ function shareCommand(op: 'share' | 'unshare', about: string, message: string): 
     run: async (program, values) => {
       const cluster = await program.connectLoggedIn(values['cluster-id'])
       const { name, role } = userOf(values)
-      if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
+      if (role !== 'crypto-user') throw new CommandFailed(CLI_TEXTS.noSuchUser)
       const replies = await cluster.send({
         op,
         name,
         reference: await findOne(cluster, values['filter']),
       })
-      checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
+      checkAllSucceeded(replies, (...counts) =>
+        ASSUMED_CLI_TEXTS.changeFailed(`Key ${op}`, ...counts),
+      )
       return { message }
     },
   }
@@ -167,7 +187,7 @@ function checkFilter(filter: readonly string[]): void {
   const invalid = filter.find(
     (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
   )
-  if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
+  if (invalid !== undefined) throw new CommandFailed(ASSUMED_CLI_TEXTS.invalidFilter(invalid))
 }
 
 /** Returns the references of the keys that any HSM shows. */
@@ -179,8 +199,8 @@ async function findKeys(cluster: ClusterConnection, filter: readonly string[]): 
 
 async function findOne(cluster: ClusterConnection, filter: string | undefined): Promise<string> {
   const [reference, ...others] = await findKeys(cluster, listOf(filter))
-  if (reference === undefined) throw new CommandFailed(ASSUMED.noSuchKey)
-  if (others.length > 0) throw new CommandFailed(ASSUMED.severalKeys(others.length + 1))
+  if (reference === undefined) throw new CommandFailed(ASSUMED_CLI_TEXTS.noSuchKey)
+  if (others.length > 0) throw new CommandFailed(ASSUMED_CLI_TEXTS.severalKeys(others.length + 1))
   return reference
 }
 
@@ -202,7 +222,7 @@ async function readKeys(
 }
 
 function countOf(text: string): number {
-  if (!/^\d+$/.test(text)) throw new CommandFailed(ASSUMED.notANumber(text))
+  if (!/^\d+$/.test(text)) throw new CommandFailed(ASSUMED_CLI_TEXTS.notANumber(text))
   return Number(text)
 }
 

@@ -4,10 +4,10 @@ import type { UserType } from '../../hsm/user.js'
 import type { ClusterConnection } from '../cluster-connection.js'
 import { type Settings, supports } from '../config.js'
 import { CommandFailed, fatal } from '../errors.js'
-import type { Command } from '../program.js'
+import type { CliCommand } from '../program.js'
 import { checkNotBusy, commonRefusal, failureFor, refusalsIn, successesIn } from '../replies.js'
-import { ASSUMED, TEXTS } from '../texts.js'
-import { CLUSTER_ID, ROLE, required, USERNAME, userOf } from './options.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../texts.js'
+import { CLUSTER_ID, ROLE, requiredOption, USERNAME, userOf } from './options.js'
 
 const LISTED_ROLES: Readonly<Record<UserType, string>> = {
   CO: 'admin',
@@ -18,7 +18,7 @@ const LISTED_ROLES: Readonly<Record<UserType, string>> = {
 }
 
 /** Lists each user once for the whole cluster, without a login. */
-export const listUsers: Command = {
+export const userListCommand: CliCommand = {
   name: 'user list',
   about: 'List the users in your cluster',
   options: [CLUSTER_ID],
@@ -29,29 +29,29 @@ export const listUsers: Command = {
 }
 
 /** Copies one user, with its password, to every HSM of a clone. */
-export const replicateUser: Command = {
+export const replicateUser: CliCommand = {
   name: 'user replicate',
   about: 'Replicate a user from a source to a destination cluster',
   feature: 'userReplicate',
   options: [
     USERNAME,
     ROLE,
-    required('source-cluster-id', 'Source cluster ID'),
-    required('destination-cluster-id', 'Destination cluster ID'),
+    requiredOption('source-cluster-id', 'Source cluster ID'),
+    requiredOption('destination-cluster-id', 'Destination cluster ID'),
   ],
   run: async (program, values) => {
     const { 'source-cluster-id': sourceId, 'destination-cluster-id': destinationId } = values
-    if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
+    if (sourceId === destinationId) throw new CommandFailed(ASSUMED_CLI_TEXTS.sameCluster)
     const source = await program.connectLoggedIn(sourceId)
     const destination = await program.connectLoggedIn(destinationId, 'destination')
     if ([source, destination].some(({ user }) => user?.role !== 'admin'))
-      throw new CommandFailed(ASSUMED.adminNeeded)
+      throw new CommandFailed(ASSUMED_CLI_TEXTS.adminNeeded)
     const name = userOf(values).name.toLowerCase()
     const lists = await usersByHsm(source)
     const user = findUser(name, program.settings, lists)
-    if (!user) throw new CommandFailed(TEXTS.noSuchUser)
-    if (isInconsistent(user)) throw new CommandFailed(TEXTS.userInconsistent)
-    if (user.role !== values['role']) throw new CommandFailed(TEXTS.noSuchUser)
+    if (!user) throw new CommandFailed(CLI_TEXTS.noSuchUser)
+    if (isInconsistent(user)) throw new CommandFailed(CLI_TEXTS.userInconsistent)
+    if (user.role !== values['role']) throw new CommandFailed(CLI_TEXTS.noSuchUser)
     const userId = lists[0]?.find((listed) => listed.name.toLowerCase() === name)?.id ?? 0
     const extracted = await source.sendToFirst<{ object: string }>({ op: 'extract', userId })
     if (!extracted.ok) throw failureFor(extracted.status)
@@ -66,10 +66,10 @@ export const replicateUser: Command = {
     if (status?.code === STATUS.quorumRequired.code || status?.code === STATUS.busy.code)
       throw failureFor(status)
     const failures = refusalsIn(replies).length
-    if (failures > 0) throw new CommandFailed(TEXTS.replicateFailed(failures, replies.length))
+    if (failures > 0) throw new CommandFailed(CLI_TEXTS.replicateFailed(failures, replies.length))
     return {
       user: findUser(name, program.settings, await usersByHsm(destination)),
-      message: TEXTS.userReplicated,
+      message: CLI_TEXTS.userReplicated,
     }
   },
 }
@@ -81,7 +81,7 @@ async function usersByHsm(cluster: ClusterConnection): Promise<UserLists> {
   const replies = await cluster.send<{ users: readonly ListedUser[] }>({ op: 'list' })
   checkNotBusy(replies)
   const lists = successesIn(replies).map(({ users }) => users)
-  if (lists.length === 0) throw fatal(TEXTS.disconnected)
+  if (lists.length === 0) throw fatal(CLI_TEXTS.disconnected)
   return lists
 }
 

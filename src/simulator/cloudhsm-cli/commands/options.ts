@@ -2,37 +2,40 @@ import { ROLE_TYPES, type Role } from '../cluster-connection.js'
 import type { Option, Values } from '../command-line.js'
 
 /** Returns an option with a value. Its placeholder is its name in capitals. */
-export function optional(name: string, about: string): Option {
+export function optionalOption(name: string, about: string): Option {
   return { name, value: name.toUpperCase().replaceAll('-', '_'), about }
 }
 
 /** Returns an option that must be given. */
-export function required(name: string, about: string, choices?: readonly string[]): Option {
-  return { ...optional(name, about), required: true, ...(choices && { choices }) }
+export function requiredOption(name: string, about: string, choices?: readonly string[]): Option {
+  return { ...optionalOption(name, about), required: true, ...(choices && { choices }) }
 }
 
 /** Returns an option that takes several words. */
 export function list(name: string, about: string): Option {
   return {
-    ...optional(name, about),
+    ...optionalOption(name, about),
     isList: true,
   }
 }
 
 // Several commands share these options.
 
-export const CLUSTER_ID = optional(
+export const CLUSTER_ID = optionalOption(
   'cluster-id',
   'Which of the clusters in the configuration file; the default of interactive mode where absent',
 )
-export const USERNAME = required('username', 'Name of the user')
-export const ROLE = required('role', 'Role of the user', Object.keys(ROLE_TYPES))
-export const PASSWORD = optional(
+export const USERNAME = requiredOption('username', 'Name of the user')
+export const ROLE = requiredOption('role', 'Role of the user', Object.keys(ROLE_TYPES))
+export const PASSWORD = optionalOption(
   'password',
   'Optional: plain text password; asked for where absent',
 )
-export const APPROVAL = optional('approval', 'File with a signed quorum token')
-export const TOKEN = required('token', 'Filepath where the unsigned token file will be written')
+export const APPROVAL = optionalOption('approval', 'File with a signed quorum token')
+export const TOKEN = requiredOption(
+  'token',
+  'Filepath where the unsigned token file will be written',
+)
 
 /** The values of `USERNAME` and `ROLE`, which the parser has checked. */
 export function userOf({ username = '', role }: Values) {

@@ -1,9 +1,9 @@
-import { KEY_USAGE, type ListedToken, SERVICE } from '../../hsm/protocol.js'
-import type { Command, Program } from '../program.js'
+import { KEY_USAGE, SERVICE, type TokenListing } from '../../hsm/protocol.js'
+import type { CliCommand, CliProgram } from '../program.js'
 import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
-import { TEXTS } from '../texts.js'
+import { CLI_TEXTS } from '../texts.js'
 import { writeQuorumFile } from '../token-files.js'
-import { CLUSTER_ID, required, TOKEN } from './options.js'
+import { CLUSTER_ID, requiredOption, TOKEN } from './options.js'
 
 /** The simulated values of `--service`, with the HSM's number and the name in a token file. */
 const SERVICES = {
@@ -12,7 +12,7 @@ const SERVICES = {
 }
 
 /** Shows how many approvals each service needs. The form of the output is assumed. */
-export const listQuorumValues: Command = {
+export const listQuorumValues: CliCommand = {
   name: 'quorum token-sign list-quorum-values',
   about: 'List the quorum values set in your cluster',
   options: [CLUSTER_ID],
@@ -26,18 +26,18 @@ export const listQuorumValues: Command = {
     })
     checkNotBusy(replies)
     if (program.settings.cliQuorumsNeedEveryHsm)
-      checkAllSucceeded(replies, () => TEXTS.disconnected)
+      checkAllSucceeded(replies, () => CLI_TEXTS.disconnected)
     return { user: successesIn(replies)[0]?.value || 1, quorum: 1 }
   },
 }
 
 /** Gets a token from every HSM, and writes the file that approvers sign. */
-export const generateToken: Command = {
+export const generateToken: CliCommand = {
   name: 'quorum token-sign generate',
   about: 'Generate a token',
   options: [
     CLUSTER_ID,
-    required('service', 'Service the token will be used for', Object.keys(SERVICES)),
+    requiredOption('service', 'Service the token will be used for', Object.keys(SERVICES)),
     TOKEN,
   ],
   run: async (program, { 'cluster-id': clusterId, service, token: path = '' }) => {
@@ -48,20 +48,20 @@ export const generateToken: Command = {
     // A token that only some HSMs have is useless.
     if (records.length > 0 && records.length < replies.length)
       await cluster.send({ op: 'delete-tokens', scope: 'user' })
-    checkAllSucceeded(replies, () => TEXTS.quorumFailed)
+    checkAllSucceeded(replies, () => CLI_TEXTS.quorumFailed)
     writeQuorumFile(program, path, name, records)
     return { filepath: path }
   },
 }
 
 /** Lists each token once, with the lowest numbers of any HSM. */
-export const listTokens: Command = {
+export const tokenListCommand: CliCommand = {
   name: 'quorum token-sign list',
   about: 'List the token-sign tokens in your cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const replies = await cluster.send<{ tokens: readonly ListedToken[] }>({ op: 'tokens' })
+    const replies = await cluster.send<{ tokens: readonly TokenListing[] }>({ op: 'tokens' })
     checkNotBusy(replies)
     const lists = successesIn(replies).map(({ tokens }) => tokens)
     const distinct = new Map(lists.flat().map((token) => [`${token.service} ${token.user}`, token]))
@@ -94,15 +94,18 @@ export const listTokens: Command = {
 }
 
 /** Deletes the admin's own tokens, or all. */
-export const deleteTokens: Command = {
+export const tokenDeleteCommand: CliCommand = {
   name: 'quorum token-sign delete',
   about: 'Delete one or more Quorum Tokens',
-  options: [CLUSTER_ID, required('scope', 'Which token(s) will be deleted', ['user', 'all'])],
+  options: [CLUSTER_ID, requiredOption('scope', 'Which token(s) will be deleted', ['user', 'all'])],
   run: async (program, values) => {
     const cluster = await program.connectLoggedIn(values['cluster-id'])
     const scope = values['scope'] === 'all' ? 'all' : 'user'
-    checkAllSucceeded(await cluster.send({ op: 'delete-tokens', scope }), () => TEXTS.quorumFailed)
-    return TEXTS.tokensDeleted
+    checkAllSucceeded(
+      await cluster.send({ op: 'delete-tokens', scope }),
+      () => CLI_TEXTS.quorumFailed,
+    )
+    return CLI_TEXTS.tokensDeleted
   },
 }
 
@@ -116,7 +119,7 @@ function keyToken(user: string) {
   }
 }
 
-function lowest({ settings }: Program, values: readonly number[]) {
+function lowest({ settings }: CliProgram, values: readonly number[]) {
   const value = Math.min(...values)
   return settings.cliTokenNumbers === 'plain' ? value : { value }
 }

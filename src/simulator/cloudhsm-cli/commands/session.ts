@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto'
 import type { Hello } from '../../hsm/protocol.js'
 import { CommandFailed, fatal } from '../errors.js'
-import type { Command } from '../program.js'
-import { ASSUMED, TEXTS } from '../texts.js'
+import type { CliCommand } from '../program.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../texts.js'
 import { askMfaSignatures } from '../token-files.js'
 import { CLUSTER_ID, PASSWORD, ROLE, TOKEN, USERNAME, userOf, userResponse } from './options.js'
 
 /** Logs in to every HSM of one cluster. */
-export const login: Command = {
+export const loginCommand: CliCommand = {
   name: 'login',
   about: 'Login to your cluster',
   options: [CLUSTER_ID, USERNAME, ROLE, PASSWORD],
@@ -23,29 +23,29 @@ export const login: Command = {
 }
 
 /** Logs in with MFA. Assumed: the file to sign has one digest for each HSM. */
-export const loginWithMfa: Command = {
-  ...login,
+export const loginWithMfa: CliCommand = {
+  ...loginCommand,
   name: 'login mfa-token-sign',
   about: 'Login with token-sign mfa',
-  options: [...login.options, TOKEN],
+  options: [...loginCommand.options, TOKEN],
 }
 
 /** Logs out of one cluster, which deletes that login's tokens. */
-export const logout: Command = {
+export const logoutCommand: CliCommand = {
   name: 'logout',
   about: 'Logout of your cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const cluster = await program.connect(values['cluster-id'])
-    if (!cluster.user) throw new CommandFailed(ASSUMED.notLoggedIn)
+    if (!cluster.user) throw new CommandFailed(ASSUMED_CLI_TEXTS.notLoggedIn)
     await cluster.send({ op: 'logout' })
     cluster.user = null
-    return TEXTS.logoutSuccessful
+    return CLI_TEXTS.logoutSuccessful
   },
 }
 
 /** Ends interactive mode. */
-export const quit: Command = {
+export const quitCliCommand: CliCommand = {
   name: 'quit',
   about: 'Quit',
   options: [],
@@ -55,13 +55,13 @@ export const quit: Command = {
 }
 
 /** Lists the connected HSMs, without their IDs. */
-export const hsmInfo: Command = {
+export const hsmInfo: CliCommand = {
   name: 'cluster hsm-info',
   about: 'Describe the hardware of the HSMs in the cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const { hellos } = await program.connectToRead(values['cluster-id'])
-    if (hellos.length === 0) throw fatal(TEXTS.disconnected)
+    if (hellos.length === 0) throw fatal(CLI_TEXTS.disconnected)
     const isShared = program.settings.cliSerialNumbers === 'equal'
     program.hsmInfoAnswers += 1
     const haveJoined = program.hsmInfoAnswers > program.settings.cliAnswersBeforeJoin

@@ -1,14 +1,14 @@
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
-import type { Command, Program } from '../program.js'
+import type { CmuCommand, CmuProgram } from '../program.js'
 import { choose, confirm, readNewPassword } from '../prompts.js'
 import type { Server } from '../servers.js'
-import { ASSUMED, TEXTS } from '../texts.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../texts.js'
 
-const ABORT_MENU = [TEXTS.retryIgnoreAbort, 'RIA'] as const
-const ROLLBACK_MENU = [TEXTS.retryRollBackIgnore, 'RBI'] as const
+const ABORT_MENU = [CMU_TEXTS.retryIgnoreAbort, 'RIA'] as const
+const ROLLBACK_MENU = [CMU_TEXTS.retryRollBackIgnore, 'RBI'] as const
 
 /** Changes a password on one server after the other. `-2fa` isn't simulated. */
-export const changePassword: Command = {
+export const changePswdCommand: CmuCommand = {
   name: 'changePswd',
   syntax: '<user-type> <user-name> <new-password | -hpswd>',
   argumentCount: [3, 3],
@@ -29,7 +29,7 @@ export const changePassword: Command = {
 }
 
 /** Creates a user on one server after the other, each of which chooses its own ID. */
-export const createUser: Command = {
+export const createUserCommand: CmuCommand = {
   name: 'createUser',
   syntax: '<user-type> <user-name> <password | -hpswd>',
   argumentCount: [3, 3],
@@ -55,7 +55,7 @@ export const createUser: Command = {
  * Deletes a user without asking. Assumed: after a failure, B restores it with its ID on the servers
  * that have deleted it.
  */
-export const deleteUser: Command = {
+export const deleteUserCommand: CmuCommand = {
   name: 'deleteUser',
   syntax: '<user-type> <user-name>',
   argumentCount: [2, 2],
@@ -71,14 +71,14 @@ export const deleteUser: Command = {
     if (choice !== 'B') return
     for (const [server, object] of deleted) {
       const reply = await server.send({ op: 'restore', object })
-      if (reply.ok) program.print(ASSUMED.rolledBack(server.name))
-      else program.printError(ASSUMED.rollBackFailed(server.name, reply.status.text))
+      if (reply.ok) program.print(ASSUMED_CMU_TEXTS.rolledBack(server.name))
+      else program.printError(ASSUMED_CMU_TEXTS.rollBackFailed(server.name, reply.status.text))
     }
   },
 }
 
 /** Copies one user, with its password, from the selected server to another. */
-export const syncUser: Command = {
+export const syncUserCommand: CmuCommand = {
   name: 'syncUser',
   mode: 'server',
   syntax: '<user ID> <destination server ID>',
@@ -86,14 +86,15 @@ export const syncUser: Command = {
   run: async (program, [userId = '', destinationId = '']) => {
     const { selected: source, settings } = program
     const destination = program.findServer(destinationId)
-    if (!source || !destination) return program.printError(ASSUMED.unknownServer(destinationId))
-    if (!/^\d+$/.test(userId)) return program.printError(ASSUMED.invalidUserId)
+    if (!source || !destination)
+      return program.printError(ASSUMED_CMU_TEXTS.unknownServer(destinationId))
+    if (!/^\d+$/.test(userId)) return program.printError(ASSUMED_CMU_TEXTS.invalidUserId)
     const extracted = await source.send<{ object: string }>({
       op: 'extract',
       userId: Number(userId),
     })
     program.print(`ExtractMaskedObject: ${formatCode(extracted)} !\n`)
-    if (!extracted.ok) return program.printError(ASSUMED.syncFailed)
+    if (!extracted.ok) return program.printError(ASSUMED_CMU_TEXTS.syncFailed)
     const adminsDiffer =
       source.loggedInUser?.toLowerCase() !== destination.loggedInUser?.toLowerCase()
     const inserted =
@@ -107,7 +108,7 @@ export const syncUser: Command = {
       )
     else
       program.printError(
-        `${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED.syncFailed}`,
+        `${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED_CMU_TEXTS.syncFailed}`,
       )
   },
 }
@@ -123,7 +124,7 @@ function formatCode(reply: HsmReply): string {
  * @returns the letter that stopped the command, if any
  */
 async function changeEachServer(
-  program: Program,
+  program: CmuProgram,
   [menu, letters]: readonly [string, string],
   change: (server: Server) => Promise<boolean>,
 ): Promise<string | null> {

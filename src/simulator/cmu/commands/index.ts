@@ -1,27 +1,47 @@
-import { type Command, syntaxOf } from '../program.js'
-import { ASSUMED } from '../texts.js'
-import { changePassword, createUser, deleteUser, syncUser } from './change-users.js'
-import { getHsmInfo, info, listUsers } from './information.js'
-import { approveToken, deleteToken, getMValue, getToken, listTokens } from './quorum.js'
-import { enableE2e, enterServer, exitServer, login, logout, quit } from './session.js'
+import { type CmuCommand, syntaxOf } from '../program.js'
+import { ASSUMED_CMU_TEXTS } from '../texts.js'
+import {
+  changePswdCommand,
+  createUserCommand,
+  deleteUserCommand,
+  syncUserCommand,
+} from './change-users.js'
+import { getHsmInfo, info, listUsersCommand } from './information.js'
+import {
+  approveTokenCommand,
+  deleteToken,
+  getMValue,
+  getToken,
+  listTokensCommand,
+} from './quorum.js'
+import {
+  enableE2e,
+  enterServer,
+  exitServer,
+  loginHsmCommand,
+  logoutHsmCommand,
+  quitCmuCommand,
+} from './session.js'
 
 /** The real text isn't known. */
-const help: Command = {
+const help: CmuCommand = {
   name: 'help',
   syntax: '[command]',
   argumentCount: [0, 1],
   run: (program, [word]) => {
     const lines = word ? findCommands(word).map(syntaxOf) : SIMULATED.map(({ name }) => `  ${name}`)
-    program.print(lines.length > 0 ? `${lines.join('\n')}\n` : ASSUMED.unknownCommand(word ?? ''))
+    program.print(
+      lines.length > 0 ? `${lines.join('\n')}\n` : ASSUMED_CMU_TEXTS.unknownCommand(word ?? ''),
+    )
   },
 }
 
-const SIMULATED: readonly Command[] = [
-  approveToken,
-  changePassword,
-  createUser,
+const SIMULATED: readonly CmuCommand[] = [
+  approveTokenCommand,
+  changePswdCommand,
+  createUserCommand,
   deleteToken,
-  deleteUser,
+  deleteUserCommand,
   enableE2e,
   exitServer,
   getHsmInfo,
@@ -29,13 +49,13 @@ const SIMULATED: readonly Command[] = [
   getToken,
   help,
   info,
-  listTokens,
-  listUsers,
-  login,
-  logout,
-  quit,
+  listTokensCommand,
+  listUsersCommand,
+  loginHsmCommand,
+  logoutHsmCommand,
+  quitCmuCommand,
   enterServer,
-  syncUser,
+  syncUserCommand,
 ]
 
 const NOT_SIMULATED = [
@@ -51,10 +71,10 @@ const NOT_SIMULATED = [
   'syncKey',
 ]
 
-const COMMANDS: readonly Command[] = [...SIMULATED, ...NOT_SIMULATED.map((name) => ({ name }))]
+const COMMANDS: readonly CmuCommand[] = [...SIMULATED, ...NOT_SIMULATED.map((name) => ({ name }))]
 
 /** The command with this name, or all that start with it. */
-export function findCommands(word: string): readonly Command[] {
+export function findCommands(word: string): readonly CmuCommand[] {
   const exact = COMMANDS.filter(({ name }) => name === word)
   return exact.length > 0 ? exact : COMMANDS.filter(({ name }) => name.startsWith(word))
 }

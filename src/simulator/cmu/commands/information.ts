@@ -1,7 +1,7 @@
 import { type ListedUser, SERVICE } from '../../hsm/protocol.js'
-import { type Command, syntaxOf } from '../program.js'
+import { type CmuCommand, syntaxOf } from '../program.js'
 import type { Server } from '../servers.js'
-import { ASSUMED } from '../texts.js'
+import { ASSUMED_CMU_TEXTS } from '../texts.js'
 
 // None of these commands needs a login.
 
@@ -9,11 +9,11 @@ const USERS_HEADER =
   '    User Id             User Type       User Name                          MofnPubKey    LoginFailureCnt         2FA'
 
 /** Shows a table of users for each server, with their IDs and failed logins. */
-export const listUsers: Command = {
+export const listUsersCommand: CmuCommand = {
   name: 'listUsers',
   run: async (program) => {
     if (program.selected && !program.settings.listUsersInServerMode)
-      return program.printError(ASSUMED.wrongMode('listUsers', 'global'))
+      return program.printError(ASSUMED_CMU_TEXTS.wrongMode('listUsers', 'global'))
     for (const server of program.targets) {
       const reply = await server.send<{ users: readonly ListedUser[] }>({ op: 'list' })
       if (reply.ok) {
@@ -28,19 +28,21 @@ export const listUsers: Command = {
 }
 
 /** Shows the HSM ID under `Partition`. */
-export const info: Command = {
+export const info: CmuCommand = {
   name: 'info',
   mode: 'global',
   syntax: 'server <server ID>',
   argumentCount: [2, 2],
   run: (program, [subject, id = '']) => {
     const server = program.findServer(id)
-    if (subject !== 'server') return program.printError(ASSUMED.usage(syntaxOf(info)))
-    if (!server) return program.printError(ASSUMED.unknownServer(id))
+    if (subject !== 'server') return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(info)))
+    if (!server) return program.printError(ASSUMED_CMU_TEXTS.unknownServer(id))
     const { hostname, label, port } = server.config
     const state = server.connection?.isOpen ? 'Connected' : 'Disconnected'
     const login =
-      server.loggedInUser === null ? ASSUMED.notLoggedIn : `Logged in as '${server.loggedInUser}'`
+      server.loggedInUser === null
+        ? ASSUMED_CMU_TEXTS.notLoggedIn
+        : `Logged in as '${server.loggedInUser}'`
     program.print('Id\tName\t\t\tHostname\t\tPort\tState\t\tPartition\t\tLoginState\n')
     program.print(
       `${id}\t${label}\t\t${hostname}\t\t${port}\t${state}\t${server.hsmId} \t${login}\n`,
@@ -49,7 +51,7 @@ export const info: Command = {
 }
 
 /** Describes the hardware of each server. */
-export const getHsmInfo: Command = {
+export const getHsmInfo: CmuCommand = {
   name: 'getHSMInfo',
   run: async (program) => {
     program.print(`Getting HSM Info on ${program.targets.length} nodes\n`)
@@ -57,7 +59,7 @@ export const getHsmInfo: Command = {
       // Any read will do: the request only shows whether the HSM responds.
       const reply = await server.send({ op: 'quorum', service: SERVICE.userManagement })
       if (reply.ok) program.print(formatHsmInfo(server))
-      else program.printError(ASSUMED.infoFailed(server.name, reply.status.text))
+      else program.printError(ASSUMED_CMU_TEXTS.infoFailed(server.name, reply.status.text))
     }
   },
 }

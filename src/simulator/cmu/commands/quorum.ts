@@ -1,8 +1,8 @@
-import type { HsmRequest, ListedToken } from '../../hsm/protocol.js'
+import type { HsmRequest, TokenListing } from '../../hsm/protocol.js'
 import { type Host, readHostFile, writeHostFile } from '../../utility/host.js'
-import { type Command, syntaxOf } from '../program.js'
+import { type CmuCommand, syntaxOf } from '../program.js'
 import type { Server } from '../servers.js'
-import { ASSUMED } from '../texts.js'
+import { ASSUMED_CMU_TEXTS } from '../texts.js'
 
 /** The name of service 2 is assumed. */
 const SERVICE_NAMES: Readonly<Record<string, string>> = {
@@ -14,13 +14,13 @@ const SERVICE_NAMES: Readonly<Record<string, string>> = {
 const APPROVER_TYPES: Readonly<Record<string, string>> = { 1: 'CU', 2: 'CO' }
 
 /** Shows the required approvals. Assumed: it needs no login, and shows 0 without a quorum. */
-export const getMValue: Command = {
+export const getMValue: CmuCommand = {
   name: 'getMValue',
   syntax: '<service>',
   argumentCount: [1, 1],
   run: async (program, [service = '']) => {
     const name = SERVICE_NAMES[service]
-    if (name === undefined) return program.printError(ASSUMED.usage(syntaxOf(getMValue)))
+    if (name === undefined) return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(getMValue)))
     for (const server of program.targets) {
       const reply = await server.send<{ value: number }>({ op: 'quorum', service: Number(service) })
       if (reply.ok)
@@ -36,7 +36,7 @@ export const getMValue: Command = {
  * Gets a token for the logged-in admin, and writes the servers' records into one file. Assumed: in
  * server mode, it asks only that server.
  */
-export const getToken: Command = {
+export const getToken: CmuCommand = {
   name: 'getToken',
   syntax: '<service> <user> <token file>',
   argumentCount: [3, 4],
@@ -54,7 +54,7 @@ export const getToken: Command = {
 }
 
 /** Sends the signatures that an approval file names. */
-export const approveToken: Command = {
+export const approveTokenCommand: CmuCommand = {
   name: 'approveToken',
   syntax: '<approval file>',
   argumentCount: [1, 1],
@@ -63,7 +63,7 @@ export const approveToken: Command = {
     try {
       request = readApprovalFile(program.host, path)
     } catch (error) {
-      return program.printError(ASSUMED.unreadable(path, (error as Error).message))
+      return program.printError(ASSUMED_CMU_TEXTS.unreadable(path, (error as Error).message))
     }
     for (const server of program.targets)
       program.printResult('approveToken', server, await server.send(request))
@@ -71,11 +71,11 @@ export const approveToken: Command = {
 }
 
 /** Lists the tokens of each server, with their approvers. */
-export const listTokens: Command = {
+export const listTokensCommand: CmuCommand = {
   name: 'listTokens',
   run: async (program) => {
     for (const server of program.targets) {
-      const reply = await server.send<{ tokens: readonly ListedToken[] }>({ op: 'tokens' })
+      const reply = await server.send<{ tokens: readonly TokenListing[] }>({ op: 'tokens' })
       const tokens = reply.ok ? reply.tokens : []
       program.print(`\n=====================\n    Server ${server.name}\n=====================\n`)
       if (!reply.ok) program.printFailure('listTokens', server, reply)
@@ -95,12 +95,13 @@ export const listTokens: Command = {
 }
 
 /** Only flag 4 is simulated. It deletes all tokens of the logged-in admin. */
-export const deleteToken: Command = {
+export const deleteToken: CmuCommand = {
   name: 'delToken',
   syntax: '<service> <user> <flag>',
   argumentCount: [3, 3],
   run: async (program, [, , flag]) => {
-    if (flag !== '4') return program.printError(ASSUMED.notSimulated(`delToken with flag ${flag}`))
+    if (flag !== '4')
+      return program.printError(ASSUMED_CMU_TEXTS.notSimulated(`delToken with flag ${flag}`))
     for (const server of program.targets) {
       program.printResult(
         'delToken',

@@ -1,9 +1,9 @@
-import type { Command } from '../program.js'
+import type { CmuCommand } from '../program.js'
 import { askMfa, HIDDEN_PASSWORD } from '../prompts.js'
-import { ASSUMED, TEXTS } from '../texts.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../texts.js'
 
 /** Logs in to each server. Assumed: a refusal opens no menu, and the next server is tried. */
-export const login: Command = {
+export const loginHsmCommand: CmuCommand = {
   name: 'loginHSM',
   syntax: '<user-type> <user-name> <password | -hpswd> [-2fa </path/to/authdata>]',
   argumentCount: [3, 5],
@@ -11,7 +11,7 @@ export const login: Command = {
     const [type = '', name = '', argument = ''] = args
     const password =
       argument === HIDDEN_PASSWORD
-        ? await program.terminal.askHidden(TEXTS.enterPassword)
+        ? await program.terminal.askHidden(CMU_TEXTS.enterPassword)
         : argument
     if (password === null) return
     const signatures = await askMfa(program, args)
@@ -26,7 +26,7 @@ export const login: Command = {
 }
 
 /** Logs out of each server, which deletes that login's tokens. */
-export const logout: Command = {
+export const logoutHsmCommand: CmuCommand = {
   name: 'logoutHSM',
   run: async (program) => {
     program.print('\n')
@@ -43,35 +43,36 @@ export const logout: Command = {
 }
 
 /** Ends limited commands mode if it can. It's harmless otherwise. */
-export const enableE2e: Command = {
+export const enableE2e: CmuCommand = {
   name: 'enable_e2e',
   run: async (program) => {
     for (const server of program.targets) {
       const reply = await server.send<{ limited: boolean }>({ op: 'e2e' })
       server.isLimited =
         !reply.ok || reply.limited || server.isOwnerCertificateMissing(program.settings)
-      if (server.isLimited) program.printError(ASSUMED.failedOnServer('Enabling E2E', server.name))
-      else program.print(TEXTS.e2eEnabled(server.name))
+      if (server.isLimited)
+        program.printError(ASSUMED_CMU_TEXTS.failedOnServer('Enabling E2E', server.name))
+      else program.print(CMU_TEXTS.e2eEnabled(server.name))
     }
   },
 }
 
 /** Enters server mode, in which commands reach only one HSM. */
-export const enterServer: Command = {
+export const enterServer: CmuCommand = {
   name: 'server',
   mode: 'global',
   syntax: '<server ID>',
   argumentCount: [1, 1],
   run: (program, [id = '']) => {
     const server = program.findServer(id)
-    if (!server) return program.printError(ASSUMED.unknownServer(id))
+    if (!server) return program.printError(ASSUMED_CMU_TEXTS.unknownServer(id))
     program.selected = server
     program.print(`\nServer is in '${program.settings.modeText}' mode...\n`)
   },
 }
 
 /** Returns to global mode. */
-export const exitServer: Command = {
+export const exitServer: CmuCommand = {
   name: 'exit',
   mode: 'server',
   run: (program) => {
@@ -80,11 +81,11 @@ export const exitServer: Command = {
 }
 
 /** Ends the utility. */
-export const quit: Command = {
+export const quitCmuCommand: CmuCommand = {
   name: 'quit',
   mode: 'global',
   run: (program) => {
-    program.print(TEXTS.disconnecting)
+    program.print(CMU_TEXTS.disconnecting)
     program.hasQuit = true
   },
 }

@@ -1,0 +1,90 @@
+import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
+import { sameUser } from '../../common/hsm-user.js'
+import type { Credential } from '../../common/password.js'
+import type { OpenFamily } from '../../family/family.js'
+import type { HsmSession } from '../../hsm/hsm-client.js'
+import type { Target } from '../../hsm/target.js'
+import type { ActiveClusterWithState } from '../../regions/targets.js'
+import { setUserRecord } from '../../state/document.js'
+import { generationWith } from '../../state/history.js'
+import { type ClusterTargets, HsmWriter } from './hsm-writer.js'
+
+/**
+ * The writer for `rotate admin`, in which two admins set each other's password. An admin never sets
+ * its own: if that write reached only some HSMs, no admin might be able to log in. This way the
+ * state always knows one admin's working password, wherever the run stops.
+ */
+export class AdminWriter extends HsmWriter {
+  static override readonly copiesUsers = false
+
+  override async logInAdmins(): Promise<void> {
+    // The run has tried the logins already, and each admin logs in when its turn comes.
+  }
+
+  override markUnknown(): void {
+    // One admin's password must stay known at all times, so `#setOtherAdmin` marks each as unknown
+    // only just before setting it.
+  }
+
+  /**
+   * Returns all targets, because the state records an admin's password only for a whole cluster.
+   */
+  protected override firstTargets({ targets }: ClusterTargets): readonly Target[] {
+    return targets
+  }
+
+  /** Sets the whole cluster, even if only an HSM that has joined is unverified. */
+  protected override async setTargets({ cluster }: ClusterTargets): Promise<void> {
+    const session = await this.sessions.get('admin', cluster.targets)
+    const first = await this.guard.admins.logIn(session, cluster)
+    const second = await this.#setOtherAdmin(session, cluster, first)
+    await requireNoNewHsm(this.family, cluster)
+    await this.guard.admins.logInAs(session, cluster, second)
+    await this.#setOtherAdmin(session, cluster, second)
+    for (const target of cluster.targets) this.markVerified(target)
+  }
+
+  /**
+   * Sets the other admin's password on the whole cluster, and returns that admin's new login.
+   * `actor` must be logged in, and is logged out afterward.
+   */
+  async #setOtherAdmin(
+    session: HsmSession,
+    cluster: ActiveClusterWithState,
+    actor: Credential,
+  ): Promise<Credential> {
+    const { state, clusterId, targets } = cluster
+    const credential = this.goalOf(cluster).credentials.find(
+      ({ user }) => !sameUser(user, actor.user),
+    )
+    if (credential === undefined) throw new Error('a generation of the admins lacks one of them')
+    await state.update((draft) => {
+      const generation = generationWith(draft, [actor])?.id ?? null
+      setUserRecord(draft, clusterId, actor.user, { generation })
+      setUserRecord(draft, clusterId, credential.user, { generation: null })
+    })
+    for (const target of targets)
+      await this.changePassword({ session, cluster, target, credential })
+    // HSMs refuse to change a user who is logged in.
+    await session.logout()
+    return credential
+  }
+}
+
+/**
+ * Throws if AWS has added an HSM to the cluster. That HSM may lack the second admin's new password,
+ * so the first admin must keep its old password for now.
+ */
+async function requireNoNewHsm(family: OpenFamily, cluster: ActiveClusterWithState): Promise<void> {
+  const known = hsmIdsOf(cluster.targets)
+  const listed = await family.listClusters(cluster.region)
+  const hsms = listed.find(({ clusterId }) => clusterId === cluster.clusterId)?.hsms ?? []
+  const added = hsms.find(({ hsmId }) => !known.includes(hsmId))
+  if (added === undefined) return
+  throw new LockstepError(
+    'CLUSTER_UNUSABLE',
+    `AWS has added ${added.hsmId} to ${formatCluster(cluster)}`,
+    'Wait until the new HSM is ACTIVE.',
+  )
+}

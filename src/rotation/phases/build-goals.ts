@@ -1,0 +1,244 @@
+// Builds each Region's goal: which passwords to set, and whether applications must stop. Unlike the
+// plan, this phase has the leases and the passwords that a person gave, and it tries logins.
+
+import { waitForAll } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import type { Credential } from '../../common/password.js'
+import type { FamilySettings } from '../../family/settings.js'
+import { capabilitiesOf } from '../../hsm/capabilities.js'
+import type { LoginGuard, LoginResult } from '../../regions/logins/login-guard.js'
+import { publishedCredentials } from '../../regions/region.js'
+import {
+  credentialsOf,
+  emptySlots,
+  includesCredential,
+  includesCredentials,
+} from '../../regions/slots.js'
+import type { ActiveClusterWithState } from '../../regions/targets.js'
+import type { Generation } from '../../state/document.js'
+import {
+  changingKindOf,
+  generationById,
+  generationWith,
+  type History,
+  isKnown,
+} from '../../state/history.js'
+import type { Plan, RegionPlan } from '../plan/plan.js'
+import { isStopped, mustStop, refusesAnywhere } from '../region-condition.js'
+import {
+  type Choice,
+  type ConfirmedCredential,
+  type GivenPasswords,
+  storedHistory,
+} from '../situation.js'
+import type { RegionGoal } from './goal.js'
+
+/** What a run is going to do, before any of it is written. */
+export interface RunGoals {
+  /** The merged history of all Regions, with this run's generations and decisions added. */
+  readonly history: History
+  /**
+   * The generation that this run adopted, if the history was empty before. When a Region's change
+   * begins, it fills in a `lastPublished` that is still null.
+   */
+  readonly firstAdopted: Generation | undefined
+  /** One goal for each Region to be changed. */
+  readonly goals: readonly RegionGoal[]
+  /**
+   * The Regions whose HSMs all accepted their applications' password at the start of the run,
+   * whether or not they're to be changed.
+   */
+  readonly workingAtStart: readonly RegionName[]
+}
+
+/** A plan whose leases are taken, with the guard for its logins. */
+interface LeasedPlan extends Plan {
+  readonly guard: LoginGuard
+}
+
+/** What the kind of change has chosen, and the current passwords that it has confirmed for that. */
+interface ConfirmedChoice extends Choice {
+  readonly confirmed: readonly ConfirmedCredential[]
+}
+
+/** The passwords that a Region's applications have, and the results of logging in with them. */
+interface PublishedCredentials {
+  readonly credentials: readonly Credential[]
+  /** Whether there is a password for every user, and every target has accepted each of them. */
+  readonly works: boolean
+  readonly results: readonly (LoginResult & {
+    cluster: ActiveClusterWithState
+    credential: Credential
+  })[]
+}
+
+/**
+ * Lets the kind of change choose what to set, and tries the passwords that each Region's applications
+ * have. Only refusals are written to the state.
+ * @throws {LockstepError} what the kind throws, such as `PASSWORD_UNKNOWN` or `LOGIN_REFUSED`
+ */
+export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promise<RunGoals> {
+  const { kind } = plan
+  // The plan has asked this too, but a secret may have changed while a person was reading it.
+  kind.requireReady(plan, given)
+  const confirmed = await kind.confirmCurrent(plan, given)
+  const choice = { ...kind.choose(plan, given, confirmed), confirmed }
+  const tried = await waitForAll(
+    plan.regions.map(async (planned) => ({
+      planned,
+      published: await tryPublished(plan, planned, choice),
+    })),
+  )
+  // These logins may have changed which Regions are left alone.
+  kind.requireReady(plan, given)
+
+  const goals: RegionGoal[] = []
+  const workingAtStart: RegionName[] = []
+  for (const { planned, published } of tried) {
+    const generation = choice.byRegion.get(planned.region.name)
+    const wasExamined = planned.expected.length > 0
+    if (generation && wasExamined && !kind.leavesAlone(plan, planned))
+      goals.push(goalOf(plan, planned, generation, published, choice))
+    if (published.works && planned.clusters.length > 0) workingAtStart.push(planned.region.name)
+  }
+  const firstAdopted = storedHistory(plan).decisions.length === 0 ? choice.adopted : undefined
+  return { history: choice.history, firstAdopted, goals, workingAtStart }
+}
+
+/** Finds out which passwords a Region's applications have, and whether its clusters accept them. */
+async function tryPublished(
+  plan: LeasedPlan,
+  planned: RegionPlan,
+  choice: ConfirmedChoice,
+): Promise<PublishedCredentials> {
+  const { settings } = plan.family
+  const { region, expected } = planned
+  if (!plan.kind.rules.hasApplications) return { credentials: [], works: false, results: [] }
+  const published = publishedCredentials(settings, region)
+  // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
+  if (expected.length === 0 && !refusesAnywhere(planned, published))
+    return { credentials: published, works: false, results: [] }
+  if (region.secrets.some(({ credential }) => credential !== null))
+    return tryLogins(plan, planned, choice.history, published)
+
+  // No secret has a password. Assume that the applications have the password that was just adopted,
+  // or else the last one that lockstep gave them.
+  const last = generationById(choice.history, region.state.document.lastPublished)
+  if (choice.adopted) {
+    const result = await tryLogins(
+      plan,
+      planned,
+      choice.history,
+      credentialsOf(settings, choice.adopted),
+    )
+    if (result.works || last === undefined) return result
+  }
+  return tryLogins(plan, planned, choice.history, credentialsOf(settings, last))
+}
+
+async function tryLogins(
+  { family: { settings }, guard }: LeasedPlan,
+  planned: RegionPlan,
+  history: History,
+  credentials: readonly Credential[],
+): Promise<PublishedCredentials> {
+  // In a stopped Region, an unfinished change has probably replaced a password that lockstep knows.
+  // Don't try that password, because a failed login counts toward locking the user.
+  const toTry = credentials.filter(
+    (credential) => !isStopped(planned) || !isKnown(history, credential),
+  )
+  const results = []
+  for (const cluster of planned.clusters) {
+    for (const credential of toTry)
+      results.push({ cluster, credential, ...(await guard.tryPassword(cluster, credential)) })
+  }
+  const works = emptySlots(settings, toTry).length === 0 && results.every((one) => one.works)
+  return { credentials, works, results }
+}
+
+function goalOf(
+  plan: LeasedPlan,
+  planned: RegionPlan,
+  generation: Generation,
+  published: PublishedCredentials,
+  choice: ConfirmedChoice,
+): RegionGoal {
+  const { region, clusters, listings } = planned
+  const { settings } = plan.family
+  const { rules } = plan.kind
+  const before = region.state.document
+  const credentials = credentialsOf(settings, generation)
+  // Without a secret, applications get an adopted password only through the hooks. So they must
+  // stop and restart even if the HSMs have that password already.
+  const delivered = publishedCredentials(settings, region)
+  const needsDelivery = delivered.length > 0 && mustStop(planned, delivered, credentials)
+  const losesService = needsDelivery || mustStop(planned, published.credentials, credentials)
+  // A login can replace a write only if the utility addresses single HSMs. A login on a whole
+  // cluster doesn't show that each of its HSMs has the password.
+  const trusted =
+    capabilitiesOf(plan.sessions.client.utility).target === 'HSM' ? published.results : []
+  return {
+    region,
+    clusters,
+    listings,
+    generation,
+    credentials,
+    changingKind: changingKindOf(before, { stored: storedHistory(plan), chosen: choice.history }),
+    published: published.credentials,
+    publishedId: publishedGenerationId(plan, planned, published, choice),
+    before,
+    couldRun: clusters.length === 0 || couldRun(settings, published),
+    stops: rules.applicationsStop === 'everywhere' || (rules.hasApplications && losesService),
+    accepted: acceptedIn(planned, published, choice),
+    needsOnlyLogin: (target, credential) =>
+      trusted.some(
+        (result) =>
+          includesCredential([result.credential], credential) &&
+          result.accepted.some(({ id }) => id === target.id),
+      ),
+  }
+}
+
+function acceptedIn(
+  { region }: RegionPlan,
+  { results }: PublishedCredentials,
+  { confirmed }: ConfirmedChoice,
+): RegionGoal['accepted'] {
+  const ofApplications = results
+    .filter(({ works, cluster }) => works && cluster.isWhole)
+    .map(({ cluster, credential }) => ({ clusterId: cluster.clusterId, credential }))
+  const others = region.clusters.flatMap(({ clusterId }) =>
+    confirmed
+      .filter((one) => one.clusterId === clusterId)
+      .map((credential) => ({ clusterId, credential })),
+  )
+  return [...ofApplications, ...others]
+}
+
+function couldRun(settings: FamilySettings, { results }: PublishedCredentials): boolean {
+  const tried = results.map(({ credential }) => credential)
+  return emptySlots(settings, tried).length === 0 && results.every((one) => one.accepted.length > 0)
+}
+
+/**
+ * Returns the ID of the generation that a Region's applications have. That differs from the state's
+ * `lastPublished` before a first adoption, and after a person has changed their password.
+ */
+function publishedGenerationId(
+  { family: { settings } }: LeasedPlan,
+  { region, clusters }: RegionPlan,
+  { credentials, works }: PublishedCredentials,
+  { history, adopted }: Choice,
+): string | null {
+  const { lastPublished } = region.state.document
+  const isRecorded = includesCredentials(
+    credentialsOf(settings, generationById(history, lastPublished)),
+    credentials,
+  )
+  if (isRecorded || !works) return lastPublished
+  const generation = generationWith(history, credentials)
+  // A cold Region has no HSM to confirm the password in its secret. A failover sets `lastPublished`, so
+  // the secret alone must not be able to change `lastPublished`.
+  if (clusters.length === 0 && generation?.id !== adopted?.id) return lastPublished
+  return generation?.id ?? lastPublished
+}

@@ -1,0 +1,36 @@
+import type { ClusterId } from '../../common/ids.js'
+import type { Credential } from '../../common/password.js'
+import type { Target } from '../../hsm/target.js'
+import type { ActiveClusterWithState } from '../../regions/targets.js'
+import type { ChangingKind, Generation, RegionState } from '../../state/document.js'
+import type { ListedRegion } from '../region-condition.js'
+
+/** A Region's goal: the passwords that the run must set there, and what it found at the start. */
+export interface RegionGoal extends ListedRegion {
+  /** The Region's clusters, as AWS has last listed them. */
+  clusters: readonly ActiveClusterWithState[]
+  readonly generation: Generation
+  /** The generation's passwords. */
+  readonly credentials: readonly Credential[]
+  /** What the state calls this change while it's unfinished. */
+  readonly changingKind: ChangingKind
+  /** The passwords that the Region's applications had when the run began. */
+  readonly published: readonly Credential[]
+  /** What the state's `lastPublished` should say until the change is published, and after an undo. */
+  readonly publishedId: string | null
+  /** The Region's state before this run marked its clusters as unknown. */
+  readonly before: RegionState
+  /**
+   * Whether applications could run with the `published` passwords when the run began: on each cluster,
+   * at least one target accepted them.
+   */
+  readonly couldRun: boolean
+  /** Whether the Region's applications must stop before the passwords are set. */
+  readonly stops: boolean
+  /** The passwords that a whole cluster accepted at the start of the run. */
+  readonly accepted: readonly { readonly clusterId: ClusterId; readonly credential: Credential }[]
+  /**
+   * Tells whether a target should have this password already, so that a login replaces the write.
+   */
+  needsOnlyLogin(target: Target, credential: Credential): boolean
+}

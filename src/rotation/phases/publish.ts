@@ -1,0 +1,83 @@
+import { hasCode, LockstepError, waitForAll } from '../../common/errors.js'
+import type { Credential } from '../../common/password.js'
+import { formatList } from '../../common/text.js'
+import type { OpenFamily } from '../../family/family.js'
+import type { PublishedSecret } from '../../regions/secrets/published-secret.js'
+import { credentialFor, includesCredentials } from '../../regions/slots.js'
+import type { RegionGoal } from './goal.js'
+import type { StageRun } from './run.js'
+import { changingTo } from './state-writes.js'
+import { waitFor } from './waits.js'
+
+const VISIBLE_WITHIN_MS = 60_000
+const POLL_MS = 500
+
+/** Writes the passwords that were set in a Region to its applications' secrets. */
+export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const { region, generation, credentials, published } = goal
+  // Another tool may have edited a secret's other keys since the run began.
+  await waitForAll(region.secrets.map((secret) => secret.refresh()))
+  const outdated = region.secrets.filter((secret) => !secret.hasOneOf(credentials))
+  if (outdated.length === 0 && includesCredentials(published, credentials)) return
+
+  // Write the state before the secrets. If this run is killed in between, `stopped` makes the next
+  // run restart the applications. Admins have no applications to restart.
+  await region.state.update((draft) => {
+    draft.lastPublished = generation.id
+    draft.changing = changingTo(goal, { stopped: stage.rules.hasApplications })
+  })
+  stage.progress.needNoRestart.delete(region.name)
+  await waitForAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
+}
+
+async function publishSecret(
+  { family, leases }: StageRun,
+  published: PublishedSecret,
+  credentials: readonly Credential[],
+): Promise<void> {
+  const { name, scope, label } = published.secret
+  const credential = credentialFor(published.slot, credentials)
+  if (credential === undefined) return
+  await leases.confirm([scope.region])
+  try {
+    const leftovers = await published.put(credential)
+    if (leftovers.length > 0) {
+      const message = `In ${label}, the previous password is still part of ${formatList(leftovers)}.`
+      family.operator.report({ type: 'warning', message })
+    }
+    await awaitCredential(family, published, credential)
+  } catch (error) {
+    // Unless AWS has denied the put, it may still take effect, and overwrite what the next run
+    // writes.
+    if (!hasCode(error, 'AWS_DENIED')) leases.noteInFlightWrite(scope.region, family.clock.now())
+    throw error
+  }
+  family.operator.report({ type: 'published', region: scope.region, secret: name })
+}
+
+/**
+ * Waits until reading the secret's AWSCURRENT returns the new password. Applications that started
+ * earlier would get the old password, and lock the user with it.
+ */
+async function awaitCredential(
+  family: OpenFamily,
+  published: PublishedSecret,
+  credential: Credential,
+): Promise<void> {
+  const { secret } = published
+  async function isOver(): Promise<boolean> {
+    await published.refresh()
+    return published.hasOneOf([credential])
+  }
+  const wait = { what: secret.label, limitMs: VISIBLE_WITHIN_MS, pollMs: POLL_MS, isOver }
+  // Read once more at the end, in case this process was frozen while it waited for an answer.
+  if ((await isOver()) || (await waitFor(family, wait)) || (await isOver())) return
+  throw new LockstepError(
+    'SECRET_UNUSABLE',
+    `${secret.label} doesn't show the password after a minute`,
+    {
+      instruction: 'To see its versions:',
+      command: secret.awsCommand('describe-secret'),
+    },
+  )
+}

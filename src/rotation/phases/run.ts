@@ -1,0 +1,131 @@
+import { type LockstepError, orError, waitForAll } from '../../common/errors.js'
+import type { ClusterId, RegionName } from '../../common/ids.js'
+import type { PhaseScope } from '../../common/operator.js'
+import type { LoginGuard } from '../../regions/logins/login-guard.js'
+import { includesCredentials } from '../../regions/slots.js'
+import type { ChangeRules } from '../change-rules.js'
+import type { Plan } from '../plan/plan.js'
+import { regionNames } from '../plan/stages.js'
+import { isStopped, type ListedRegion } from '../region-condition.js'
+import type { RunGoals } from './build-goals.js'
+import type { RegionGoal } from './goal.js'
+import type { HsmWriter } from './hsm-writer.js'
+import type { Leases } from './leases.js'
+
+/**
+ * A change that is under way, with everything that its phases share. It lacks the plan's
+ * passwords, which may be placeholders: a phase takes its passwords from its goals.
+ */
+export interface Run
+  extends Pick<Plan, 'family' | 'request' | 'sessions'>,
+    Pick<RunGoals, 'history' | 'firstAdopted'> {
+  readonly rules: ChangeRules
+  /** All Regions of the plan, also those that the change leaves alone. */
+  readonly regions: readonly ListedRegion[]
+  readonly leases: Leases
+  readonly guard: LoginGuard
+  readonly writer: HsmWriter
+  /** The stages in their order, each with one goal for each of its Regions. */
+  readonly stages: readonly (readonly RegionGoal[])[]
+  readonly progress: RunProgress
+}
+
+/** What has happened in a run so far. */
+interface RunProgress {
+  /** For each Region, the stage or undo that has begun there most recently. */
+  readonly begun: Map<RegionName, StageRun>
+  /** The goals whose stages have ended. */
+  readonly ended: RegionGoal[]
+  /**
+   * The Regions that don't need `after-change`: neither `before-change` nor a new secret has reached
+   * them, or it has run since. Their states may still say `stopped`, which is written in advance.
+   */
+  readonly needNoRestart: Set<RegionName>
+  /** The Regions whose applications an undo has started again. */
+  readonly undone: RegionName[]
+  /**
+   * How the last contact with each Region's HSMs ended: with an error, or with null if they all
+   * accepted the applications' password.
+   */
+  readonly lastContact: Map<RegionName, LockstepError | null>
+  /** The clusters on which both alternating users see keys, so that no further listing is needed. */
+  readonly bothSeeKeys: Set<ClusterId>
+  /** The errors for clusters on which an alternating user sees no key. */
+  readonly issues: { readonly region: RegionName; readonly error: LockstepError }[]
+}
+
+/** A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own. */
+export interface StageRun extends Run {
+  readonly goals: readonly RegionGoal[]
+  /** The Regions that have dropped out while applications were being started, and why. */
+  readonly failures: Map<RegionGoal, LockstepError>
+}
+
+/** @param working the Regions that have accepted their applications' password so far */
+export function newProgress(
+  { family, regions }: Plan,
+  working: readonly RegionName[],
+): RunProgress {
+  // Without `before-change`, a person may have stopped any Region's applications.
+  const running = family.settings.hooks['before-change']
+    ? regions.filter((one) => !isStopped(one))
+    : []
+  return {
+    begun: new Map(),
+    ended: [],
+    needNoRestart: new Set(regionNames(running)),
+    undone: [],
+    lastContact: new Map(working.map((region) => [region, null])),
+    bothSeeKeys: new Set(),
+    issues: [],
+  }
+}
+
+/** Returns a run's next stage, and notes that it has begun. */
+export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.writer): StageRun {
+  const stage = { ...run, goals, writer, failures: new Map() }
+  for (const { region } of goals) run.progress.begun.set(region.name, stage)
+  return stage
+}
+
+/** Does some work, and reports it to the operator as a phase. */
+export async function inPhase<T>(
+  { family }: Pick<Run, 'family'>,
+  scope: PhaseScope,
+  work: () => Promise<T>,
+): Promise<T> {
+  family.operator.report({ type: 'phase-started', ...scope })
+  const result = await work()
+  family.operator.report({ type: 'phase-ended', ...scope })
+  return result
+}
+
+/**
+ * Does a phase in these Regions at once, except in those that have dropped out of the stage. An
+ * error makes only its own Region drop out, so that it can't keep another Region stopped.
+ * @param scope how to report the phase, or null not to report it
+ */
+export async function inEachRegion(
+  stage: StageRun,
+  goals: readonly RegionGoal[],
+  scope: PhaseScope | null,
+  work: (goal: RegionGoal) => Promise<void>,
+): Promise<void> {
+  const remaining = goals.filter((goal) => !stage.failures.has(goal))
+  async function workOn(goal: RegionGoal): Promise<void> {
+    const error = await orError(work(goal))
+    if (error === undefined) return
+    stage.failures.set(goal, error)
+    throw error
+  }
+  const workOnAll = () => waitForAll(remaining.map(workOn))
+  if (remaining.length > 0) await orError(scope ? inPhase(stage, scope, workOnAll) : workOnAll())
+}
+
+/**
+ * Tells whether a Region's password is being changed, by this run or by an earlier run that didn't
+ * finish.
+ */
+export function isBeingChanged({ before, published, credentials }: RegionGoal): boolean {
+  return before.changing !== null || !includesCredentials(published, credentials)
+}

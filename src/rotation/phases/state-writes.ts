@@ -1,0 +1,155 @@
+// How a run records its progress in the Regions' states, in the order of its phases. (The leases,
+// `publish` and refused logins write there too.) Each write uses up a version of the state's
+// secret, and AWS allows about 100 versions a day.
+
+import { hsmIdsOf } from '../../clusters/cluster.js'
+import { isoTime } from '../../common/clock.js'
+import { type LockstepError, waitForAll } from '../../common/errors.js'
+import type { RegionName } from '../../common/ids.js'
+import { ForeignText } from '../../common/printable.js'
+import { type Changing, type RegionState, setUserRecord } from '../../state/document.js'
+import {
+  desiredGeneration,
+  generationWith,
+  hasCredential,
+  hasSameDecision,
+  isKnown,
+  isPending,
+  pruneHistory,
+} from '../../state/history.js'
+import { forgetRefusal } from '../../state/refusals.js'
+import type { RegionGoal } from './goal.js'
+import type { Run, StageRun } from './run.js'
+
+/**
+ * Writes the decision to the Regions of the later stages, which makes them pending. Otherwise they
+ * would look skipped after a kill, and no scheduled job would resume the change.
+ */
+export async function recordDecision(run: Run): Promise<void> {
+  const later = run.stages.slice(1).flat()
+  const outdated = later.filter(
+    ({ before, publishedId }) =>
+      !hasSameDecision(before, run.history) || before.lastPublished !== publishedId,
+  )
+  await updateEach(outdated, (draft, goal) => storeDecision(draft, run, goal))
+}
+
+/**
+ * Writes the decision and `changing` to the stage's states, and marks the passwords that will be
+ * set as unknown.
+ */
+export function recordBegin(stage: StageRun): Promise<void> {
+  return updateEach(stage.goals, (draft, goal) => beginChange(draft, stage, goal))
+}
+
+/**
+ * Records that these Regions' applications, which were left running at first, are about to stop.
+ */
+export function recordStop(goals: readonly RegionGoal[]): Promise<void> {
+  return updateEach(goals, (draft, goal) => {
+    draft.changing = changingTo(goal, { stopped: true })
+  })
+}
+
+/**
+ * Records that `after-change` has run, and which clusters were verified. The Region then no longer
+ * counts as stopped, so a failover leaves it alone.
+ */
+export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
+  return goal.region.state.update((draft) => {
+    markVerified(draft, stage, goal)
+    draft.lastPublished = goal.generation.id
+    draft.changing = changingTo(goal, { stopped: false })
+  })
+}
+
+/** Writes what was seen in these Regions, and ends the change there. */
+export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  return updateEach(goals, (draft, goal) => {
+    markVerified(draft, stage, goal)
+    draft.lastPublished = goal.generation.id
+    draft.changing = null
+    // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
+    // its count of attempts until then.
+    if (isPending(draft)) return
+    draft.attempts = 0
+
+    if (!stage.rules.keepsAllGenerations) pruneHistory(draft)
+  })
+}
+
+/**
+ * Releases the leases. In a Region whose change hasn't ended, the same write records the error and
+ * which clusters were verified.
+ * @param pause the error that paused the run, if any
+ * @returns the errors of the Regions that couldn't be written
+ */
+export function recordRelease(
+  run: Run,
+  pause: LockstepError | null,
+): Promise<Map<RegionName, LockstepError>> {
+  return run.leases.release((draft, region) => {
+    const last = run.progress.begun.get(region)
+    const goal = last?.goals.find((one) => one.region.name === region)
+    if (last === undefined || goal === undefined || draft.changing === null) return
+    draft.changing.error = pause ? new ForeignText(pause.code) : undefined
+    // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
+    // person, and stops a repair (see `credentialsSetByHand`). So don't mark any while the applications
+    // still have a password from before lockstep.
+    if (goal.published.every((credential) => isKnown(run.history, credential)))
+      markVerified(draft, last, goal)
+  })
+}
+
+/** Returns the state's `changing` for a Region that is on its way to a goal. */
+export function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
+  return { kind: goal.changingKind, generation: goal.generation.id, stopped }
+}
+
+async function updateEach(
+  goals: readonly RegionGoal[],
+  change: (draft: RegionState, goal: RegionGoal) => void,
+): Promise<void> {
+  await waitForAll(goals.map((goal) => goal.region.state.update((draft) => change(draft, goal))))
+}
+
+function storeDecision(draft: RegionState, { history }: Run, goal: RegionGoal): void {
+  draft.generations = history.generations
+  draft.decisions = history.decisions
+  draft.lastPublished = goal.publishedId
+}
+
+function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
+  const { writer, history, firstAdopted } = run
+  storeDecision(draft, run, goal)
+  if (goal.published.every((credential) => hasCredential(firstAdopted, credential)))
+    draft.lastPublished ??= firstAdopted?.id ?? null
+  draft.changing = changingTo(goal, { stopped: goal.stops })
+  // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
+  // return to a user whose applications are still logged in, and so block a write.
+  for (const { clusterId, credential } of goal.accepted) {
+    const generation = generationWith(history, [credential])?.id ?? null
+    setUserRecord(draft, clusterId, credential.user, { generation })
+  }
+  writer.markUnknown(draft, goal)
+}
+
+function markVerified(draft: RegionState, { writer, history }: StageRun, goal: RegionGoal): void {
+  const generation = goal.generation.id
+  // Forget all refusals only if the desired generation was set. After an undo, the new password's
+  // refusals must stay, or each further run could add a failed login.
+  const forgotten = generation === desiredGeneration(history)?.id ? { refused: [] } : {}
+  for (const { clusterId, targets, isWhole } of goal.clusters) {
+    const verifiedAt = writer.verifiedAt(targets)
+    if (verifiedAt === null) continue
+    for (const credential of goal.credentials) forgetRefusal(draft, clusterId, credential)
+    // A skipped HSM may have any password, so its cluster stays unknown.
+    if (!isWhole) continue
+    for (const { user } of goal.credentials) {
+      const record = setUserRecord(draft, clusterId, user, { generation, ...forgotten })
+      record.verifiedAt = isoTime(verifiedAt)
+      record.hsms = hsmIdsOf(targets)
+      record.approvedBy = writer.approvedBy(targets)
+    }
+  }
+}

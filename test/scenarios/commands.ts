@@ -1,0 +1,242 @@
+import type { Step } from '../../src/advice/step.js'
+import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
+import type { LockstepError } from '../../src/common/errors.js'
+import type { ClusterId, RegionName } from '../../src/common/ids.js'
+import type { Credential } from '../../src/common/password.js'
+import type { Failback } from '../../src/dr/failback.js'
+import type { OpenFamily } from '../../src/family/family.js'
+import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
+import { PROMPT } from '../../src/family/password-source.js'
+import { type KeySync, syncKeys } from '../../src/keys/sync-keys.js'
+import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
+import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
+import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
+import { noticeOf } from '../../src/ui/views/results.js'
+import { skipping } from '../helpers/skip.js'
+import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
+import type { Process } from '../world/process.js'
+import { alone, failBackOne, failOverOne } from '../world/recovery.js'
+import type { Log } from './log.js'
+import { rotateWithNeighbor, type ScenarioContext } from './neighbor.js'
+
+/** A command with its flags. */
+export interface CommandLine
+  extends Pick<ChangeOptions, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
+  /** `job` is `rotate start --due`, `admin` is `rotate admin`, and `sync` is `keys sync`. */
+  readonly command: ChangeName | 'check' | 'job' | 'admin' | 'sync'
+  /** For a failover, the Regions among these are the lost ones. */
+  readonly skip: readonly string[]
+  /** The Regions of `--to`, for a failback or a sync. */
+  readonly to?: readonly RegionName[]
+  /** The Regions of a sync's `--from`, and of a failover's `--start`. */
+  readonly from?: readonly RegionName[]
+  readonly start?: readonly RegionName[]
+  /** Whether a check compares keys. */
+  readonly keys?: boolean
+  /** For a job with `--all`: whether another family comes before or after the scenario's. */
+  readonly neighbor?: 'before' | 'after' | undefined
+  /** The passwords of `--current-password`. */
+  readonly current?: readonly Credential[]
+  /** Whether a person types those at a prompt, and again if they're refused. */
+  readonly isTyped?: boolean
+  /** The passwords of `--new-password`. */
+  readonly next?: readonly Credential[]
+  readonly wrongAdmin?: boolean
+  /** The clusters that get the admin's first password, by `--admin-password CLUSTER=SOURCE`. */
+  readonly restored?: readonly ClusterId[]
+  readonly adminLogin?: boolean
+  /** How long a person looks at the plan. Without it, the command is a job's. */
+  readonly answersAfterMs?: number | undefined
+}
+
+/** A command that has been started. */
+export interface StartedCommand extends CommandLine {
+  readonly line: CommandLine
+  readonly process: Process<Claims | Error>
+  /** Milliseconds since 1970. */
+  readonly startedAt: number
+  /** The plans that it has shown. */
+  readonly plans: readonly PlanSummary[]
+}
+
+/** What a command has said in the end. The lists have Regions. */
+export interface Claims {
+  readonly summary: string
+  readonly error: LockstepError | null
+  readonly repaired: readonly string[]
+  readonly working: readonly string[]
+  readonly ready: readonly string[]
+  /** The Regions of which it has said that an alternating user sees keys there. */
+  readonly withKeys: readonly string[]
+  readonly sync?: KeySync
+  /** The step with which its screen ends. */
+  readonly next: Step | null
+  /** What `--json` prints, and what `notify` sends. */
+  readonly shown: unknown
+}
+
+/**
+ * Calls the function that the real command calls.
+ * @param plans gets each plan that the command shows
+ */
+export async function runCommand(
+  surroundings: ScenarioContext,
+  family: OpenFamily,
+  line: CommandLine,
+  plans: PlanSummary[],
+): Promise<Claims> {
+  const { world } = surroundings
+  const { command, retry, adminLogin, keys = false, current = [], answersAfterMs } = line
+  const skip = skipping(...line.skip)
+  const typed = line.isTyped ? current.map(({ password }) => password) : []
+  world.typed.splice(0, Infinity, ...typed, ...typed)
+  function flagOf({ user, password }: Credential): UserPasswordFlag {
+    return { user: user.name, source: world.sourceOf(password) }
+  }
+
+  const request = {
+    ...line,
+    skip,
+    asksPerson: answersAfterMs !== undefined,
+    async confirm(plan: PlanSummary) {
+      plans.push(plan)
+      await family.clock.wait(answersAfterMs ?? 0)
+      return world.confirm(plan)
+    },
+    currentPasswords: current.map((credential) => ({
+      ...flagOf(credential),
+      ...(line.isTyped && { source: PROMPT }),
+    })),
+    newPasswords: line.next?.map(flagOf),
+  }
+  switch (command) {
+    case 'check':
+      return claimsOf(null, await checkFamily(family, { skip, retry, adminLogin, keys }))
+    case 'sync': {
+      const { from = [], to = [] } = line
+      const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
+      const families = await alone(family, skip)
+      const [sync] = (await syncKeys(families, { from, to, dryRun: false, confirm })) as [KeySync]
+      const { outcome: summary, error, next } = sync
+      return { ...claimsOf(null, null), summary, error, next, sync, shown: sync }
+    }
+    case 'admin':
+      return claimsOf(await rotateAdmins(family, request), null)
+    case 'job': {
+      const result: ChangeResult | IdleResult = line.neighbor
+        ? await rotateWithNeighbor(surroundings, family, request)
+        : await rotateIfDue(family, request)
+      if (!('reason' in result)) return claimsOf(result, null)
+      return {
+        ...claimsOf(null, null),
+        summary: `${result.outcome}, ${result.reason}`,
+        next: result.next,
+        shown: [result, noticeOf(result)],
+      }
+    }
+    case 'failback': {
+      const result = await failBackOne(family, { ...request, to: line.to ?? [] })
+      const claims = claimsOf(result.change, result.check, [
+        'skipped',
+        'pending',
+        'changing',
+        'behind',
+      ])
+      // It says nothing new of a Region that it has left alone, beyond what its check has found.
+      const staged = stagedRegions(family.clock as Process)
+      const repaired = claims.repaired.filter((region) => staged.includes(region))
+      return {
+        ...claims,
+        working: workingAfter(result, claims),
+        next: result.next,
+        repaired,
+        withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
+      }
+    }
+    case 'failover': {
+      const places = { lost: skip.regions, skip: skipping(...skip.hsms) }
+      const { outcome, error, regions, next } = await failOverOne(family, { ...request, ...places })
+      const done = outcome === 'done'
+      const working = regions.filter(({ works, hsms }) => works || (done && hsms !== 0)).map(nameOf)
+      return {
+        summary: done ? 'done' : 'not done',
+        error,
+        working,
+        withKeys: working,
+        repaired: [],
+        ready: [],
+        next,
+        shown: [regions, next],
+      }
+    }
+    default:
+      return claimsOf(await change(family, command, request), null)
+  }
+}
+
+/** For example `rotate --skip eu-west-1 --yes`. */
+export function describeCommand(line: CommandLine, log: Log): string {
+  const { command, skip, current = [], pauseBefore } = line
+  const words = [
+    command,
+    ...skip.map((word) => `--skip ${word}`),
+    ...current.map(
+      ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
+    ),
+    line.next && '--new-password',
+    line.from && `--from ${line.from}`,
+    line.start?.[0] && `--start ${line.start}`,
+    line.keys && '--keys',
+    line.to?.[0] && `--to ${line.to}`,
+    line.neighbor && `--all (another family comes ${line.neighbor})`,
+    pauseBefore && `--pause-before ${pauseBefore}`,
+    line.restart && '--restart',
+    line.retry && '--retry',
+    line.takeOver && '--take-over',
+    line.adminLogin && '--admin-login',
+    line.restored?.map((clusterId) => `--admin-password ${clusterId}=FIRST`).join(' '),
+    line.wrongAdmin && '--admin-password WRONG',
+    line.answersAfterMs === undefined && command !== 'check' && '--yes',
+  ]
+  return words.filter(Boolean).join(' ')
+}
+
+/** @param left has the states of the Regions that a partial change may leave alone */
+function claimsOf(
+  change: ChangeResult | null,
+  check: FamilyCheck | null,
+  left = ['skipped'],
+): Claims {
+  const hasEnded = change?.outcome === 'done' || change?.outcome === 'partial'
+  const changed = hasEnded ? change.status.regions : []
+  const repaired = changed
+    .filter(({ state }) => change?.outcome === 'done' || !left.includes(state))
+    .map(nameOf)
+  const checked = check?.regions ?? []
+  const findings = check?.findings.filter(({ severity }) => severity !== 'note') ?? []
+  const words = [change?.outcome, check?.state, ...findings.map(({ code }) => code)]
+  return {
+    summary: words.filter(Boolean).join(', '),
+    error: change?.error ?? null,
+    repaired,
+    withKeys: change?.issues.length === 0 ? repaired : [],
+    // If a check follows a change, the screen shows only what the check has found.
+    working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
+    ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
+    next: (check ?? change)?.next ?? null,
+    shown: [check, change, change && noticeOf(change)],
+  }
+}
+
+/** If a signal has prevented a failback's check, its screen names no Region that works. */
+function workingAfter({ check, error }: Failback, { working }: Claims): readonly string[] {
+  return check === null && error === null ? [] : working
+}
+
+function stagedRegions({ events }: Process): string[] {
+  return events.flatMap((event) => (event.type === 'stage-started' ? event.regions : []))
+}
+
+function nameOf({ region }: { readonly region: string }): string {
+  return region
+}

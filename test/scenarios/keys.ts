@@ -1,0 +1,196 @@
+import type { KeySync } from '../../src/keys/sync-keys.js'
+import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
+import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
+import type { PlacedHsm } from '../world/hsms.js'
+import { isAdminName, STATE, US } from '../world/layout.js'
+import type { World } from '../world/world.js'
+import type { Claims, StartedCommand } from './commands.js'
+import type { Violation } from './violation.js'
+
+/** Some keys of each HSM, as they were at one moment. */
+type Snapshot = Map<PlacedHsm, ListedKey[]>
+
+/** Checks `keys sync`, `check --keys`, and the keys that an alternating user gets. */
+export class Keys {
+  /** What each run that compares keys could see when it began, and what it has copied since. */
+  readonly #visible = new Map<StartedCommand, Snapshot>()
+  /** What the applications' user saw when each run last set the next user's password. */
+  readonly #needed = new Map<StartedCommand, Snapshot>()
+  /** The class and label of the keys that an exception has allowed a cluster to have twice. */
+  readonly #doubled = new Set<string>()
+  /** Each Region's lease holder after the last write there. */
+  readonly #holders = new Map<string, string | undefined>()
+
+  /** @param wasMeddledIn tells whether others have changed an HSM since a run could first read it */
+  constructor(
+    private readonly world: World,
+    private readonly wasMeddledIn: (run: StartedCommand, hsm: PlacedHsm) => boolean,
+    private readonly fail: (promise: Violation['promise'], reason: string) => void,
+  ) {}
+
+  /** Notes the keys that a run must find. */
+  started(run: StartedCommand): void {
+    if (run.command !== 'sync' && !run.keys) return
+    const visible = this.#hsmsOf(run).map((hsm) => {
+      // Exception "inactive-keys": without the inactive user's password, the keys that only it sees are unknown.
+      const names = run.keys ? this.#publishedNames(hsm.region) : namesWithPassword(this.world, hsm)
+      return [hsm, keysSeenBy(names, hsm)] as const
+    })
+    this.#visible.set(run, new Map(visible))
+  }
+
+  /** Checks a call right after its effect. */
+  arrived(call: Call, run: StartedCommand): void {
+    const { name, user, pid } = call
+    const { alternate, users } = this.world.settings
+    if (run.command === 'sync' && this.#isChange(call))
+      this.fail('of the command', `run ${pid} is a sync, and changes more than keys by ${name}`)
+    if (name === 'replicateKey') this.#replicated(call, run)
+    if (name === 'shareKey' && !(alternate && users.some((one) => one.name === user)))
+      this.fail(6, `run ${pid} shares a key with ${user}`)
+    if (alternate && HSM_WRITES.includes(name) && !isAdminName(user)) this.#noteNeeded(call, run)
+    if (name !== 'PutSecretValue') return
+    const { region = '' } = call
+    this.#holders.set(region, this.world.state(region)?.lease?.holder)
+    if (alternate) this.#requireShared(call, run)
+  }
+
+  /** Promise 3: "copied", "done" and "ready" mean that every HSM has the keys. */
+  ended(run: StartedCommand, { sync, summary }: Claims): void {
+    const visible = this.#visible.get(run)
+    if (visible === undefined) return
+    if (sync) this.#requireCopied(run, sync)
+    if (summary !== (sync ? 'done' : 'ready')) return
+    const keys = [...visible]
+      .filter(([hsm]) => !sync || (run.from ?? [US]).includes(hsm.region))
+      .filter(([hsm]) => !this.wasMeddledIn(run, hsm))
+      .flatMap(([, seen]) => seen)
+    for (const hsm of [...visible.keys()].filter(({ region }) => isDestination(run, region)))
+      for (const { reference } of keys) this.#requireKey(run, hsm, reference)
+  }
+
+  #requireCopied(run: StartedCommand, { keys }: KeySync): void {
+    for (const { to, reference } of keys.filter(({ result }) => result === 'copied')) {
+      const hsms = [...(this.#visible.get(run)?.keys() ?? [])]
+      for (const hsm of hsms.filter(({ clusterId }) => to.endsWith(clusterId)))
+        this.#requireKey(run, hsm, reference)
+    }
+  }
+
+  #requireKey(run: StartedCommand, placed: PlacedHsm, reference: string): void {
+    // A check also vouches that an alternating user can use the key.
+    const keys =
+      run.keys && this.world.settings.alternate && !this.wasMeddledIn(run, placed)
+        ? keysSeenBy(this.#publishedNames(placed.region), placed)
+        : [...placed.hsm.keys.values()]
+    if (this.world.hsms.all.includes(placed) && !keys.some((key) => key.reference === reference))
+      this.fail(3, `run ${run.process.pid} vouches for ${reference}, which ${placed.hsmId} lacks`)
+  }
+
+  /** A sync needs no admin and no lease. It writes a state only to record a refusal. */
+  #isChange(call: Call): boolean {
+    const { name, region = '', secret, user } = call
+    if (name !== 'PutSecretValue')
+      return isHook(call) || isAdminName(user) || HSM_WRITES.includes(name)
+    const holder = this.world.state(region)?.lease?.holder
+    return secret !== STATE || holder !== this.#holders.get(region)
+  }
+
+  #replicated(
+    { region = '', clusterId, key: reference = '', pid }: Call,
+    run: StartedCommand,
+  ): void {
+    if (run.command !== 'sync' || !isDestination(run, region))
+      this.fail('of the command', `run ${pid} copies a key to ${region} unasked`)
+    for (const placed of this.world.hsms.in(clusterId)) {
+      const key = placed.hsm.keys.get(reference)
+      const visible = this.#visible.get(run)?.get(placed) ?? []
+      if (key === undefined || this.#doubled.has(nameOf(key))) continue
+      if (visible.some((other) => isTwin(key, other)))
+        this.fail('of the command', `run ${pid} gives ${placed.hsmId} a second ${nameOf(key)}`)
+      // Exception "unseen-twin": a sync doesn't know of a key that was made after it has listed the keys.
+      if ([...placed.hsm.keys.values()].some((other) => isTwin(key, other)))
+        this.#doubled.add(nameOf(key))
+      visible.push(key)
+    }
+  }
+
+  /** The keys are compared after the last write, so a key that is made later needn't be shared. */
+  #noteNeeded({ region = '', clusterId, fault }: Call, run: StartedCommand): void {
+    if (fault?.endsWith('late')) return
+    const needed: Snapshot = this.#needed.get(run) ?? new Map()
+    this.#needed.set(run, needed)
+    for (const hsm of this.#hsmsOf(run, clusterId)) {
+      // Exception "unshared-keys": keys aren't compared on a cluster that refuses the applications' user.
+      const names = this.#publishedNames(region).filter(
+        (name) => this.world.works(region) && !hasRefusal(this.world, hsm, name),
+      )
+      needed.set(hsm, keysSeenBy(names, hsm))
+    }
+  }
+
+  /** Whichever user a run gives to the applications must see the keys that they saw until then. */
+  #requireShared({ region = '', secret, pid }: Call, run: StartedCommand): void {
+    const { world } = this
+    if (secret !== (world.settings.secret ?? STATE)) return
+    // Exception "unshared-keys": a missing key must hold up neither a rollback nor a failover.
+    const isRollback = world.state(region)?.decisions.at(-1)?.kind === 'rollback'
+    if (isRollback || run.command === 'failover') return
+    const names = this.#publishedNames(region)
+    for (const [hsm, needed] of this.#needed.get(run) ?? []) {
+      if (hsm.region !== region || this.wasMeddledIn(run, hsm)) continue
+      const seen = keysSeenBy(names, hsm).map(({ reference }) => reference)
+      const lost = needed.find(({ reference }) => !seen.includes(reference))
+      if (lost)
+        this.fail(1, `run ${pid} publishes ${names}, who can't see ${nameOf(lost)} on ${hsm.hsmId}`)
+    }
+  }
+
+  #publishedNames(region: string): string[] {
+    return this.world.published(region).map(({ user }) => user.name)
+  }
+
+  #hsmsOf({ skip }: StartedCommand, place?: string): PlacedHsm[] {
+    return this.world.hsms
+      .in(place)
+      .filter(({ state }) => state === 'ACTIVE')
+      .filter(({ region, hsmId }) => !skip.includes(region) && !skip.includes(hsmId))
+  }
+}
+
+/** Names the published users, and the inactive one if the state has verified a password that still works. */
+export function namesWithPassword(world: World, hsm: PlacedHsm): string[] {
+  const { region, clusterId } = hsm
+  const records = world.state(region)?.clusters[clusterId]?.users
+  const verified = world.settings.users
+    .flatMap(({ name }) => world.credentialsOf(region, records?.[`CU:${name}`]?.generation))
+    .filter(({ user, password }) => world.hsms.accept(user.name, password, clusterId))
+    .filter(({ user }) => !hasRefusal(world, hsm, user.name))
+  return [...world.published(region), ...verified].map(({ user }) => user.name)
+}
+
+/** Returns the keys of an HSM that any of these users owns or shares, and all public keys. */
+export function keysSeenBy(names: readonly string[], { hsm }: PlacedHsm): ListedKey[] {
+  return [...hsm.keys.values()].filter(({ owner, sharedWith, attributes }) =>
+    names.some(
+      (name) => name === owner || sharedWith.includes(name) || attributes['class'] === 'public-key',
+    ),
+  )
+}
+
+/** Tells whether two different keys have the same class and label. */
+export function isTwin(a: ListedKey, b: ListedKey): boolean {
+  return a.reference !== b.reference && nameOf(a) === nameOf(b)
+}
+
+function hasRefusal(world: World, { region, clusterId }: PlacedHsm, name: string): boolean {
+  return Boolean(world.state(region)?.clusters[clusterId]?.users[`CU:${name}`]?.refused.length)
+}
+
+function isDestination({ to = [] }: StartedCommand, region: string): boolean {
+  return to.length === 0 || to.some((one) => one === region)
+}
+
+function nameOf({ attributes }: ListedKey): string {
+  return `${attributes['class']} "${attributes['label']}"`
+}

@@ -1,0 +1,91 @@
+import { LockstepError } from '../../src/common/errors.js'
+import type { Skip } from '../../src/common/skip.js'
+import { Families } from '../../src/family/families.js'
+import type { OpenFamily } from '../../src/family/family.js'
+import type { ChangeResult } from '../../src/rotation/change.js'
+import { type AllRequest, type FamilyResult, rotateAll } from '../../src/rotation/rotate-all.js'
+import type { IdleResult } from '../../src/rotation/schedule.js'
+import { isHook } from '../world/calls.js'
+import { US } from '../world/layout.js'
+import type { Process } from '../world/process.js'
+import { MAX_READ_LAG_MS, World } from '../world/world.js'
+import type { Random } from './random.js'
+
+/** What a command has around it in a scenario. */
+export interface ScenarioContext {
+  readonly world: World
+  readonly random: Random
+  readonly checker: { fail(promise: 9, reason: string): void }
+}
+
+/**
+ * Runs a job with `--all` on the scenario's family and a neighbor, which takes turns with it. Promise 9:
+ * once either is left stopped or was taken over, the job stops nothing that works in the other.
+ * @returns the result of the scenario's family, whose error is thrown
+ */
+export async function rotateWithNeighbor(
+  { world, random, checker }: ScenarioContext,
+  family: OpenFamily,
+  request: AllRequest & { skip: Skip; neighbor?: 'before' | 'after' | undefined },
+): Promise<ChangeResult | IdleResult> {
+  const { pid } = family.clock as Process
+  const [neighbor, other] = await openNeighbor(world)
+  const isBroken = request.neighbor === 'before' && random.chance(0.5)
+  if (isBroken) neighbor.calls.at({ name: 'after-change' }, 'partial', 'always')
+  const wasStopped = stoppedRegions(world)
+
+  let isInTrouble = false
+  function onEnd(result: FamilyResult): void {
+    if (result.family === family.settings.name) isInTrouble = hasTrouble(world, pid, result)
+  }
+  const names = [family.settings.name, 'neighbor']
+  if (request.neighbor === 'before') names.reverse()
+  const open = async (name: string) => (name === 'neighbor' ? other : family)
+  const families = await Families.open(names, open, request.skip)
+  const results = await rotateAll(families, { due: true, confirm: request.confirm, onEnd })
+
+  if (request.neighbor === 'after' && isInTrouble && neighbor.hooks.length > 0)
+    checker.fail(9, `run ${pid} stops another family, although this one is in trouble`)
+  const stops = world.calls.matching({ pid, name: 'before-change' })
+  const working = stops.find(({ region = '' }) => !wasStopped.includes(region))
+  const isAlone = world.processes.every((one) => one.pid === pid || one.state !== 'running')
+  if (stoppedRegions(neighbor).length > 0 && working && isAlone)
+    checker.fail(9, `run ${pid} stops ${working.region}, although another family is stopped`)
+
+  const result = results.find((one) => one.family === family.settings.name)
+  if (result?.status) return result
+  throw result?.error ?? new LockstepError('SETTINGS_INVALID', 'the family has no "every"')
+}
+
+/** Its cluster has the ID of the scenario's source, but lives in a world of its own. */
+async function openNeighbor(world: World): Promise<[World, OpenFamily]> {
+  const clusters = [{ region: US, hsms: 1, certificate: 'absent' as const }]
+  const settings = { name: 'neighbor', everyMs: world.settings.everyMs }
+  const neighbor = new World({ clusters, hooks: true, settings }, world.time)
+  // The run never ends, so that its calls keep working.
+  const family = new Promise<OpenFamily>((resolve) =>
+    neighbor.start((own) => new Promise(() => resolve(own))),
+  )
+  return [neighbor, await family]
+}
+
+/** Tells whether the run has seen that its family was taken over, or is left stopped. */
+function hasTrouble(world: World, pid: number, result: FamilyResult): boolean {
+  if (result.error?.message.includes('has taken over')) return true
+  const calls = world.calls.matching({ pid })
+  const hasReadAll = calls.every((call) => isHook(call) || (call.isAnswered && !call.fault))
+  const isAlone = world.processes.every((one) => one.pid === pid || one.state !== 'running')
+  // Exception "just-ended": for a few seconds after a run, a job may still read its lease.
+  const since = (calls[0]?.sentAt ?? 0) - MAX_READ_LAG_MS
+  const hasJustEnded = world.calls.all.some((call) => call.pid !== pid && call.sentAt >= since)
+  if (result.error?.code === 'IN_USE' && hasJustEnded) return false
+  // A family that is in use doesn't count, and neither does a Region that the job hasn't called.
+  const leftStopped = stoppedRegions(world).filter(
+    (region) => !world.state(region)?.lease && calls.some((call) => call.region === region),
+  )
+  return hasReadAll && isAlone && leftStopped.length > 0
+}
+
+function stoppedRegions(world: World): string[] {
+  return world.settings.regions.filter((region) => world.state(region)?.changing?.stopped)
+}

@@ -1,0 +1,267 @@
+import { LockstepCommand } from '../../src/advice/command.js'
+import type { Step } from '../../src/advice/step.js'
+import { LockstepError } from '../../src/common/errors.js'
+import type { RegionName } from '../../src/common/ids.js'
+import type { Credential } from '../../src/common/password.js'
+import { includesCredential } from '../../src/regions/slots.js'
+import { hasPassword } from '../../src/simulator/hsm/user.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
+import { again, stepText, textOf } from '../helpers/screens.js'
+import { HSM_WRITES } from '../world/calls.js'
+import { STATE } from '../world/layout.js'
+import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
+import type { Claims, CommandLine, StartedCommand } from './commands.js'
+import { helpWithKeys } from './key-owners.js'
+import { attempt, currentCredentials, isRefusalHidden } from './recovery.js'
+import { MAX_LATENCY_MS, type Scenario } from './scenario.js'
+
+const MAX_STEPS = 5
+
+/** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
+const MAX_EXTRA_STEPS = 3
+
+const COMMANDS: Record<string, CommandLine['command']> = {
+  check: 'check',
+  repair: 'repair',
+  'rotate start': 'rotate',
+  'rotate resume': 'resume',
+  'rotate rollback': 'rollback',
+  'rotate admin': 'admin',
+  'dr failover': 'failover',
+  'dr failback': 'failback',
+  'keys sync': 'sync',
+}
+
+/** A command that a screen has suggested, and that the person pastes. */
+interface Pasted {
+  readonly line: CommandLine
+  /** Whether a key's owner has just done what the screen asked for. */
+  readonly isAfterHelp?: boolean
+}
+
+/** The step with which a screen ends, and the command that has shown it. */
+interface Screen {
+  readonly next: Step | null
+  readonly after: CommandLine
+}
+
+/**
+ * Promise 10: once the faults are gone, a person pastes the next step of the last command or of
+ * `check`, until the family is ready. No step may do harm that its command's plan hasn't named.
+ */
+export async function followNextSteps(scenario: Scenario): Promise<void> {
+  const { world, checker, random } = scenario
+  // Exception "outdated-step": a write to a state that is still on its way would outdate any step.
+  const isLate = world.calls
+    .matching({ secret: STATE })
+    .some(({ fault }) => fault?.endsWith('late'))
+  if (isLate) await world.time.pass(RESPONSE_TIMEOUT_MS)
+  let screen = !isLate && random.chance(0.7) ? lastScreen(scenario) : null
+  let steps = 0
+  let extraSteps = 0
+  while (checker.violation === null) {
+    const step = (screen && chooseStep(scenario, screen)) ?? (await stepOfCheck(scenario))
+    if (step === null) return
+    if (step.isAfterHelp || step.line.command === 'sync' || step.line.start?.length) extraSteps += 1
+    else steps += 1
+    if (steps > MAX_STEPS || extraSteps > MAX_EXTRA_STEPS)
+      return checker.fail(10, `${steps + extraSteps - 1} steps don't make the family ready`)
+    screen = { next: nextOf(await takeStep(scenario, step)), after: step.line }
+  }
+}
+
+/** Returns null if the family is ready, and has been rotated. */
+async function stepOfCheck(scenario: Scenario): Promise<Pasted | null> {
+  const after = { command: 'check', skip: [], keys: scenario.hasKeys } as const
+  const check = await attempt(scenario, after)
+  if (check === null || isRefusalHidden(scenario)) return null
+  const step = chooseStep(scenario, { next: nextOf(check), after })
+  const isReady = !(check instanceof Error) && check.summary === 'ready'
+  if (step === null && !isReady)
+    scenario.checker.fail(10, "the family isn't ready, and check has no step")
+  return step
+}
+
+/** Exception "outdated-step": the last command's screen counts only if it could know all that has happened. */
+function lastScreen({ world, checker, runs }: Scenario): Screen | null {
+  const run = runs.at(-1)
+  const end = run?.process.end
+  if (run === undefined || !end || 'error' in end) return null
+  const since = run.startedAt - MAX_READ_LAG_MS
+  const hasOtherWrite = world.calls.all.some(
+    ({ name, pid, sentAt, isAnswered }) =>
+      (name === 'PutSecretValue' || HSM_WRITES.includes(name)) &&
+      pid !== run.process.pid &&
+      sentAt >= since - (isAnswered ? MAX_LATENCY_MS : RESPONSE_TIMEOUT_MS),
+  )
+  if (hasOtherWrite || checker.lastMeddledAt >= since || hasMissedDecision(world, run)) return null
+  return { next: nextOf(end.value), after: run.line }
+}
+
+/** Tells whether only Regions that a run couldn't read know of the last decision. */
+function hasMissedDecision(world: World, { process: { pid } }: StartedCommand): boolean {
+  function lastOf(regions: readonly string[]): string | undefined {
+    return regions
+      .flatMap((region) => world.state(region)?.decisions.at(-1)?.at ?? [])
+      .sort()
+      .at(-1)
+  }
+  const { regions } = world.settings
+  const read = regions.filter((region) =>
+    world.calls.matching({ pid, region, secret: STATE }).some(({ isAnswered }) => isAnswered),
+  )
+  return lastOf(read) !== lastOf(regions)
+}
+
+function nextOf(result: Claims | Error | null): Step | null {
+  if (result instanceof LockstepError) return result.remedy
+  return result === null || result instanceof Error ? null : result.next
+}
+
+/** Of two commands, a person mostly pastes the first, but seldom one whose condition is false. */
+function chooseStep(scenario: Scenario, { next, after }: Screen): Pasted | null {
+  const { checker, random, log } = scenario
+  for (const row of stepText(next).split('\n')) log.say(`    | ${row}`)
+  const isAfterHelp = helpWithKeys(scenario, next)
+  if (next?.alternative?.alternative) checker.fail(10, 'a step has more than two commands')
+  const choices = [next ?? [], next?.alternative ?? []].flat()
+  const steps = choices.flatMap(({ instruction, command }): Pasted | [] => {
+    const line = command instanceof LockstepCommand ? toCommandLine(scenario, command, after) : null
+    const isFalse =
+      (instruction.includes('If you have lost') && random.chance(0.7)) ||
+      (instruction.includes('If you have changed') &&
+        findByHand(scenario).length === 0 &&
+        choices.length > 1)
+    return line === null || isFalse ? [] : { line, isAfterHelp }
+  })
+  return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
+}
+
+/** Returns null for a command that isn't one of `COMMANDS`, or needs a password that the person lacks. */
+function toCommandLine(
+  scenario: Scenario,
+  { name, flags }: LockstepCommand,
+  last: CommandLine,
+): CommandLine | null {
+  function valuesOf<Value extends string>(flag: string): Value[] {
+    return [flags[flag] || []].flat() as Value[]
+  }
+
+  const command = COMMANDS[name]
+  const base: CommandLine | undefined =
+    name === again().name ? last : command && { command, skip: [] }
+  const adminPasswords = valuesOf('admin-password')
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
+  const wasStranded =
+    scenario.checker.admins.hasHadStray && adminPasswords.some((one) => one.startsWith('cluster-'))
+  if (base === undefined || (adminPasswords.length > 0 && !wasStranded)) return null
+  const line: CommandLine = {
+    ...base,
+    skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
+    to: base.to ?? valuesOf<RegionName>('to'),
+    ...(flags['from'] && { from: valuesOf<RegionName>('from') }),
+    start: base.start ?? valuesOf<RegionName>('start'),
+    retry: flags['retry'] === true || wasStranded,
+    takeOver: base.takeOver || flags['take-over'] === true,
+    restart: base.restart || flags['restart'] === true,
+    adminLogin: base.adminLogin || flags['admin-login'] === true,
+    // The admin's password has been corrected with the other faults.
+    wrongAdmin: false,
+  }
+  return withTyped(scenario, line, valuesOf('current-password'), valuesOf('new-password'))
+}
+
+/** Adds the passwords that a person types for two flags' values. Returns null if the person lacks one. */
+function withTyped(
+  scenario: Scenario,
+  line: CommandLine,
+  currentSources: readonly string[],
+  newSources: readonly string[],
+): CommandLine | null {
+  const published = scenario.world.settings.regions.flatMap((region) =>
+    scenario.world.published(region),
+  )
+  const known = [...findByHand(scenario), ...currentCredentials(scenario, line), ...published]
+  function typedFor(source: string): Credential | undefined {
+    const name = /^(\w+)=/.exec(source)?.[1]
+    return known.find(({ user }) => name === undefined || user.name === name)
+  }
+
+  const [current, next] = [currentSources.map(typedFor), newSources.map(typedFor)]
+  if (
+    !current.every((credential) => credential !== undefined) ||
+    !next.every((credential) => credential !== undefined)
+  )
+    return null
+  return {
+    ...line,
+    ...(current.length > 0 && { current, isTyped: true }),
+    ...(next.length > 0 && { next }),
+  }
+}
+
+/** Runs a step, and compares what it has done with what the plans on the screen have said. */
+async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | Error | null> {
+  const { world, checker, runs } = scenario
+  const working = world.settings.regions
+    .filter((region) => world.works(region) && !world.state(region)?.changing?.stopped)
+    .map((region) => ({ region, published: world.published(region) }))
+  const byHand = findByHand(scenario)
+  const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]
+  const result = await attempt(scenario, line)
+  const plans = runs[runsBefore]?.plans ?? []
+  const said = plans.map((plan) => textOf(renderPlan(plan, world.settings))).join('\n')
+
+  for (const { region, published } of working) {
+    const isStopped =
+      world.hooks.slice(hooksBefore).includes(`before-change ${region}`) ||
+      published.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
+    if (isStopped && !new RegExp(`^\\d+ +${region} .* (stop|must be stopped)`, 'm').test(said))
+      checker.fail(10, `a step stops ${region}, which works, and its plan hasn't said so`)
+  }
+  const typed = [...(line.current ?? []), ...(line.next ?? [])]
+  const lost = byHand.find(
+    (credential) => !includesCredential(typed, credential) && !isAt(scenario, credential),
+  )
+  if (lost && !/Change the password of|replaces any password that was set by hand/.test(said))
+    checker.fail(
+      10,
+      `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,
+    )
+  return result
+}
+
+/** A password that a person has set, with the HSM or the Region of the secret that has it. */
+interface PlacedCredential extends Credential {
+  readonly place: string
+}
+
+/** Finds the passwords that people have set and no state has. Those in a secret come first. */
+function findByHand(scenario: Scenario): PlacedCredential[] {
+  const { world, checker } = scenario
+  const { regions, users, alternate } = world.settings
+  const stored = JSON.stringify(regions.map((region) => world.state(region)?.generations))
+  const passwords = checker.handMade.slice(1).filter((one) => !stored.includes(`"${one.reveal()}"`))
+  // Exception "inactive-user": lockstep doesn't try the inactive user's password, and a rotation replaces it.
+  const places = [
+    ...regions.map((place) => ({ place, users })),
+    ...world.hsms.all.map(({ hsmId, region }) => ({
+      place: hsmId,
+      users: alternate ? scenario.publishedUsers(region) : users,
+    })),
+  ]
+  return places
+    .flatMap(({ place, users }) =>
+      users.flatMap((user) => passwords.map((password) => ({ place, user, password }))),
+    )
+    .filter((credential) => isAt(scenario, credential))
+}
+
+function isAt({ world }: Scenario, { place, user, password }: PlacedCredential): boolean {
+  if (!place.startsWith('hsm-'))
+    return world
+      .published(place)
+      .some((one) => one.user.name === user.name && one.password.equals(password))
+  const row = world.hsms.in(place)[0]?.hsm.findByName(user.name)
+  return row !== undefined && hasPassword(row, password.reveal())
+}

@@ -1,0 +1,399 @@
+import type { RegionName } from '../../src/common/ids.js'
+import type { Member } from '../../src/family/settings.js'
+import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
+import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
+import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import type { CommandLine, StartedCommand } from './commands.js'
+import { makeKeys, WORLD_FAULTS } from './faults.js'
+import { findLeak } from './leaks.js'
+import { followNextSteps } from './next-steps.js'
+import { endFaults, recover } from './recovery.js'
+import { Scenario } from './scenario.js'
+import { EVERY_MS } from './schedule.js'
+import { MAX_CREATE_LAG_MS } from './starts.js'
+import type { Violation } from './violation.js'
+
+/** Most scenarios are short, because those find as much in less time, and are easier to read. */
+const SCENES = [1, 1, 1, 2, 2, 2, 3, 6]
+
+/** Pauses end before or after a stale read, an in-flight write and a lease. */
+const PAUSES_MS = [0, 1000, 6000, 6000, 30_000, 120_000, 20 * 60_000]
+
+/** A job comes at once, after a lease has ended, just before a rotation is due, or after that. */
+const JOB_PAUSES_MS = [0, 30 * 60_000, 30 * 60_000, 0.95 * EVERY_MS, EVERY_MS, 3 * EVERY_MS]
+
+/** Signers answer at once, after an in-flight write, around the end of a token, or after lockstep gives up. */
+const SIGNING_MS = [0, 0, 0, 20_000, 200_000, 200_000, 583_000, 700_000, 3_600_000]
+
+type Moments = readonly (readonly [CallPattern, number])[]
+
+/** The calls at which trouble strikes, each with about how many of them a rotation makes. */
+const MOMENTS: Moments = [
+  [{}, 130],
+  [{ name: 'PutSecretValue' }, 22],
+  [{ name: 'PutSecretValue', secret: STATE }, 17],
+  [{ name: 'login' }, 13],
+  [{ name: 'setPassword' }, 1],
+  [{ name: 'setPassword' }, 3],
+  [{ name: 'replicate' }, 3],
+  [{ name: 'before-change' }, 3],
+  [{ name: 'after-change' }, 3],
+]
+const ADMIN_MOMENTS: Moments = [
+  [{}, 150],
+  [{ name: 'PutSecretValue', secret: ADMIN_STATE }, 20],
+  [{ name: 'PutSecretValue', secret: ADMIN_SECRET }, 5],
+  [{ name: 'login' }, 20],
+  [{ name: 'setPassword' }, 3],
+  [{ name: 'setPassword' }, 8],
+  [{ name: 'createUser' }, 2],
+]
+const SYNC_MOMENTS: Moments = [
+  [{}, 40],
+  [{ name: 'login' }, 6],
+  [{ name: 'listKeys' }, 5],
+  [{ name: 'replicateKey' }, 1],
+  [{ name: 'replicateKey' }, 2],
+  [{ name: 'replicateKey' }, 3],
+]
+const START_MOMENTS: Moments = [
+  [{ name: 'CreateHsm' }, 2],
+  [{ name: 'CreateHsm' }, 2],
+  [{ name: 'DescribeClusters' }, 4],
+  [{ name: 'DescribeClusters' }, 25],
+]
+const SHARING_MOMENTS: Moments = [[{ name: 'shareKey' }, 2]]
+const SIGNING_MOMENTS: Moments = [
+  [{ name: 'requestApproval' }, 3],
+  [{ name: 'sign' }, 3],
+  [{ name: 'sign' }, 8],
+  [{ name: 'approve' }, 3],
+]
+
+const OWN_MOMENTS: Partial<Record<CommandLine['command'], Moments>> = {
+  admin: ADMIN_MOMENTS,
+  sync: SYNC_MOMENTS,
+}
+
+/** A scenario that has been played. `violation` is null if it has kept all promises. */
+export interface PlayedScenario {
+  readonly violation: Violation | null
+  readonly lines: readonly string[]
+  /** The exceptions to promise 9 that it has needed. */
+  readonly excused: readonly string[]
+}
+
+/** The two ways in which a person recovers from a scenario's trouble. */
+const ENDINGS = { repair: recover, advice: followNextSteps }
+
+/** Plays a scenario with each of its endings, and stops at the first that breaks a promise. */
+export async function playScenario(seed: number): Promise<PlayedScenario> {
+  const first = await playWithEnding(seed, 'repair')
+  return first.violation === null ? playWithEnding(seed, 'advice') : first
+}
+
+/** Plays random commands and faults, and then recovers from them. A seed always gives the same scenario. */
+async function playWithEnding(seed: number, ending: keyof typeof ENDINGS): Promise<PlayedScenario> {
+  const scenario = new Scenario(seed)
+  const { world, random, checker, log } = scenario
+  const hasJobs = world.settings.everyMs !== undefined
+  if (random.chance(hasJobs ? 0.9 : 0.3))
+    await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
+  if (hasJobs) await world.time.pass(EVERY_MS)
+  if (random.chance(0.7)) world.signingMs = () => random.pick(SIGNING_MS)
+  for (let left = random.pick(SCENES); left > 0 && checker.violation === null; left--)
+    await playScene(scenario)
+  if (checker.violation === null) await endFaults(scenario)
+  if (checker.violation === null) await ENDINGS[ending](scenario)
+  const leak = findLeak(world)
+  if (leak !== null) checker.fail(7, leak)
+  return { violation: checker.violation, lines: log.lines, excused: checker.restarts.excused }
+}
+
+async function playScene(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  await world.time.pass(random.pick(PAUSES_MS))
+  if (random.chance(0.4)) random.pick(WORLD_FAULTS)(scenario)
+  if (random.chance(0.25)) await makeAndSyncKeys(scenario)
+  if (scenario.findStartable() && random.chance(0.15)) await startTwice(scenario)
+  if (random.chance(0.03)) await retryJob(scenario)
+  else if (random.chance(0.12)) await overtake(scenario)
+  else if (scenario.layout.quorum && random.chance(0.25)) await overtakeSigning(scenario)
+  else await runWithFaults(scenario)
+  if (random.chance(0.25)) await failOverAtOnce(scenario)
+  if (world.settings.everyMs) await runJobs(scenario)
+  else if (random.chance(0.15)) await failOverToCold(scenario)
+}
+
+/** Runs a command until it ends, is killed or is suspended. */
+async function runWithFaults(scenario: Scenario, line = randomCommand(scenario)): Promise<void> {
+  const { world, layout, random } = scenario
+  const moments = [
+    ...(OWN_MOMENTS[line.command] ?? MOMENTS),
+    ...(line.start?.length ? START_MOMENTS : []),
+    ...(layout.alternate && line.command === 'rotate' ? SHARING_MOMENTS : []),
+    ...(layout.quorum || layout.mfa ? SIGNING_MOMENTS : []),
+  ]
+  const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
+    const [pattern, count] = random.pick(moments)
+    return world.calls.at(pattern, (call) => strike(scenario, call), random.upTo(count))
+  })
+  if (layout.quorum && random.chance(0.15)) removals.push(breakSigners(scenario))
+  if (line.command === 'admin' && random.chance(0.15)) {
+    scenario.start({ command: random.pick(['rotate', 'repair']), skip: [], takeOver: true })
+    await world.time.pass(random.upTo(3000))
+  }
+  if (line.command === 'sync' && random.chance(0.3))
+    removals.push(
+      world.calls.at({ name: 'replicateKey' }, (call) =>
+        injectFault(scenario, call, random.pick(['deny', 'partial'])),
+      ),
+    )
+  await scenario.start(line).process.stopped()
+  for (const remove of removals) remove()
+}
+
+/** An outage has ended the last command, and the operator fails over. */
+async function failOverAtOnce(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  if (world.settings.regions.every((region) => !world.state(region)?.changing)) return
+  await world.time.pass(random.pick(PAUSES_MS))
+  await runWithFaults(scenario, { command: 'failover', skip: randomSkips(scenario, 'failover') })
+}
+
+/** Applications make keys, perhaps in two Regions, and a person mostly copies them. */
+async function makeAndSyncKeys(scenario: Scenario): Promise<void> {
+  const { random } = scenario
+  for (let left = random.upTo(2); left > 0; left--) makeKeys(scenario)
+  if (scenario.labels.length > 0 && random.chance(0.7))
+    await runWithFaults(scenario, randomSync(scenario))
+}
+
+/** The start of a cold Region meets a fault as it asks for an HSM, and the operator soon runs it again. */
+async function startTwice(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  const { region } = scenario.findStartable() as Member
+  const line = { ...scenario.failoverTo(region), start: [region] }
+  const fault = random.pick([...FAULTS, 'kill-late', 'kill-late', 'drop-late'])
+  const spoil = (call: Call) => injectFault(scenario, call, fault)
+  const remove = world.calls.at({ name: 'CreateHsm' }, spoil, random.upTo(2))
+  await scenario.start(line).process.stopped()
+  remove()
+  await world.time.pass(random.pick([0, 0, 1000, 30_000]))
+  await runWithFaults(scenario, line)
+}
+
+/** Without `--start`, such a failover creates no HSM, and its next step has that flag. */
+async function failOverToCold(scenario: Scenario): Promise<void> {
+  const cold = scenario.findStartable()
+  if (cold === undefined) return
+  await scenario.world.time.pass(30_000)
+  await scenario.start(scenario.failoverTo(cold.region)).process.stopped()
+}
+
+/** Half of all signatures fail or are wrong, until the returned function is called. */
+function breakSigners(scenario: Scenario): () => void {
+  const { world, random } = scenario
+  function spoil(call: Call): void {
+    if (random.chance(0.5)) injectFault(scenario, call, random.pick(['deny', 'partial']))
+  }
+  return world.calls.at({ name: 'sign' }, spoil, 'always')
+}
+
+/** Time passes until the next job. Each Region has a schedule, so a second one may overlap it. */
+async function runJobs(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  const job = { command: 'job', skip: [] } as const
+  await world.time.pass(random.pick(JOB_PAUSES_MS))
+  if (random.chance(0.3)) {
+    scenario.start(job)
+    await world.time.pass(random.pick(PAUSES_MS))
+  }
+  const neighbor = random.chance(0.4) ? random.pick(['before', 'after']) : undefined
+  await runWithFaults(scenario, { ...job, neighbor })
+}
+
+/** Another host takes over while a rotation waits for signatures, which then arrive all the same. */
+async function overtakeSigning(scenario: Scenario): Promise<void> {
+  const { world, random, log } = scenario
+  const { signingMs } = world
+  let asked = 0
+  const prompt = random.pick([0, 0, 3, 6])
+  world.signingMs = () => (asked++ < prompt ? 0 : 400_000)
+  const { process } = startRotation(scenario)
+  await world.time.passUntil(() => asked > prompt || process.state !== 'running')
+  if (process.state === 'running') log.say(`run ${process.pid} waits for signatures`)
+  world.signingMs = () => 0
+  await runWithFaults(scenario, { ...randomCommand(scenario), takeOver: true })
+  await process.stopped()
+  world.signingMs = signingMs
+}
+
+function startRotation(scenario: Scenario): StartedCommand {
+  const isOfAdmins = scenario.layout.secondAdmin && scenario.random.chance(0.7)
+  return scenario.start({ command: isOfAdmins ? 'admin' : 'rotate', skip: [], takeOver: true })
+}
+
+/** A rotation is frozen after its first write, and wakes up when another host has taken one Region. */
+async function overtake(scenario: Scenario): Promise<void> {
+  const { world, random, log } = scenario
+  const { process } = startRotation(scenario)
+  const { pid } = process
+  const nth = random.upTo(random.pick([4, 30]))
+  world.calls.at({ pid, name: 'setPassword' }, () => world.calls.at({ pid }, 'suspend', nth))
+  await process.stopped()
+  if (process.state !== 'suspended') return
+  log.say(`run ${pid} is frozen`)
+  await world.time.pass(random.pick(PAUSES_MS))
+  const line = randomCommand(scenario, random.pick(world.hsms.all).region)
+  await runWithFaults(scenario, { ...line, takeOver: true })
+  log.say(`run ${pid} wakes up`)
+  await process.resume().stopped()
+}
+
+/** A scheduler repeats a job more often than it takes to lock a user, while a cluster may refuse writes. */
+async function retryJob(scenario: Scenario): Promise<void> {
+  const { world, random, checker } = scenario
+  const line = { ...randomCommand(scenario), retry: false, takeOver: true }
+  const { clusterId } = random.pick(world.settings.members)
+  const remove = world.calls.at({ name: 'setPassword', clusterId }, 'deny', 'always')
+  if (random.chance(0.3)) remove()
+  for (let runs = 0; runs <= world.hsms.fleet.lockoutLimit && checker.violation === null; runs++) {
+    await scenario.start(line).process.stopped()
+    await world.time.pass(10_000)
+  }
+  remove()
+}
+
+function strike(scenario: Scenario, call: Call): void {
+  const { random } = scenario
+  const trouble = random.pick([
+    'fault',
+    'fault',
+    'fault',
+    'signal',
+    'world',
+    'world',
+    'second host',
+  ])
+  if (trouble === 'fault') injectFault(scenario, call, random.pick(FAULTS))
+  else if (trouble === 'signal') signalSoon(scenario, call)
+  else if (trouble === 'world') random.pick(WORLD_FAULTS)(scenario)
+  else startSecondHost(scenario, call)
+}
+
+/** The signal may come during this call, a later one, or a wait. */
+function signalSoon({ world, random, log }: Scenario, { pid }: Call): void {
+  const isCtrlC = random.chance(0.6)
+  world.time.after(random.upTo(random.pick([100, 3000, 60_000])), () => {
+    const process = world.processes[pid - 1]
+    if (process?.state !== 'running') return
+    log.say(`run ${pid} gets ${isCtrlC ? 'Ctrl-C' : 'SIGHUP'}`)
+    if (isCtrlC) process.interrupt()
+    else process.hangUp()
+  })
+}
+
+/** The first host may be frozen meanwhile, and the second may reach only one Region. */
+function startSecondHost(scenario: Scenario, call: Call): void {
+  const { world, random } = scenario
+  if (random.chance(0.6)) injectFault(scenario, call, 'suspend')
+  const syncs = scenario.labels.length > 0 && random.chance(0.2)
+  const line = syncs
+    ? randomSync(scenario)
+    : randomCommand(scenario, random.chance(0.4) ? call.region : undefined)
+  world.time.after(0, () => scenario.start(line))
+}
+
+function injectFault({ world, random, log }: Scenario, call: Call, fault: Fault): void {
+  // A hook has no connection that could break while it goes on.
+  if (isHook(call) && (fault === 'drop-late' || fault === 'unsure-late')) return
+  call.fault = fault
+  log.say(`    run ${call.pid}: ${fault} at ${log.formatCall(call)}`)
+  const limitMs = call.name === 'CreateHsm' ? MAX_CREATE_LAG_MS : RESPONSE_TIMEOUT_MS
+  world.calls.lateMs = random.pick([random.upTo(limitMs), limitMs - 1])
+  if (fault !== 'suspend') return
+  world.time.after(2000 + random.pick(PAUSES_MS), () => world.processes[call.pid - 1]?.resume())
+}
+
+function randomCommand(scenario: Scenario, onlyRegion?: string): CommandLine {
+  const { world, random, checker } = scenario
+  const command = randomName(scenario)
+  const skip = onlyRegion
+    ? world.settings.regions.filter((region) => region !== onlyRegion)
+    : randomSkips(scenario, command)
+  if (command === 'job') return { command, skip: [] }
+  const line = { command, skip: command === 'admin' ? [] : skip, retry: random.chance(0.1) }
+  if (command === 'check') return { ...line, ...randomCheckFlags(scenario) }
+  const isStaged = command === 'rotate' || command === 'repair'
+  const included = world.settings.regions.filter((region) => !line.skip.includes(region))
+  const current = {
+    user: random.pick(scenario.publishedUsers(included[0])),
+    password: random.pick(checker.handMade),
+  }
+  return {
+    ...line,
+    takeOver: random.chance(0.65),
+    wrongAdmin: random.chance(command === 'admin' ? 0.08 : 0.02),
+    answersAfterMs: random.chance(0.15) ? random.pick(PAUSES_MS) : undefined,
+    pauseBefore: isStaged && random.chance(0.1) ? random.pick(world.settings.regions) : undefined,
+    restart:
+      command === 'repair' &&
+      world.settings.hooks['after-change'] !== undefined &&
+      random.chance(0.3),
+    ...(command === 'failback' && { to: [random.pick(included) ?? US] }),
+    start: randomStart(scenario, line),
+    current: isStaged && random.chance(0.15) ? [current] : [],
+  }
+}
+
+function randomCheckFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {
+  return { adminLogin: random.chance(0.3), keys: hasKeys && random.chance(0.5) }
+}
+
+function randomStart(scenario: Scenario, { command, skip }: CommandLine): RegionName[] {
+  const cold = scenario.findStartable()?.region
+  if (command !== 'failover' || cold === undefined || skip.includes(cold)) return []
+  return scenario.random.chance(0.5) ? [cold] : []
+}
+
+function randomSync(scenario: Scenario): CommandLine {
+  const { world, random } = scenario
+  const skip = randomSkips(scenario, 'sync')
+  const included = world.settings.regions.filter((region) => !skip.includes(region))
+  return {
+    command: 'sync',
+    skip,
+    ...(random.chance(0.8) && {
+      from: random.pick([included, included, [random.pick(included) ?? US]]),
+    }),
+    to: random.chance(0.3) ? [random.pick(included) ?? US] : [],
+    answersAfterMs: random.chance(0.3) ? random.pick(PAUSES_MS) : undefined,
+  }
+}
+
+function randomName({ world, layout, random }: Scenario): CommandLine['command'] {
+  if (layout.secondAdmin && random.chance(0.55)) return 'admin'
+  if (world.settings.everyMs && random.chance(0.45)) return 'job'
+  return random.pick([
+    ...(['rotate', 'rotate', 'rotate', 'rollback', 'repair', 'repair'] as const),
+    ...(['check', 'failover', 'failover', 'failback'] as const),
+  ])
+}
+
+/** Operators mostly skip what doesn't answer, and sometimes what does, as in a split network. */
+function randomSkips({ world, random }: Scenario, command: CommandLine['command']): string[] {
+  const { regions } = world.settings
+  const skipped = regions.filter((region) =>
+    random.chance(world.cloud.unreachable.has(region) ? 0.9 : 0.1),
+  )
+  if (command === 'failover' && skipped.length === 0) skipped.push(random.pick(regions))
+  const hsms = world.hsms.all
+    .filter(
+      ({ region, clusterId }) => !skipped.includes(region) && world.hsms.in(clusterId).length > 1,
+    )
+    .filter(({ isReachable, state }) =>
+      random.chance(isReachable && state === 'ACTIVE' ? 0.02 : 0.8),
+    )
+  return [...skipped, ...hsms.map(({ hsmId }) => hsmId)]
+}

@@ -1,0 +1,235 @@
+import { LockstepError } from '../../src/common/errors.js'
+import type { Credential } from '../../src/common/password.js'
+import { stepText } from '../helpers/screens.js'
+import { isHook } from '../world/calls.js'
+import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
+import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import { WRONG_ADMIN_PASSWORD } from './admins.js'
+import type { Claims, CommandLine } from './commands.js'
+import { restoreRoutes } from './faults.js'
+import { helpWithKeys, synchronizeClusters } from './key-owners.js'
+import { MAX_HOOK_MS, PROVISION_MS, type Scenario } from './scenario.js'
+import { EVERY_MS } from './schedule.js'
+import { MAX_CREATE_LAG_MS } from './starts.js'
+
+/** Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
+export async function recover(scenario: Scenario): Promise<void> {
+  const { world, layout, random, checker } = scenario
+  if (random.chance(0.3)) await surviveAlone(scenario, random.pick(world.hsms.all).region)
+  const adminsFirst = random.chance(0.5)
+  if (layout.secondAdmin && adminsFirst) await finishAdmins(scenario)
+
+  let repair = await insist(scenario, { command: 'repair', skip: [] })
+  // Exception "hidden-owner": a key can't be shared on an HSM whose refusal of its owner is hidden.
+  if (!repair?.repaired.length && isRefusalHidden(scenario) && hasFailedToShare(scenario)) {
+    await insist(scenario, { command: 'rollback', skip: [] })
+    repair = await insist(scenario, { command: 'repair', skip: [] })
+  }
+  if (!repair?.repaired.length) return checker.fail(4, "the last repair doesn't succeed")
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  const published = world.published(world.settings.members[0].region)
+  const refusing = world.hsms.all.find((hsm) => !checker.accepts(hsm, published))
+  if (refusing) return checker.fail(4, `${refusing.hsmId} is wrong after the last repair`)
+
+  if (layout.secondAdmin && !adminsFirst) await finishAdmins(scenario)
+  if (random.chance(0.25))
+    await (world.settings.everyMs ? awaitNextRotation(scenario) : requireReady(scenario))
+  await startColdCluster(scenario)
+}
+
+async function requireReady(scenario: Scenario): Promise<void> {
+  const { world, checker } = scenario
+  if (isRefusalHidden(scenario)) return
+  const check = await insist(scenario, { command: 'check', skip: [] })
+  if (check?.ready.length !== world.settings.regions.length)
+    checker.fail(4, "the family isn't ready after the last repair")
+}
+
+/** Exception "hidden-refusal": if logins hide that one HSM refuses, they end by locking the user there. */
+export function isRefusalHidden({ world, checker }: Scenario): boolean {
+  const hidden = world.hsms.all.filter((hsm) => checker.accepts(hsm, world.published(hsm.region)))
+  return hidden.some(({ hsmId, region }) =>
+    world
+      .published(region)
+      .some(({ user, password }) => !world.hsms.accept(user.name, password, hsmId)),
+  )
+}
+
+function hasFailedToShare({ world, runs }: Scenario): boolean {
+  const pid = runs.at(-1)?.process.pid ?? 0
+  return world.calls.matching({ pid, name: 'shareKey', outcome: 'failed' }).length > 0
+}
+
+/** `rotate admin` doubles a scenario's time, so it's mostly left out if there is nothing to finish. */
+async function finishAdmins(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  const isUnfinished = world.settings.regions.some(
+    (region) => world.state(region, ADMIN_STATE)?.changing,
+  )
+  if (!isUnfinished && random.chance(0.7)) return
+  const claims = await insist(scenario, { command: 'admin', skip: [] })
+  if (!claims?.repaired.length) scenario.checker.fail(4, "the last rotate admin doesn't succeed")
+}
+
+/** A cold cluster starts with the first passwords of all, and one command makes it work. */
+async function startColdCluster(scenario: Scenario): Promise<void> {
+  const { world, random, checker, log } = scenario
+  const cold = scenario.findStartable()
+  if (cold === undefined) return
+  const { region, clusterId } = cold
+  const failover = scenario.failoverTo(region)
+  const isByHand = world.hsms.in(clusterId).length === 0 && random.chance(0.2)
+  if (isByHand) {
+    log.say(`${clusterId} starts`)
+    checker.admins.added(world.hsms.add(clusterId))
+    checker.excuse(clusterId)
+    await attempt(scenario, random.pick([{ command: 'repair', skip: [] }, failover]))
+  } else {
+    await attempt(scenario, { ...failover, start: [region] })
+  }
+  // Exception "stranded-hsm": a cluster's second HSM may start with older passwords than its first.
+  if (checker.admins.findStranded().length > 0) return
+  const active = world.hsms.in(clusterId).filter(({ state }) => state === 'ACTIVE')
+  const accepts = world.hsms
+    .in(region)
+    .every((hsm) => checker.accepts(hsm, world.published(region)))
+  if (!accepts || active.length < (isByHand ? 1 : 2))
+    checker.fail(4, `one command doesn't make ${clusterId} work`)
+}
+
+/** However often jobs have failed, they go on after a repair, unless a person has rolled back. */
+async function awaitNextRotation(scenario: Scenario): Promise<void> {
+  const { world, checker } = scenario
+  await world.time.pass(EVERY_MS)
+  const isRolledBack = world.state(US)?.decisions.at(-1)?.kind === 'rollback'
+  const result = await attempt(scenario, { command: 'job', skip: [] })
+  if (result instanceof Error || (result?.summary !== 'done' && !isRolledBack))
+    checker.fail('of the schedule', "a job doesn't rotate after the last repair")
+}
+
+/** In-flight writes to HSMs and secrets are still on their way afterward, and killed runs keep their leases. */
+export async function endFaults(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  world.signingMs = () => 0
+  world.cloud.provisionMs = PROVISION_MS
+  await world.time.pass(0)
+  for (const process of world.processes) {
+    if (random.chance(0.3)) process.kill()
+    while (process.resume().state === 'running') await process.stopped()
+  }
+  const askedAt = world.calls.matching({ name: 'CreateHsm' }).at(-1)?.sentAt ?? 0
+  await world.time.pass(askedAt + MAX_CREATE_LAG_MS - world.time.now())
+  restoreRoutes(scenario)
+  world.applications.stopStrays()
+  const lateHooks = world.calls.all.filter((call) => isHook(call) && call.isAnswered === null)
+  const quietAt = Math.max(0, ...lateHooks.map(({ sentAt }) => sentAt + MAX_HOOK_MS))
+  await world.time.pass(quietAt - world.time.now())
+  // Exception "full-state": a state that a dozen long runs have nearly filled takes new versions only a day later.
+  const versions = world.settings.regions.map(
+    (region) => world.cloud.versionsOf(region, STATE).length,
+  )
+  if (Math.max(...versions) > 80) await world.time.pass(24 * 3_600_000)
+  correctAdminSecrets(scenario)
+}
+
+/** Once `admin-state` has passwords, lockstep must do without this help. */
+function correctAdminSecrets({ world, layout }: Scenario): void {
+  for (const region of world.settings.regions) {
+    const state = layout.secondAdmin ? world.state(region, ADMIN_STATE) : null
+    const isSpoiled = world.cloud.read(region, ADMIN_SECRET) === WRONG_ADMIN_PASSWORD.reveal()
+    if (isSpoiled && !state?.generations.length)
+      world.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
+  }
+}
+
+/** Promise 1: a Region that has published passwords of its state can be made to work without any other. */
+async function surviveAlone(scenario: Scenario, region: string): Promise<void> {
+  const { world, layout, random, checker } = scenario
+  if (!hasPublishedStored(scenario, region)) return
+  const skip = world.settings.regions.filter((other) => other !== region)
+  // Exception "hidden-refusal": if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
+  const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'
+  const command = canFailOver && random.chance(0.7) ? 'failover' : 'repair'
+  // This promise is about passwords. Whether the steps also bring lost shares back is promise 10.
+  world.hsms.shareKeys(
+    world.settings.users.map(({ name }) => name),
+    region,
+  )
+  const claims = await insist(scenario, { command, skip })
+  if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
+    checker.fail(1, `a ${command} doesn't make ${region} work alone`)
+}
+
+function hasPublishedStored({ world }: Scenario, region: string): boolean {
+  const { users, alternate } = world.settings
+  const generations = world.state(region)?.generations ?? []
+  const stored = world
+    .published(region)
+    .filter(({ user, password }) =>
+      generations.some(({ passwords }) => passwords[`CU:${user.name}`] === password.reveal()),
+    )
+  return stored.length === (alternate ? 1 : users.length)
+}
+
+/** Runs a command, and again with each flag that its error names. It returns null if that doesn't help. */
+async function insist(scenario: Scenario, line: CommandLine): Promise<Claims | null> {
+  const result = await attempt(scenario, line)
+  if (result === null) return null
+  const error = result instanceof Error ? result : result.error
+  const hasHelped = !(result instanceof Error) && helpWithKeys(scenario, result.next)
+  if (hasHelped) return insist(scenario, line)
+  if (error === null) return result as Claims
+  const next =
+    error instanceof LockstepError && followRemedy(scenario, line, stepText(error.remedy))
+  return next ? insist(scenario, next) : null
+}
+
+/** Runs a command once, after a person has done what `Admins` exempts. It returns null after a violation. */
+export async function attempt(
+  scenario: Scenario,
+  line: CommandLine,
+): Promise<Claims | Error | null> {
+  const { world, layout, checker } = scenario
+  await world.time.pass(MAX_READ_LAG_MS + 1)
+  if (checker.violation !== null) return null
+  // Exception "no-hook": without `before-change`, a person must stop the applications.
+  if (layout.hooks !== true)
+    for (const region of world.settings.regions) world.applications.stop(region)
+  synchronizeClusters(scenario)
+  for (const { hsmId } of checker.admins.findStranded()) world.hsms.remove(hsmId)
+  const restored = world.settings.members
+    .filter(({ region, clusterId }) => checker.admins.hasAdoptedWrong(region, clusterId))
+    .map(({ clusterId }) => clusterId)
+  const { end } = await scenario.start({ ...line, restored }).process.stopped()
+  return end === null || 'error' in end ? null : end.value
+}
+
+function followRemedy(scenario: Scenario, line: CommandLine, remedy: string): CommandLine | null {
+  if (remedy.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
+  const wasStranded =
+    scenario.checker.admins.hasHadStray && remedy.includes('started from a backup')
+  if ((remedy.includes('--retry') || wasStranded) && !line.retry) return { ...line, retry: true }
+  if (remedy.includes('--current-password') && !line.current)
+    return { ...line, current: currentCredentials(scenario, line) }
+  // Exception "unknown-password": if a user's password is neither stored, published nor accepted, only a rotation helps.
+  const isUnknown = line.current && line.current.length < scenario.publishedUsers().length
+  if (remedy.includes('rotate start') && line.command !== 'rotate' && isUnknown)
+    return { ...line, command: 'rotate', takeOver: true }
+  return remedy.includes('Try again') ? line : null
+}
+
+/** A person gives what a Region has published, or else a password of their own that a cluster accepts. */
+export function currentCredentials(scenario: Scenario, { skip }: CommandLine): Credential[] {
+  const { world, checker } = scenario
+  const members = world.settings.members.filter(({ region }) => !skip.includes(region))
+  const published = members.flatMap(({ region }) => world.published(region))
+  return scenario.publishedUsers(members[0]?.region).flatMap((user) => {
+    const password =
+      published.find((credential) => credential.user.name === user.name)?.password ??
+      checker.handMade.findLast((one) =>
+        members.some(({ clusterId }) => world.hsms.accept(user.name, one, clusterId)),
+      )
+    return password === undefined ? [] : { user, password }
+  })
+}

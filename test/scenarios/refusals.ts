@@ -1,0 +1,115 @@
+import type { ClusterId } from '../../src/common/ids.js'
+import type { Call } from '../world/calls.js'
+import { ADMIN_STATE, isAdminName, STATE } from '../world/layout.js'
+import { MAX_READ_LAG_MS, type World } from '../world/world.js'
+import type { StartedCommand } from './commands.js'
+
+interface Refusal {
+  readonly call: Call
+  /** Runs that begin after this time must know of it. */
+  knownAt: number
+  /** The run that has made it known, and so must know of it at once. */
+  recordedBy?: number
+}
+
+/** Promise 5: lockstep neither repeats a refused login, nor tries enough passwords to lock a user. */
+export class Refusals {
+  /** The refused logins since the user was last set on those HSMs. */
+  #open: Refusal[] = []
+
+  constructor(
+    private readonly world: World,
+    private readonly fail: (reason: string) => void,
+  ) {}
+
+  /** Checks a call right after its effect. */
+  arrived(call: Call, run: StartedCommand): void {
+    if (call.outcome === 'login-refused') this.#refused(call, run)
+    if (call.outcome !== 'done') return
+    if (call.name === 'setPassword') this.forget(call)
+    if (call.name === 'login') this.#accepted(call, run)
+    if (call.name === 'PutSecretValue' && (call.secret === STATE || call.secret === ADMIN_STATE))
+      this.#markKnown(call.pid, (refused) => this.#isInState(refused))
+  }
+
+  /** Exception "forgotten-refusal": a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
+  ended(run: StartedCommand): void {
+    const { pid } = run.process
+    // Exception "typo": a typed password that no HSM accepts is taken out of the state again.
+    this.#open = this.#open.filter(
+      ({ call }) => call.pid !== pid || !wasTyped(call, run) || this.#isInState(call),
+    )
+    const wasHindered = this.world.calls.all.some(
+      (call) =>
+        call.pid === pid &&
+        (call.fault || (call.name === 'PutSecretValue' && call.outcome !== 'done')),
+    )
+    if (!wasHindered) this.#markKnown(pid, (refused) => refused.pid === pid)
+  }
+
+  /** Forgets a user's refusals on the HSMs where this call has set or verified it. */
+  forget(call: Call): void {
+    this.#open = this.#open.filter((one) => !isSameUser(one.call, call))
+  }
+
+  /** Exception "skipped-refusal": a skipped HSM's refusal is forgotten once the rest of its cluster accepts that password. */
+  #accepted(call: Call, { skip }: StartedCommand): void {
+    const siblings = this.world.hsms.in(call.clusterId).map(({ hsmId }) => hsmId)
+    const hsmIds = siblings.filter((id) => call.hsmIds?.includes(id) || skip.includes(id))
+    this.#open = this.#open.filter((one) => !this.#isSameCredential(one.call, { ...call, hsmIds }))
+  }
+
+  #refused(call: Call, run: StartedCommand): void {
+    this.#open.push({ call, knownAt: Infinity })
+    if (run.retry || wasTyped(call, run)) return
+    // Exception "simultaneous-logins": runs at the same moment each cost a refused login.
+    const known = this.#open
+      .filter((one) => isSameUser(one.call, call))
+      .filter(
+        ({ knownAt, recordedBy, call: { pid } }) =>
+          knownAt < run.startedAt || (pid === call.pid && recordedBy === pid),
+      )
+    const repeated = known.find((one) => this.#isSameCredential(one.call, call))
+    if (repeated)
+      this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
+    if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
+      this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)
+  }
+
+  #markKnown(pid: number, isKnown: (refused: Call) => boolean): void {
+    for (const refusal of this.#open) {
+      if (refusal.knownAt !== Infinity || !isKnown(refusal.call)) continue
+      refusal.knownAt = this.world.time.now() + MAX_READ_LAG_MS
+      refusal.recordedBy = pid
+    }
+  }
+
+  #isInState({ region = '', clusterId = '', hsmIds = [], user, password }: Call): boolean {
+    const name = isAdminName(user) && this.world.settings.adminState ? ADMIN_STATE : STATE
+    const users = this.world.state(region, name)?.clusters[clusterId as ClusterId]?.users
+    const { refused = [] } = users?.[`${isAdminName(user) ? 'CO' : 'CU'}:${user}`] ?? {}
+    return refused
+      .filter(({ hsms }) => hsms === undefined || hsms.some((id) => hsmIds.includes(id)))
+      .some((one) => this.#isUnstored(user) || one.password === password?.reveal())
+  }
+
+  #isSameCredential(a: Call, b: Call): boolean {
+    return (
+      isSameUser(a, b) &&
+      (this.#isUnstored(a.user) || a.password?.reveal() === b.password?.reveal())
+    )
+  }
+
+  /** The users' state never has an admin's password, so without `admin-state` all of those count as one. */
+  #isUnstored(user: string | undefined): boolean {
+    return isAdminName(user) && !this.world.settings.adminState
+  }
+}
+
+function wasTyped({ password }: Call, { isTyped, current = [] }: StartedCommand): boolean {
+  return isTyped === true && current.some((credential) => password?.equals(credential.password))
+}
+
+function isSameUser(a: Call, b: Call): boolean {
+  return a.user === b.user && (a.hsmIds ?? []).some((hsmId) => b.hsmIds?.includes(hsmId))
+}

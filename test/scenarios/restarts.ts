@@ -1,0 +1,216 @@
+import { groupBy } from '../../src/common/maps.js'
+import type { RunEvent } from '../../src/common/operator.js'
+import type { Credential } from '../../src/common/password.js'
+import { includesCredentials } from '../../src/regions/slots.js'
+import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
+import { isAdminName, STATE } from '../world/layout.js'
+import type { World } from '../world/world.js'
+import type { StartedCommand } from './commands.js'
+
+/** A run's stage in one Region, from the write that has marked the Region as stopped. */
+interface Stop {
+  readonly run: StartedCommand
+  readonly region: string
+  /** The Regions of the run's stage. */
+  readonly stage: readonly string[]
+  /** The index of the stage's first call among all calls, and of the undo's, if there is one. */
+  readonly firstCall: number
+  undoCall: number
+  /** Whether an earlier run had stopped the Region already. */
+  readonly wasStopped: boolean
+  /** Whether the stage sets the password that the Region published when it began. */
+  readonly setsPublished: boolean
+  /** Whether the state has the password that the Region published, and whether its HSMs accepted it. */
+  readonly isStored: boolean
+  readonly worked: boolean
+}
+
+type State = NonNullable<ReturnType<World['state']>>
+
+/**
+ * Promise 9: a run that ends leaves no Region stopped that it could have started with the password
+ * that this Region has published.
+ */
+export class Restarts {
+  /** The exceptions that were needed, one for each Region that a run has left stopped. */
+  readonly excused: string[] = []
+  readonly #states = new Map<string, State>()
+  readonly #stages = new Map<StartedCommand, Pick<Stop, 'stage' | 'firstCall'>>()
+  #stops: Stop[] = []
+
+  constructor(
+    private readonly world: World,
+    private readonly fail: (reason: string) => void,
+  ) {}
+
+  /** Notes a call right after its effect. */
+  arrived(call: Call, run: StartedCommand): void {
+    const { region = '' } = call
+    if (call.name !== 'PutSecretValue' || call.secret !== STATE) return
+    const before = this.#states.get(region)
+    const after = this.world.state(region)
+    if (after === null || after.revision === before?.revision) return
+    this.#states.set(region, after)
+
+    const { stage = [], firstCall = 0 } = this.#stages.get(run) ?? {}
+    if (!after.changing?.stopped) this.#stops = this.#stops.filter((one) => one.region !== region)
+    else if (stage.includes(region) && !this.#stopOf(run, region)) {
+      const wasStopped = before?.changing?.stopped ?? false
+      const stop = { run, region, stage, firstCall, undoCall: Infinity, wasStopped }
+      this.#stops.push({ ...stop, ...this.#describePassword(run, region, after) })
+    }
+  }
+
+  /** Notes where a run's stages and undos begin. */
+  reported(event: RunEvent, run: StartedCommand): void {
+    if (event.type === 'stage-started')
+      this.#stages.set(run, { stage: event.regions, firstCall: this.world.calls.all.length })
+    if (event.type !== 'undo-started') return
+    for (const stop of this.#stops)
+      if (stop.run === run) stop.undoCall = this.world.calls.all.length
+  }
+
+  /** Checks a run that has returned or thrown. */
+  ended(run: StartedCommand): void {
+    for (const stop of this.#stops.filter((one) => one.run === run)) {
+      const exception = this.#findException(stop) ?? this.#findSharedException(stop)
+      if (exception) this.excused.push(exception)
+      else
+        this.fail(`run ${run.process.pid} leaves ${stop.region} stopped, but could have started it`)
+    }
+  }
+
+  /** Returns the name of the exception that lets a run leave this Region stopped, or null. */
+  #findException(stop: Stop): string | null {
+    const calls = this.#callsSince(stop, stop.firstCall)
+    // Exception "taken-over": the run that has taken over decides which password applications get.
+    if (this.#wasTakenOver(stop)) return 'taken-over'
+    // Exception "secrets-manager": without it, a run can neither confirm its lease nor publish.
+    // An undo that needs no write needs only the state.
+    const needsSecret =
+      stop.undoCall === Infinity || stop.wasStopped || this.#writesOf(stop).length > 0
+    const needed = calls.filter(({ secret }) => secret === STATE || (secret && needsSecret))
+    if (needed.some(hasFailed)) return 'secrets-manager'
+    // Exception "after-change": lockstep has no other way to start applications.
+    const hook = calls.findLast(({ name }) => name === 'after-change')
+    if (hook && hasFailed(hook) && hook.fault !== 'signal' && hook.outcome !== 'killed')
+      return 'after-change'
+    // Exception "no-password": applications would lock their user with a password that is refused.
+    if (!stop.isStored || (!stop.worked && !stop.wasStopped)) return 'no-password'
+    // Exception "stopped-before": an undo would only repeat the stage that has just failed.
+    if (stop.wasStopped && stop.setsPublished) return 'stopped-before'
+    // Exception "undo-write": an HSM that may have the new password must get the old one back first.
+    return this.#hasUndoFailed(stop) ? 'undo-write' : null
+  }
+
+  /** Exception "one-place": without a secret, Regions may share their password, so none goes back alone. */
+  #findSharedException({ run, region, stage, undoCall }: Stop): string | null {
+    if (this.world.settings.secret !== undefined || undoCall !== Infinity) return null
+    const others = stage.filter((other) => other !== region)
+    // The run that has taken over may have ended that Region's stop, so its writes aren't known here.
+    if (others.some((other) => this.#wasTakenOver({ run, region: other }))) return 'one-place'
+    const stops = stage.flatMap((one) => this.#stopOf(run, one) ?? [])
+    const isWritten = stops.some((stop) => stop.wasStopped || this.#writesOf(stop).length > 0)
+    const isHeldBack = stops.some(
+      (stop) => stop.region !== region && this.#findException(stop) !== null,
+    )
+    return isWritten && isHeldBack ? 'one-place' : null
+  }
+
+  #wasTakenOver({ run, region }: Pick<Stop, 'run' | 'region'>): boolean {
+    const writes = this.world.calls.matching({ name: 'PutSecretValue', secret: STATE, region })
+    const holder = writes.findLast(({ outcome }) => outcome === 'done')
+    return holder?.pid !== run.process.pid
+  }
+
+  /** Only trouble with an HSM that has got a write counts, or with one that may be a copy of it. */
+  #hasUndoFailed(stop: Stop): boolean {
+    const all = this.#callsSince(stop, 0)
+    const writes = this.#writesOf(stop)
+    if (stop.undoCall === Infinity || (writes.length === 0 && !stop.wasStopped)) return false
+    const listed = all.filter(
+      ({ name, sentAt }) => name === 'listUsers' && sentAt < this.#timeOf(stop),
+    )
+    const untouched = listed
+      .flatMap(({ hsmIds = [] }) => hsmIds)
+      .filter((id) => !stop.wasStopped && !writes.some(({ hsmIds }) => hsmIds?.includes(id)))
+    // The undo mustn't repeat a refused login, so an HSM's last answer to an admin counts too.
+    const adminCredentials = this.#callsSince(stop, stop.firstCall).filter(
+      ({ name, user }) => name === 'login' && isAdminName(user),
+    )
+    const refusals = [...groupBy(adminCredentials, ({ hsmIds }) => String(hsmIds)).values()]
+      .flatMap((credentials) => credentials.at(-1) ?? [])
+      .filter(({ outcome }) => outcome === 'login-refused')
+    const hasHsmFailed = [...refusals, ...this.#callsSince(stop, stop.undoCall)].some(
+      (call) => hasFailed(call) && call.hsmIds?.some((id) => !untouched.includes(id)),
+    )
+    // Exception "undo-signers": the undo's writes need signatures, as all others do.
+    const { pid, hasMissedSigner } = stop.run.process
+    const signing = this.world.calls.all
+      .slice(stop.undoCall)
+      .filter((call) => call.pid === pid && call.name === 'sign')
+    return hasHsmFailed || hasMissedSigner || signing.some(({ fault }) => fault)
+  }
+
+  #describePassword({ process: { pid } }: StartedCommand, region: string, state: State) {
+    const { world } = this
+    const published = world.published(region)
+    const generations = state.generations.filter(({ id }) => {
+      const credentials = world.credentialsOf(region, id)
+      return credentials.length === published.length && includesCredentials(credentials, published)
+    })
+    const ids = generations.map(({ id }) => id)
+    // A password that a person has named since takes the place of the one that is published.
+    const last = state.decisions.findLast(
+      ({ kind, generation }) => kind === 'adopt' || generation === state.lastPublished,
+    )
+    const fallback = last?.generation ?? state.lastPublished
+    return {
+      isStored: ids.some((id) => id === state.lastPublished),
+      worked: this.#hasAccepted(pid, region, published),
+      setsPublished: state.changing?.generation === fallback,
+    }
+  }
+
+  /** Tells whether each HSM of a Region that was in a run's plan has accepted these logins since. */
+  #hasAccepted(pid: number, region: string, credentials: readonly Credential[]): boolean {
+    const { calls } = this.world
+    const planned = calls
+      .matching({ pid, region, name: 'listUsers' })
+      .flatMap(({ hsmIds = [] }) => hsmIds)
+    return credentials.every(({ user, password }) => {
+      const accepted = calls
+        .matching({ pid, region, name: 'login', user: user.name, outcome: 'done' })
+        .filter((call) => call.password?.equals(password))
+        .flatMap(({ hsmIds = [] }) => hsmIds)
+      return planned.every((hsmId) => accepted.includes(hsmId))
+    })
+  }
+
+  #writesOf(stop: Stop): Call[] {
+    return this.#callsSince(stop, 0).filter(({ name }) => HSM_WRITES.includes(name))
+  }
+
+  #timeOf({ firstCall }: Stop): number {
+    return this.world.calls.all[firstCall]?.sentAt ?? 0
+  }
+
+  #stopOf(run: StartedCommand, region: string): Stop | undefined {
+    return this.#stops.find((stop) => stop.run === run && stop.region === region)
+  }
+
+  #callsSince({ run, region }: Stop, index: number): Call[] {
+    const calls = this.world.calls.all.slice(index)
+    return calls.filter((call) => call.pid === run.process.pid && call.region === region)
+  }
+}
+
+/** A read of an empty secret is no failure, and neither is a write that repeats an earlier one. */
+function hasFailed(call: Call): boolean {
+  const { isAnswered, outcome = 'done' } = call
+  return (
+    !isAnswered ||
+    !/^(done|Resource(NotFound|Exists))/.test(outcome) ||
+    (isHook(call) && call.fault === 'deny')
+  )
+}

@@ -1,0 +1,43 @@
+// Plays more scenarios than `npm test` does: npm run scenarios -- --count 20000 --seed 1
+
+import { parseArgs } from 'node:util'
+import { playScenario } from './play.js'
+
+const { values } = parseArgs({
+  options: {
+    count: { type: 'string', default: '1000' },
+    seed: { type: 'string', default: '1' },
+    bail: { type: 'boolean', default: false },
+  },
+})
+const scenarios = Number(values.count)
+const firstSeed = Number(values.seed)
+if (!Number.isInteger(firstSeed) || !Number.isInteger(scenarios) || scenarios < 1) {
+  console.error('Usage: npm run scenarios -- [--count COUNT] [--seed FIRST] [--bail]')
+  process.exit(2)
+}
+
+// Stack traces take time, and only a single scenario is printed.
+if (scenarios > 1) Error.stackTraceLimit = 0
+
+const failed: number[] = []
+const exceptions = new Map<string, number>()
+let played = 0
+while (played < scenarios && !(values.bail && failed.length > 0)) {
+  const seed = firstSeed + played
+  const { violation, lines, excused } = await playScenario(seed)
+  for (const name of excused) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
+  played += 1
+  if (scenarios === 1) console.log(lines.join('\n'))
+  if (violation === null) continue
+  failed.push(seed)
+  console.log(`Scenario ${seed} breaks promise ${violation.promise}: ${violation.reason}`)
+}
+
+const counts = [...exceptions].map(([name, count]) => `${name} ${count}`).sort()
+console.log(`Regions that a run has left stopped, by exception: ${counts.join(', ') || 'none'}`)
+console.log(`${played - failed.length} of ${played} scenarios have kept the promises.`)
+if (failed.length > 0) {
+  console.log(`To read the first that hasn't:\nnpm run scenarios -- --count 1 --seed ${failed[0]}`)
+  process.exitCode = 1
+}

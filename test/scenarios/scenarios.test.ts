@@ -1,0 +1,28 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import { projectPath } from '../helpers/project.js'
+import { TEST_ALL } from '../helpers/test-all.js'
+import { playScenario } from './play.js'
+
+const SCENARIOS = TEST_ALL ? 200 : 20
+
+test(`${SCENARIOS} random scenarios keep the promises`, async () => {
+  for (let seed = 1; seed <= SCENARIOS; seed++) {
+    const { violation, lines } = await playScenario(seed)
+    if (violation !== null) throw new Error([`Scenario ${seed}:`, ...lines].join('\n'))
+  }
+})
+
+test('a seed gives the same scenario each time', async () => {
+  for (const seed of TEST_ALL ? [1, 2, 3] : [1])
+    expect(await playScenario(seed)).toEqual(await playScenario(seed))
+})
+
+test('docs/limits.md has a line for each exception that the checker makes, and for no other', () => {
+  const folder = projectPath('test/scenarios')
+  const code = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'))
+  const limits = readFileSync(projectPath('docs/limits.md'), 'utf8')
+  const named = code.join().match(/(?<=Exception ")[\w-]+(?=": )/g)
+  expect(new Set(limits.match(/(?<=<!-- exception: )[\w-]+(?= -->)/g))).toEqual(new Set(named))
+})

@@ -1,0 +1,178 @@
+import type { RunEvent } from '../../src/common/operator.js'
+import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
+import { LATE_COMMANDS } from '../../src/rotation/phases/waits.js'
+import { drawLines } from '../../src/ui/lines.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
+import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
+import { isAdminName, STATE } from '../world/layout.js'
+import type { World } from '../world/world.js'
+import { MAX_READ_LAG_MS } from '../world/world.js'
+import type { StartedCommand } from './commands.js'
+
+/** What the rest of the checker knows of a Region. */
+interface Witness {
+  /** Returns the run that has written the newest revision of its state. */
+  writerOf(region: string): number | undefined
+  /** Tells whether others have meddled with its HSMs or its secret since its last repair. */
+  isExcused(region: string): boolean
+}
+
+type State = NonNullable<ReturnType<World['state']>>
+
+/**
+ * Promise 8: a change stops one stage at a time. Promise 9: while a Region is stopped or lost, only a
+ * person who has been told stops a Region that works.
+ */
+export class Stages {
+  /** Each Region's newest revision, and the one on which its lease was last taken. */
+  readonly #states = new Map<string, State>()
+  readonly #beforeLease = new Map<string, State | undefined>()
+  /** When each Region that is stopped was marked as that, by any run. */
+  readonly #stoppedAt = new Map<string, number>()
+  /** The stage that each run has begun last, and when. */
+  readonly #stages = new Map<
+    StartedCommand,
+    { stage: number; regions: readonly string[]; at: number }
+  >()
+  /** How often a run has taken another's lease in a Region that was changing. */
+  #takeovers = 0
+
+  constructor(
+    private readonly world: World,
+    private readonly witness: Witness,
+    private readonly fail: (promise: 8 | 9, reason: string) => void,
+  ) {}
+
+  /** Checks a call right after its effect. */
+  arrived(call: Call, run: StartedCommand): void {
+    const { name, region = '', pid } = call
+    if (name === 'PutSecretValue' && call.secret === STATE) this.#stateWritten(call, run)
+    // Exception "late-hook": a hook of a run that was taken over can still finish.
+    if (this.witness.writerOf(region) !== pid) return
+    if (name === 'before-change' && !this.#stoppedAt.has(region))
+      this.fail(8, `run ${pid} stops ${region}, whose state doesn't say so`)
+    const isChange = isHook(call) || (HSM_WRITES.includes(name) && !isAdminName(call.user))
+    if (isChange && run.command === 'failback' && this.#needsNoFailback(region, run))
+      this.fail(9, `run ${pid} is a failback, and doesn't leave ${region} alone`)
+  }
+
+  /** After a single kill, a failover with a secret waits for in-flight writes only in an undo. */
+  reported(event: RunEvent, run: StartedCommand): void {
+    const { command, process } = run
+    const { settings, processes, calls, time } = this.world
+    if (event.type === 'stage-started') this.#stages.set(run, { ...event, at: time.now() })
+    if (command !== 'failover' || settings.secret === undefined) return
+    if (event.type !== 'wait-started' || event.what !== LATE_COMMANDS) return
+    if (process.events.some(({ type }) => type === 'undo-started')) return
+    const troubled = processes.filter(
+      ({ pid, state }) =>
+        pid !== process.pid &&
+        (state !== 'ended' || calls.all.some((call) => call.pid === pid && call.fault)),
+    )
+    const wasTakenOver = this.#takeovers > 1
+    // Exception "failover-waits": a Region starts to refuse while its inactive user is being changed.
+    const isHarmed = settings.regions.some(
+      (region) => this.witness.isExcused(region) && !this.#stoppedAt.has(region),
+    )
+    if (troubled.length <= 1 && !wasTakenOver && !isHarmed)
+      this.fail(
+        8,
+        `run ${process.pid} is a failover, and waits although it could finish the change`,
+      )
+  }
+
+  #stateWritten({ region = '' }: Call, run: StartedCommand): void {
+    const before = this.#states.get(region)
+    const after = this.world.state(region)
+    if (after === null || after.revision === before?.revision) return
+    this.#states.set(region, after)
+    if (after.lease && after.lease.holder !== before?.lease?.holder) {
+      if (before?.changing && before.lease) this.#takeovers += 1
+      this.#beforeLease.set(region, before)
+    }
+    if (!after.changing?.stopped) this.#stoppedAt.delete(region)
+    else if (!this.#stoppedAt.has(region)) {
+      this.#requireOneStage(region, run)
+      if (!this.#isOnlyRestart(run, before, after) && this.#works(region))
+        this.#requireAllowed(region, run)
+      this.#stoppedAt.set(region, this.world.time.now())
+    }
+  }
+
+  /** Tells whether applications keep running, although the state says that `after-change` is owed. */
+  #isOnlyRestart({ restart }: StartedCommand, before: State | undefined, after: State): boolean {
+    const { alternate, hooks } = this.world.settings
+    return restart
+      ? !hooks['before-change']
+      : alternate && after.lastPublished !== before?.lastPublished
+  }
+
+  #requireOneStage(region: string, { command, process: { pid } }: StartedCommand): void {
+    if (command === 'failover') return
+    const own = [...this.#stoppedAt.keys()].filter((one) => this.witness.writerOf(one) === pid)
+    const other = own.find((one) => this.#stageOf(one) !== this.#stageOf(region))
+    if (other) this.fail(8, `run ${pid} stops ${region} while ${other} is stopped`)
+  }
+
+  /** Checks the write with which a run is about to stop a Region that works. */
+  #requireAllowed(region: string, run: StartedCommand): void {
+    const { command, process, plans } = run
+    if (command === 'failover')
+      this.fail(9, `run ${process.pid} is a failover, and stops ${region}, which works`)
+    const down = this.world.settings.regions.find((other) => this.#isDown(other, run))
+    if (down === undefined) return
+    const [plan] = plans.slice(-1)
+    const firstLines = plan
+      ? drawLines(renderPlan(plan, this.world.settings), NO_REPEATED_FLAGS).slice(1, 3).join()
+      : ''
+    const wasTold = command !== 'job' && firstLines.includes(region) && firstLines.includes(down)
+    if (!wasTold) this.fail(9, `run ${process.pid} stops ${region} unasked, while ${down} is down`)
+  }
+
+  /** Tells whether a run must know that a Region is stopped or lost, or may be since it's skipped. */
+  #isDown(region: string, run: StartedCommand): boolean {
+    const { calls, cloud } = this.world
+    if (run.skip.includes(region)) return true
+    if ((this.#stoppedAt.get(region) ?? Infinity) < run.startedAt - MAX_READ_LAG_MS) return true
+    // Exception "lost-unnoticed": a run looks at the other Regions only before each stage.
+    const { stage = 1, at = 0 } = this.#stages.get(run) ?? {}
+    const answers = calls.matching({ pid: run.process.pid, region, outcome: 'done' })
+    return stage > 1 && cloud.unreachable.has(region) && answers.every(({ sentAt }) => sentAt < at)
+  }
+
+  /** Tells whether a Region worked, and either isn't returning or had the right password already. */
+  #needsNoFailback(region: string, { to = [] }: StartedCommand): boolean {
+    const before = this.#beforeLease.get(region)
+    const hsms = this.world.hsms.in(region)
+    if (!before || before.changing?.stopped || this.witness.isExcused(region)) return false
+    if (hsms.length > 0 && !to.some((one) => one === region)) return this.#hadNoRefusal(before)
+    const desired = this.world.state(region)?.decisions.at(-1)?.generation
+    const isVerified = hsms.every(({ clusterId }) =>
+      Object.values(before.clusters[clusterId]?.users ?? {}).some(
+        (user) => user.generation === desired,
+      ),
+    )
+    const isDesired =
+      before.lastPublished === desired && before.decisions.at(-1)?.generation === desired
+    return !before.changing && isDesired && isVerified && this.#hadNoRefusal(before)
+  }
+
+  #hadNoRefusal({ clusters }: State): boolean {
+    const users = Object.values(clusters).flatMap((cluster) => Object.entries(cluster.users))
+    return users.every(([name, { refused }]) => name.startsWith('CO:') || refused.length === 0)
+  }
+
+  #works(region: string): boolean {
+    const isReachable = this.world.hsms.in(region).every((hsm) => hsm.isReachable)
+    return isReachable && !this.witness.isExcused(region) && this.world.works(region)
+  }
+
+  /** Names the stage that lockstep.yaml gives a Region. */
+  #stageOf(region: string): string {
+    const { stages, secret, members } = this.world.settings
+    if (stages === undefined && secret === undefined) return 'the only one'
+    const named = stages?.find((stage) => stage.some((name) => name === region))
+    const isCold = members.every((member) => member.region !== region || member.role === 'cold')
+    return named?.join() ?? (isCold ? 'cold' : region)
+  }
+}

@@ -1,0 +1,5 @@
+/** The first promise that a scenario has broken, by its number in docs/architecture.md. */
+export interface Violation {
+  readonly promise: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 'of the schedule' | 'of the command'
+  readonly reason: string
+}
