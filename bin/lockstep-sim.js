@@ -5,8 +5,8 @@ import './check-node.js'
 // Each write reports its own error. Without a listener, a closed pipe would end the simulator.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
 
-// This stays the exit code if Node runs out of work before main has returned.
+// This stays the exit code if Node runs out of work before the command has returned.
 process.exitCode = 1
-import('../dist/src/simulator/cli/main.js').then(async ({ main }) => {
-  process.exitCode = await main(process.argv.slice(2))
+import('../dist/src/simulator/cli/main.js').then(async ({ runSimulatorCli }) => {
+  process.exitCode = await runSimulatorCli(process.argv.slice(2))
 })

@@ -249,7 +249,7 @@ test.each([
 
 test("screens and pages call a user's password only new, current or previous", () => {
   const otherWords =
-    /\b(old|older|newer|latest|earlier|stored|published|desired|applications') password/
+    /\b(old|older|newer|latest|earlier|stored|served|wanted|desired|applications') password/
   const files = ['src', 'docs', 'templates'].flatMap((folder) =>
     readdirSync(projectPath(folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(ts|md)$/.test(name) && !name.startsWith('simulator'))

@@ -227,7 +227,7 @@ describe('signing in', () => {
     expect(requests).toHaveLength(2)
   })
 
-  test('one MFA code has published all Regions', async () => {
+  test('one MFA code serves all Regions', async () => {
     await home.configure(KEYS, MFA)
     open('123456')
     const requests = serveSts('eu-west-1')
@@ -328,7 +328,7 @@ describe('the credentials of a hook', () => {
 
 test("a printed command names a role's secret by its ARN, so that it can't reach another account's", () => {
   const secret = new AwsSecret(aws, { ...EU, roleArn: ROLE }, 'hsm/app')
-  expect(String(secret.awsCommand('restore-secret'))).toContain(
+  expect(secret.awsCommand('restore-secret').text).toContain(
     '--secret-id arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm/app',
   )
 })

@@ -503,7 +503,7 @@ describe('dr failback', () => {
     const { code, remedy } = await errorOf(returnSource(world, true))
     expect([code, commandsIn(remedy), world.hooks]).toEqual([
       'UNFINISHED_CHANGE',
-      ['rollback', 'resume'].map((name) => `lockstep rotate ${name} payments --take-over`),
+      ['resume', 'rollback'].map((name) => `lockstep rotate ${name} payments --take-over`),
       [],
     ])
   })

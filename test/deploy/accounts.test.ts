@@ -75,7 +75,7 @@ afterEach(async () => {
 afterAll(recorder.stop)
 afterAll(fleet.stop)
 
-test("one file has published two accounts' jobs and a person, and each hook acts in its Region's account", async () => {
+test("one file serves two accounts' jobs and a person, and each hook acts in its Region's account", async () => {
   await writeSettings()
   recorder.calls.length = 0
   await succeedAs(A, 'rotate start --all --due --yes')

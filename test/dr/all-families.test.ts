@@ -74,7 +74,9 @@ test('families that share a cold cluster start it once, and one step names every
   const cold = CLUSTERS.map((cluster, at) => ({ ...cluster, hsms: at === 0 ? 1 : 0 }))
   const { world, questions, failOverAll } = await rotatedFamilies(cold)
   const [first] = withoutErrors((await failOverAll()).map(({ result }) => result))
-  expect(commandsIn(first?.next ?? [])).toEqual([expect.stringContaining(`--start ${EU},${AP}`)])
+  expect(commandsIn(first?.next ?? [])).toEqual([
+    expect.stringContaining(`--start ${EU} --start ${AP}`),
+  ])
   const ends = await failOverAll({ start: [EU, AP] })
   expect(ends).toMatchObject(NAMES.map(() => ({ result: { outcome: 'done' } })))
   expect([questions, world.hsms.in(EU).length, world.hsms.in(AP).length]).toEqual([[NAMES], 2, 2])
@@ -89,7 +91,7 @@ test("a failback's next step copies the keys of every family, into the same reco
     failBack(await open(whole, NAMES, undefined, { recorded }), { ...request, to: [US] }),
   )
   const steps = withoutErrors(ends.map(({ result }) => result)).map(({ next }) => commandsIn(next))
-  const sync = `lockstep keys sync --all --from ${EU},${AP} --reason 'DR 1' --out dr.html`
+  const sync = `lockstep keys sync --all --from ${EU} --from ${AP} --reason 'DR 1' --out dr.html`
   expect([steps[0], steps[2]]).toEqual([[sync], [sync]])
 })
 

@@ -1,6 +1,6 @@
+import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { expect } from '@jest/globals'
 import type { CommandName, FlagValues } from '../../src/advice/command.js'
 import { formatCommand, isCommand, LockstepCommand } from '../../src/advice/command.js'
 import type { Step } from '../../src/advice/step.js'
@@ -25,7 +25,8 @@ export function expectScreen(file: string, screen: string | readonly Line[]): vo
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, text)
   }
-  expect(text).toBe(readFileSync(path, 'utf8'))
+  // The random scenarios use this file outside jest, where its `expect` can't be loaded.
+  assert.equal(text, readFileSync(path, 'utf8'))
 }
 
 /** Returns the commands of a step, or those among a screen's lines. */

@@ -214,7 +214,7 @@ describe('keys sync', () => {
     world.hsms.setPassword(USER, new Secret('another-password'), EU)
     await sync(world)
     const { error, next } = await sync(world)
-    expect([error?.code, commandsIn(next).at(-1)]).toEqual([
+    expect([error?.code, commandsIn(next)[0]]).toEqual([
       'LOGIN_REFUSED',
       'lockstep repair payments',
     ])
@@ -246,7 +246,10 @@ describe('keys sync', () => {
     const world = await withNewKeys(EU, { alternate: true })
     world.hsms.lock(USER, EU)
     const { outcome, next } = await sync(world, { from: [EU] })
-    expect([outcome, next]).toEqual(['partial', [expect.stringContaining('The next rotation')]])
+    expect([outcome, stepText(next)]).toEqual([
+      'partial',
+      expect.stringContaining('The next rotation'),
+    ])
   })
 
   test("doesn't log in while a Region is changing", async () => {

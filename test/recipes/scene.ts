@@ -178,7 +178,7 @@ export class Scene implements AsyncDisposable {
       'export HOST=$1; shift; exec sh -c "$(echo "$*" | sed "s#/etc/signer#$HOST#")"',
     )
     await this.addProgram('sudo', 'exec "$@"')
-    await this.addProgram('systemctl', 'exec curl --fail --unreachable "https://$HOST/$1"')
+    await this.addProgram('systemctl', 'exec curl --fail --silent "https://$HOST/$1"')
     // The application has answered by the time that it has started, so there is no need to retry.
     const redirect = `for word; do shift; set -- "$@" "$(echo "$word" | sed "s#^https://#${url}/#")"; done`
     await this.addProgram('curl', `${redirect}; real "$@" --retry 0`)

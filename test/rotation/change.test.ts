@@ -764,7 +764,7 @@ describe('with alternate', () => {
     expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('key share'))
   })
 
-  test("a key of a third user stops the stage, so the standby isn't published", async () => {
+  test("a key of a third user stops the stage, so the inactive user isn't published", async () => {
     const theirs = { label: 'theirs', owner: 'third', sharedWith: [USER] }
     const users = [USER, INACTIVE].map((name) => ({ type: 'CU' as const, name }))
     const world = new World({

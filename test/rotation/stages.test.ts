@@ -138,7 +138,7 @@ describe('the stages', () => {
     expect(commandsIn(next)[0]).toBe(`lockstep dr failover payments --lost ${AP}`)
   })
 
-  test("a Region whose HSM has gone unreachable during an earlier stage isn't stopped", async () => {
+  test("a Region whose HSM has become unreachable during an earlier stage isn't stopped", async () => {
     const world = new World({ hooks: true })
     world.calls.at({ name: 'after-change' }, () => world.hsms.setReachable(EU, false))
     const { error, working } = await world.change('rotate')

@@ -319,7 +319,7 @@ export class Checker {
     const refusing = this.#unexcused(place).find((hsm) => !this.accepts(hsm, credentials))
     if (refusing === undefined) return
     const names = credentials.map(({ password }) => this.log.nameOf(password))
-    const claim = promise === 3 ? 'lockstep has verified' : 'its Region published'
+    const claim = promise === 3 ? 'lockstep has verified' : 'its Region has published'
     this.fail(promise, `${refusing.hsmId} (${refusing.region}) refuses ${names}, which ${claim}`)
   }
 

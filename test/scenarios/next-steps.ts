@@ -216,7 +216,7 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
     const isStopped =
       world.hooks.slice(hooksBefore).includes(`before-change ${region}`) ||
       published.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
-    if (isStopped && !new RegExp(`^\\d+ +${region} .* (stop|must be stopped)`, 'm').test(said))
+    if (isStopped && !new RegExp(`^ *\\d+ +${region} .* (stop|must be stopped)`, 'm').test(said))
       checker.fail(10, `a step stops ${region}, which works, and its plan hasn't said so`)
   }
   const typed = [...(line.current ?? []), ...(line.next ?? [])]

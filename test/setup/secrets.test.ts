@@ -49,7 +49,7 @@ describe('missing secrets', () => {
     if (answer) onQuestion(answer).mockResolvedValue(true)
     const { exitCode, stdout } = await run(INIT)
     expect([exitCode, await secretsByRegion()]).toEqual([6, [{}, {}]])
-    await run(lastCommand(stdout))
+    await run(`${lastCommand(stdout)}${answer ? '' : ' --yes'}`)
     expect(await secretsByRegion()).toEqual([BOTH, BOTH])
   })
 
@@ -104,7 +104,7 @@ test('after an incomplete search, init writes nothing until the clusters are nam
   await fleet.fault('region-denied', '--region', EU)
   const { exitCode, stderr } = await run(`${INIT} --yes`)
   expect([exitCode, existsSync('lockstep.yaml'), await secretsIn(US)]).toEqual([3, false, {}])
-  expect((await run(lastCommand(stderr))).exitCode).toBe(0)
+  expect((await run(`${lastCommand(stderr)} --yes`)).exitCode).toBe(0)
   expect((await run(`init other --user app_batch --yes --region ${US}`)).exitCode).toBe(0)
 })
 

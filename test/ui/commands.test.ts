@@ -398,7 +398,7 @@ describe('a typo', () => {
     const { stderr } = await run('repair payments -y --admin-password', 'command:echo hunter22')
     expect(stderr).not.toContain('hunter22')
     expect((await run('repair payments -y')).stderr).toContain(
-      '\n  lockstep repair payments -y --retry',
+      '\n  lockstep repair payments --retry',
     )
   })
 

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { LockstepCommand } from '../../src/advice/command.js'
 import { stepLines } from '../../src/advice/step.js'
+import { checkFamily } from '../../src/check/check-family.js'
 import type { StatusWithStep } from '../../src/check/status-report.js'
 import { readStatus } from '../../src/check/status-report.js'
 import { ERROR_CODES, LockstepError } from '../../src/common/errors.js'
@@ -13,6 +14,7 @@ import { formatFor, paragraphs } from '../../src/ui/lines.js'
 import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
+import { renderCheckPage } from '../../src/ui/views/check-page.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline, planQuestion } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
@@ -21,7 +23,6 @@ import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { pageOf } from '../hsm/cloudhsm-cli/printed.js'
 import { AP, B, EU } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
@@ -106,11 +107,14 @@ describe('screens', () => {
 
 describe('text', () => {
   test("text from the state can't control the terminal, forge a line or add HTML", async () => {
-    const { status } = await new World().change('rotate')
+    const world = new World()
+    const { status } = await world.change('rotate')
     const reason = '\x1b[2J\n<script>\u202e'
     const forged = { ...status, history: status.history.map((each) => ({ ...each, reason })) }
     expect(textOf(renderStatus(forged, { verbose: true }))).toContain('\\x1b[2J\\n<script>\\u202e')
-    expect(pageOf(forged)).not.toContain('<script')
+    const families = [{ ...(await world.run(checkFamily)), history: forged.history }]
+    const page = renderCheckPage({ checkedAt: '2027-02-01T12:00:00Z', families }, NO_REPEATED_FLAGS)
+    expect(page).not.toContain('<script')
   })
 
   test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {

@@ -237,7 +237,7 @@ describe("users sync of a family's user", () => {
     expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')
   })
 
-  test('before the first rotation, a user that a secret has published can be created but not overwritten', async () => {
+  test('before the first rotation, a user that a secret has can be created but not overwritten', async () => {
     const world = newWorld()
     world.hsms.deleteUser(USER, EU)
     expect(await refusal(world, { user: OWN_USER })).toBe('USER_NOT_ROTATABLE')

@@ -49,7 +49,7 @@ export async function readSecret({ secret, slot, format }: NamedSecret): Promise
     if (format || !(error instanceof MissingSecret)) throw error
     // Creating the missing secret wouldn't help if the applications read a secret of another name.
     const otherName = `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml.`
-    throw new MissingSecret(error.code, error.text, otherName).withRemedy(error.remedy)
+    throw new MissingSecret(error.code, error.text.withDetails(otherName), error.remedy)
   })
   const published = new PublishedSecret(secret, slot, description, format)
   await published.refresh()

@@ -46,7 +46,7 @@ const TERMS: readonly Fact[] = [
     'A standby without HSMs. No login was possible, and it has to be started from its backup.',
   ],
   [
-    'Credential',
+    'Login',
     "A login on each of the Region's clusters, with the password that its applications get.",
   ],
   ['Keys', 'How many private and secret keys the users saw.'],
@@ -96,7 +96,7 @@ function familyArticle(check: FamilyCheck, checkedAt: string, repeated: Repeated
     verdictLabel(verdictOnRegion(region)),
     ...cellsOf(region),
   ])
-  const head = ['Region', 'State', 'HSMs', 'Credential', 'Keys', 'Newest backup']
+  const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']
   const decisions = table(['When', 'What', 'By', 'Reason'], historyRows(history).toReversed())
   const working = listWorkingRegions(check)
   const summary =

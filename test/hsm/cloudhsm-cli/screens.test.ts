@@ -115,7 +115,7 @@ test.each([
   'Authentication failed',
   'HSM Error: RET_USER_LOGIN_FAILURE. Internal error code: 0x000000A3',
   'Twas brillig',
-  'Credential failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
+  'Login failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
   'Communication with the device was lost during the execution of the function. Response Code: 187',
 ])('"%s" refuses a login only after the password was typed', (text) => {
   expect(loginResult(failed(text), APP, true)).toEqual({
