@@ -1,9 +1,10 @@
 // The next step after a failover. The Regions that work have the traffic now, so it names another
 // change only if a failover can't help.
 
-import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
+import { CONDITIONS } from '../regions/condition.js'
 import { verifiedCredentials } from '../regions/keys.js'
+import { regionsWhere } from '../regions/status.js'
 import { canRotate, keepPasswordSetByHand, rotate, typeCurrentPassword } from './changes.js'
 import type { EndedFailover, StepInputs } from './facts.js'
 import { followedBy, type Step } from './step.js'
@@ -49,7 +50,7 @@ function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
   return (
     keepPasswordSetByHand(inputs) ??
     typeIfUnknown(inputs, failover) ??
-    stepForKeyless(inputs, failover.keyless) ??
+    stepForKeyless(inputs) ??
     followedBy(blocker, { instruction, command })
   )
 }
@@ -61,9 +62,11 @@ function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): St
 }
 
 /** The other alternating user probably owns the keys. With its password, lockstep can share them. */
-function stepForKeyless(inputs: StepInputs, keyless: readonly RegionName[]): Step | null {
-  const { family, regions, skip } = inputs
-  if (keyless.length === 0) return null
+function stepForKeyless(inputs: StepInputs): Step | null {
+  const { family, regions, skip, status } = inputs
+  const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
+  const isAnyBroken = status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair)
+  if (keyless.length === 0 || isAnyBroken) return null
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>

@@ -3,7 +3,10 @@
 
 import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { formatList } from '../common/text.js'
-import { credentialsSetByHand, publishedAnywhere, refusedCredentials } from '../regions/region.js'
+import { mayBeLocked } from '../hsm/listed-users.js'
+import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
+import type { Region } from '../regions/region.js'
+import { credentialsSetByHand, publishedAnywhere, publishedCredentials } from '../regions/region.js'
 import { credentialFor, credentialsOf, slotsOf } from '../regions/slots.js'
 import type { RegionStatus } from '../regions/status.js'
 import {
@@ -75,25 +78,43 @@ export function finishChange(inputs: StepInputs): ChangeStep | null {
 
 /** Repairs the Regions that refuse their password, are behind, or have a new HSM. */
 export function repairRegions(inputs: StepInputs): ChangeStep | null {
-  const { family, regions, status, refusing } = inputs
+  const { regions, status, refusing } = inputs
   if (!canRepair(inputs) || !status.regions.some((one) => needsRepairNow(inputs, one))) return null
-  const [refused] = regions.flatMap((region) => refusedCredentials(family.settings, region))
-  if (refused === undefined) return repair(inputs)
+  const refused = regions.flatMap((region) => refusedUsers(inputs, region))
+  if (refused[0] === undefined) return repair(inputs)
 
   // A refused password may also mean that a person has changed it.
   const keep = 'If you have changed the password on purpose, type it:'
-  const isEverywhere = regions
-    .filter(({ clusters }) => clusters.some(({ hsms }) => hsms.length > 0))
-    .every(({ name }) => refusing.includes(name))
-  const [testable] = inputs.testable ?? [refused.user]
+  const isEverywhere = status.regions.every(
+    ({ region, clusters }) =>
+      refusing.includes(region) || clusters.every(({ hsms }) => hsms.length === 0),
+  )
+  const testable = refused.find(({ isLocked }) => !isLocked)?.user
   if (testable === undefined) {
-    const asNew = isEverywhere ? typeNewPassword(inputs, refused.user, keep) : null
+    const asNew = isEverywhere ? typeNewPassword(inputs, refused[0].user, keep) : null
     return { ...repair(inputs), alternative: asNew ?? undefined }
   }
   const typed = typeCurrentPassword(inputs, testable, keep)
   if (!isEverywhere) return { ...repair(inputs), alternative: typed }
   const unchanged = "If you haven't changed the password, repair the family:"
   return { ...typed, alternative: changeStep(inputs, unchanged, 'repair') }
+}
+
+/**
+ * Returns the users whose published password a Region has refused. If one is locked on all its targets,
+ * no other password can be tried there.
+ */
+function refusedUsers(
+  { family, seen }: StepInputs,
+  region: Region,
+): { user: HsmUserRef; isLocked: boolean }[] {
+  const { listings = [] } = seen?.get(region.name) ?? {}
+  return publishedCredentials(family.settings, region)
+    .filter((one) => isRefusing(conditionOf(family.settings, region, { credentials: [one] })))
+    .map(({ user }) => ({
+      user,
+      isLocked: listings.length > 0 && listings.every((listing) => mayBeLocked(listing, user)),
+    }))
 }
 
 /** Tells whether lockstep has a password that a repair could set. The first repair takes a secret's. */
@@ -181,14 +202,11 @@ function promptFor({ family }: StepInputs, { name }: HsmUserRef): string {
   return family.settings.users.length > 1 ? `${name}=prompt` : 'prompt'
 }
 
-function needsRepairNow(
-  { status, skip, working, refusing }: StepInputs,
-  one: RegionStatus,
-): boolean {
-  const { region, state, published, clusters } = one
-  if (refusing.includes(region) || state === 'pending' || state === 'changing') return true
+function needsRepairNow({ status, skip }: StepInputs, one: RegionStatus): boolean {
+  const { condition, state, published, clusters } = one
+  if (CONDITIONS[condition].needsRepair || state === 'pending' || state === 'changing') return true
   if (state !== 'behind')
-    return !working.includes(region) && clusters.some(({ joined }) => joined.length > 0)
+    return condition === 'untried' && clusters.some(({ joined }) => joined.length > 0)
   // A cluster stays unverified, however often it's repaired without one of its HSMs.
   const hasSkippedHsm = clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId)))
   return !hasSkippedHsm || published === 'other' || published?.id !== status.desired?.id

@@ -1,32 +1,21 @@
 // What the choice of a family's next step goes by.
 
-import { hasCode } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
-import {
-  historyOf,
-  type Region,
-  type RegionsByName,
-  readableRegions,
-  refusedCredentials,
-} from '../regions/region.js'
-import { describeFamily, type Status } from '../regions/status.js'
+import type { EvidenceByRegion } from '../regions/condition.js'
+import { isRefusing } from '../regions/condition.js'
+import { historyOf, type Region, type RegionsByName, readableRegions } from '../regions/region.js'
+import { describeFamily, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
 import type { LockstepCommand } from './command.js'
 import type { Need, Step } from './step.js'
 
 /** What a command has found out beyond the family's states and secrets. */
 export interface RunFacts {
-  /** The Regions that have accepted their current password. */
-  readonly working?: readonly RegionName[]
-  /** The Regions in which that password was refused, or its user is locked or missing. */
-  readonly refusing?: readonly RegionName[]
-  /** The refused users for whom another password could be tried, since they aren't locked. By default all. */
-  readonly testable?: readonly HsmUserRef[]
-  /** The Regions that may be lost, since AWS or their HSMs didn't answer. */
-  readonly unreachable?: readonly RegionName[]
+  /** What its logins and listings have shown. */
+  readonly seen?: EvidenceByRegion
   /** A user with a password that works, and that no generation has. */
   readonly unknownPasswordOf?: HsmUserRef
   /** The changes that the command's findings call for. */
@@ -54,8 +43,6 @@ export interface EndedFailover {
   readonly isDone: boolean
   /** Whether a Region can't be repaired, because its state has no password to set. */
   readonly lacksPassword: boolean
-  /** The Regions in which an alternating user can log in, but sees no key. */
-  readonly keyless: readonly RegionName[]
   readonly lost: readonly RegionName[]
   /** The cold Regions that `again` would start, if the family has no other Region left. */
   readonly startable: readonly RegionName[]
@@ -84,8 +71,9 @@ export interface StepInputs extends RunFacts {
   readonly regions: readonly Region[]
   readonly history: History
   readonly status: Status
-  readonly working: readonly RegionName[]
+  /** The Regions in which an HSM refuses a published password. */
   readonly refusing: readonly RegionName[]
+  /** The Regions that may be lost. */
   readonly unreachable: readonly RegionName[]
   readonly needs: readonly Need[]
 }
@@ -97,22 +85,17 @@ export function stepInputs(
   skip: Skip,
   facts: RunFacts = {},
 ): StepInputs {
-  const { working = [], refusing = [], unreachable = [], needs = [] } = facts
   const regions = readableRegions(allRegions)
-  const refused = regions.filter((region) => refusedCredentials(family.settings, region).length > 0)
-  const unanswered = [...allRegions.keys()].filter((name) =>
-    hasCode(allRegions.get(name), 'AWS_UNREACHABLE'),
-  )
+  const status = describeFamily(family, allRegions, skip, facts.seen)
   return {
     ...facts,
     family,
     skip,
     regions,
     history: historyOf(regions),
-    status: describeFamily(family, allRegions),
-    working,
-    refusing: [...new Set([...refusing, ...refused.map(({ name }) => name)])],
-    unreachable: [...new Set([...unreachable, ...unanswered])],
-    needs,
+    status,
+    refusing: regionsWhere(status, isRefusing),
+    unreachable: regionsWhere(status, (condition) => condition === 'unreachable'),
+    needs: facts.needs ?? [],
   }
 }

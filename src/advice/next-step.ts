@@ -4,6 +4,7 @@
 import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import { CONDITIONS } from '../regions/condition.js'
 import type { RegionsByName } from '../regions/region.js'
 import { unlessExpired } from '../state/document.js'
 import { CHECK_NETWORK, FAILOVER_COST, stepAfterFailover } from './after-failover.js'
@@ -62,9 +63,10 @@ function neededChange(inputs: StepInputs): ChangeStep | null {
  * down: any other change would have to wait, while a failover starts that Region at once.
  */
 function stepForLostRegion(inputs: StepInputs): Step | null {
-  const { family, skip, unreachable, change } = inputs
+  const { family, skip, status, unreachable, change } = inputs
   const needed = neededChange(inputs)
-  const isStuck = needed !== null && skip.regions.length > 0 && isAnyDown(inputs)
+  const isAnyBroken = status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair)
+  const isStuck = needed !== null && skip.regions.length > 0 && isAnyBroken
   if (unreachable.length === 0 && !isStuck) return null
 
   // After a pause, a person must also learn how to go on if the Region was away only briefly.
@@ -107,7 +109,9 @@ function stepForKeys(inputs: StepInputs): Step | null {
 
 /** A run that has paused must name a command, even if the remedy is only for a person. */
 function stepForOtherFinding(inputs: StepInputs): Step | null {
-  const { remedy = null, change } = inputs
+  const { status, change } = inputs
+  const remedy =
+    inputs.remedy ?? status.regions.flatMap(({ blockers }) => blockers)[0]?.remedy ?? null
   return remedy && change === 'paused' ? followedBy(remedy, checkStep(inputs)) : remedy
 }
 
@@ -170,10 +174,6 @@ export function rotateAdminsStep(family: OpenFamily): Step {
     instruction: "Replace both admins' passwords on every HSM:",
     command: family.command('rotate admin'),
   }
-}
-
-function isAnyDown({ status, refusing }: StepInputs): boolean {
-  return refusing.length > 0 || status.regions.some(({ stopped }) => stopped)
 }
 
 function withTakeOver({ instruction, command, alternative }: ChangeStep): ChangeStep {

@@ -10,7 +10,7 @@ import { ExternalCommand } from '../advice/command.js'
 import { LockstepError } from '../common/errors.js'
 import { encodingsOf, Redactor } from '../common/redactor.js'
 import { Secret } from '../common/secret.js'
-import { shellWord } from '../common/text.js'
+import { formatList, shellWord } from '../common/text.js'
 import { parseArn } from './arn.js'
 import { type Aws, type AwsScope, asName } from './aws.js'
 import { awsError, isDenial } from './errors.js'
@@ -169,6 +169,21 @@ export class AwsSecret {
       instruction: 'To turn it off:',
       command: this.awsCommand('cancel-rotate-secret'),
     })
+  }
+
+  /**
+   * Only the primary secret's description shows that a replica has failed, while that replica keeps
+   * returning the value that it has.
+   * @throws {LockstepError} `SECRET_UNUSABLE`
+   */
+  requireWorkingReplicas({ replicas }: SecretDescription): void {
+    const failed = replicas.filter(({ status }) => status === 'Failed').map(({ region }) => region)
+    if (failed.length === 0) return
+    throw new LockstepError(
+      'SECRET_UNUSABLE',
+      `AWS can't replicate ${this.name} to ${formatList(failed)}`,
+      { instruction: "For AWS's reason:", command: this.awsCommand('describe-secret') },
+    )
   }
 
   /**

@@ -24,6 +24,8 @@ import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
+import type { Condition } from '../regions/condition.js'
+import { CONDITIONS, isStopped } from '../regions/condition.js'
 import { keysByCluster } from '../regions/keys.js'
 import type { DecisionStatus } from '../regions/status.js'
 import { describeFamily, type Status } from '../regions/status.js'
@@ -39,7 +41,13 @@ import {
   worstFirst,
 } from './findings.js'
 import { checkKeys } from './keys.js'
-import { factsOf, type RegionCheckOptions, type RegionHealth, regionsOf } from './region-health.js'
+import {
+  checkedCondition,
+  evidenceOfChecks,
+  type RegionCheckOptions,
+  type RegionHealth,
+  regionsOf,
+} from './region-health.js'
 import { checkSecrets } from './secrets.js'
 
 /** The result of checking a family. It contains no password. Times are UTC, ISO 8601. */
@@ -77,17 +85,9 @@ export interface FamilyCheck {
 export interface RegionCheck {
   readonly region: RegionName
   readonly state: Readiness
-  /**
-   * Whether every target accepted the passwords that the Region's applications get. With `--keys`,
-   * an alternating user must also see a key. Null for a cold Region, and never true while an
-   * unfinished change has stopped the applications.
-   */
+  readonly condition: Condition
+  /** Whether its applications can work, as `CONDITIONS` says. Null if the check couldn't tell. */
   readonly works: boolean | null
-  /**
-   * Whether every target accepted the passwords that were tried. Unlike `works`, this can be true
-   * while the applications are stopped.
-   */
-  readonly accepted: boolean | null
   /** Whether a change has stopped the Region's applications, and hasn't started them yet. */
   readonly stopped: boolean | null
   readonly clusters: readonly ClusterId[]
@@ -214,7 +214,7 @@ function stepAfterCheck(
     command: family.operator.rerun?.() ?? family.command('check', { skip: skip.names }),
   }
   return nextStep(family, regionsOf(checked), skip, {
-    ...factsOf(checked),
+    seen: evidenceOfChecks(checked),
     needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
     blocker: blocker ? followedBy(blocker.remedy, again) : null,
     remedy: first ? followedBy(first.remedy, again) : null,
@@ -354,12 +354,13 @@ function summarizeRegion(
   restorePoints: readonly RestorePoint[],
 ): RegionCheck {
   const health = checked.find(({ name }) => name === region)
+  const condition = health ? checkedCondition(health) : 'untried'
   return {
     region,
     state: health ? readinessOf([...health.findings.all, ...shared.all]) : 'unknown',
-    works: health?.works ?? null,
-    accepted: health?.accepted ?? null,
-    stopped: health?.region ? Boolean(health.region.state.document.changing?.stopped) : null,
+    condition,
+    works: CONDITIONS[condition].works,
+    stopped: health?.region ? isStopped({ region: health.region }) : null,
     clusters: health?.clusters?.map(({ clusterId }) => clusterId) ?? [],
     hsms: health?.hsmCount ?? null,
     keys: health?.keys.length ? countKeys(health) : null,

@@ -46,7 +46,7 @@ export async function checkRegion(
   const { findings } = health
   if (listed instanceof LockstepError) {
     findings.addError(listed)
-    health.isUnreachable = listed.code === 'AWS_UNREACHABLE'
+    if (listed.code === 'AWS_UNREACHABLE') health.contact = 'unreachable'
     return health
   }
 
@@ -66,8 +66,6 @@ export async function checkRegion(
 
   await tryPasswords(health, state, request.peers ?? listed, request)
   if (family.settings.alternate) reportKeyless(health)
-  // Until after-change has succeeded, a login says nothing about the applications.
-  if (health.works && changing?.stopped) health.works = null
   return health
 }
 
@@ -103,7 +101,7 @@ function mayLogIn(
   return otherRun === null
 }
 
-/** Tries the applications' passwords, and sets `health.accepted` and `health.works`. */
+/** Tries the applications' passwords, and sets `health.contact`. */
 async function tryPasswords(
   health: RegionHealth,
   state: StoredState | null,
@@ -114,11 +112,11 @@ async function tryPasswords(
   const published = health.region ? publishedCredentials(family.settings, health.region) : []
   if (health.region) reportMissingPasswords(health, published)
   const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
-  health.accepted = await findings.tryOrAdd(async () => {
+  const isAccepted = await findings.tryOrAdd(async () => {
     const client = await family.openClient(peers)
     return checkLogins(health, client, { state: isWritable ? state : null, published }, request)
   })
-  health.works = health.accepted
+  if (isAccepted !== null) health.contact ??= isAccepted ? 'accepted' : 'refused'
 }
 
 /**
@@ -133,7 +131,7 @@ function reportKeyless(health: RegionHealth): void {
     const others = health.keys.filter((listing) => listing.cluster === cluster)
     if (others.every((listing) => listing.keys.every(isPublic)))
       health.findings.addError(noKeysError(formatUser(user), cluster), 'error')
-    health.works &&= false
+    health.lacksKeys = true
   }
 }
 
@@ -150,9 +148,8 @@ function emptyHealth(
     clusters,
     hsmCount: clusters?.flatMap(({ hsms }) => hsms).length ?? null,
     region: null,
-    accepted: null,
-    works: null,
-    isUnreachable: false,
+    contact: undefined,
+    lacksKeys: false,
     listings: [],
     keys: [],
     skip,

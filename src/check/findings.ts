@@ -10,7 +10,6 @@ export const FINDING_CODES = {
   BEHIND: 'A Region has missed a change, or may have.',
   OVERDUE: 'The password is older than `every` allows.',
   SECRET_CHANGED: "A secret has a password that lockstep didn't set.",
-  REPLICA_FAILED: 'AWS reports a replica of a secret as failed.',
   NOT_IN_REGION: 'A Region depends on another one, or on something outside Secrets Manager.',
   CLONE_NOT_LISTED: "AWS lists a clone that lockstep.yaml doesn't.",
   NO_BACKUP: 'A cold Region has no backup to start from.',

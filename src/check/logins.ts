@@ -127,7 +127,7 @@ function withWayPast(health: RegionHealth, { targets }: GuardedCluster, error: u
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
   const { hsmIds } = error.where
   if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length) {
-    health.isUnreachable = true
+    health.contact = 'unreachable'
     return error
   }
   const purpose = "To see whether the cluster's other HSMs work"
@@ -141,7 +141,7 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
   const listings = await readListings(session, cluster.targets)
   health.listings.push(...listings)
 
-  let works = true
+  let isAccepted = true
   for (const credential of credentials) {
     const { user } = credential
     // Throw before trying a user who has MFA: a login without the second factor would count as a
@@ -154,10 +154,10 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
       ? new Message(unusable, ...quoteFailures(result.failures))
       : describeRefusal(cluster, user, result)
     if (fault === null) continue
-    works = false
+    isAccepted = false
     health.findings.add('error', 'LOGIN_REFUSED', fault, { needs: 'repair' })
   }
-  return works
+  return isAccepted
 }
 
 async function listKeys(
@@ -252,9 +252,9 @@ async function checkRotatedAdmin(
 function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,
-  { works, failures }: LoginResult,
+  { isAccepted, failures }: LoginResult,
 ): Message | null {
-  if (works) return null
+  if (isAccepted) return null
   const ids = failures.length > 0 ? failures.map(({ target }) => target.id) : [cluster.clusterId]
   const message = describeFailedLogins(`${formatList(ids)} (${cluster.region})`, user, failures)
   if (failures.length > 0) return message

@@ -1,20 +1,19 @@
-import type { RunFacts } from '../advice/facts.js'
 import type { Cluster } from '../clusters/cluster.js'
-import type { HsmUserRef } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { UserListing } from '../hsm/hsm-client.js'
-import { mayBeLocked } from '../hsm/listed-users.js'
+import type { Condition, Evidence, EvidenceByRegion } from '../regions/condition.js'
+import { conditionOf } from '../regions/condition.js'
 import type { KeyListing } from '../regions/keys.js'
-import { type Region, refusedCredentials } from '../regions/region.js'
+import type { Region } from '../regions/region.js'
 import type { Findings } from './findings.js'
 
 /**
  * The results of checking one Region. `checkRegion` creates this object, and later checks, such as
  * `checkSecrets` and `checkKeys`, add their findings to it.
  */
-export interface RegionHealth {
+export interface RegionHealth extends Evidence {
   readonly family: OpenFamily
   readonly name: RegionName
   readonly findings: Findings
@@ -24,18 +23,8 @@ export interface RegionHealth {
   readonly hsmCount: number | null
   /** Null unless the clusters, a valid state and the secrets could all be read. */
   region: Region | null
-  /**
-   * Whether every target accepted every password that was tried. Null if the check couldn't tell.
-   */
-  accepted: boolean | null
-  /**
-   * Whether every target accepted the passwords that the Region has published, which are those that its
-   * applications get. If keys were listed, an alternating user must also see a key. Null if the
-   * check couldn't tell.
-   */
-  works: boolean | null
-  /** Whether the Region may be lost, because AWS or all HSMs of a cluster didn't answer. */
-  isUnreachable: boolean
+  contact: Evidence['contact']
+  lacksKeys: boolean
   readonly listings: UserListing[]
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
@@ -57,25 +46,14 @@ export interface RegionCheckOptions {
   readonly adminLogin?: boolean | undefined
 }
 
-/** Returns what the logins in these Regions have shown, for choosing the next step. */
-export function factsOf(checked: readonly RegionHealth[]): RunFacts {
-  function where(test: (health: RegionHealth) => boolean | null): RegionName[] {
-    return checked.filter(test).map(({ name }) => name)
-  }
-  return {
-    working: where(({ accepted }) => accepted),
-    refusing: where(({ findings }) => findings.has('LOGIN_REFUSED')),
-    testable: checked.flatMap(testableUsers),
-    unreachable: where(({ isUnreachable }) => isUnreachable),
-  }
+/** Returns a Region's condition after its check. */
+export function checkedCondition(health: RegionHealth): Condition {
+  return conditionOf(health.family.settings, health.region, health)
 }
 
-/** Returns the users whose password a Region refuses, except those that are locked on all its targets. */
-function testableUsers({ family, region, listings }: RegionHealth): HsmUserRef[] {
-  const refused = region ? refusedCredentials(family.settings, region) : []
-  return refused
-    .map(({ user }) => user)
-    .filter((user) => listings.length === 0 || !listings.every((one) => mayBeLocked(one, user)))
+/** Returns what the checks of these Regions have shown, for choosing the next step. */
+export function evidenceOfChecks(checked: readonly RegionHealth[]): EvidenceByRegion {
+  return new Map(checked.map((health) => [health.name, health]))
 }
 
 /** Returns the Regions whose clusters, state and secrets could be read. */

@@ -1,11 +1,10 @@
 import type { AwsScope } from '../aws/aws.js'
-import { AwsSecret, type SecretDescription } from '../aws/secret.js'
+import { AwsSecret } from '../aws/secret.js'
 import { Message } from '../common/errors.js'
 import { type PasswordSource, parseSecretSource } from '../family/password-source.js'
 import { settingsIn } from '../family/settings.js'
 import { historyOf, nameOfDesired, type Region } from '../regions/region.js'
-import { isUpToDate, regionStatus } from '../regions/status.js'
-import { desiredGeneration } from '../state/history.js'
+import { regionStatus } from '../regions/status.js'
 import { describeStateSecret } from '../state/secrets-manager-backend.js'
 import type { RegionHealth } from './region-health.js'
 
@@ -21,15 +20,8 @@ export async function checkSecrets(
   if (health.clusters === null) return
   checkDesiredPassword(health, regions)
   for (const published of health.region?.secrets ?? []) {
-    const { secret, description, isInconsistent } = published
-    if (isInconsistent) {
-      findings.add('error', 'SECRET_CHANGED', `${secret.label} has two passwords for one user`, {
-        needs: 'repair',
-      })
-    }
-    checkReplicas(health, secret, description)
-    await findings.tryOrAdd(() => secret.requireNoAwsRotation(description))
-    await findings.tryOrAdd(() => published.requireNotShared(family.settings.regions, regions))
+    const blocker = published.findBlocker(family.settings, regions)
+    if (blocker) findings.addError(blocker)
     await findings.tryOrAdd(() => published.requireNoLeftovers(), 'note')
     const outside = published.describeOutsideReplicas(family.settings)
     if (outside) findings.note('NOT_CHECKED', outside)
@@ -43,11 +35,13 @@ export async function checkSecrets(
 function checkDesiredPassword(health: RegionHealth, regions: readonly Region[]): void {
   const { family, name, region, findings } = health
   const history = historyOf(regions)
-  const desired = desiredGeneration(history)
-  if (region === null || desired === undefined || findings.has('UNFINISHED_CHANGE', 'IN_USE'))
-    return
+  if (region === null || findings.has('UNFINISHED_CHANGE', 'IN_USE')) return
   const { state, published } = regionStatus(family, region, history)
-  if (published === 'other') {
+  const inconsistent = region.secrets.find(({ isInconsistent }) => isInconsistent)
+  if (inconsistent) {
+    const message = `${inconsistent.secret.label} has two passwords for one user`
+    findings.add('error', 'SECRET_CHANGED', message, { needs: 'repair' })
+  } else if (published === 'other' && state !== 'empty') {
     findings.add(
       'error',
       'SECRET_CHANGED',
@@ -61,7 +55,7 @@ function checkDesiredPassword(health: RegionHealth, regions: readonly Region[]):
     findings.add('error', 'UNFINISHED_CHANGE', `a password change hasn't reached ${name} yet`, {
       needs: 'repair',
     })
-  } else if (!isUpToDate(family, region, history) && !findings.has('LOGIN_REFUSED')) {
+  } else if (state === 'behind' && !findings.has('LOGIN_REFUSED')) {
     const password = `${nameOfDesired(regions)} password`
     findings.add('error', 'BEHIND', `lockstep hasn't set and verified the ${password} in ${name}`, {
       needs: 'repair',
@@ -99,7 +93,7 @@ async function checkAdminSecret(
   // `init` neither creates nor fills a secret that is given by ARN.
   const secret = region ? new AwsSecret(family.aws, scope, id) : family.secretNamed(id, scope)
   const description = await secret.describe()
-  checkReplicas(health, secret, description)
+  secret.requireWorkingReplicas(description)
   if (!description.isEmpty) return
   const remedy = region
     ? { instruction: "Put the admin's password into it. A repair needs that." }
@@ -120,21 +114,4 @@ async function checkAdminState({ family, name, findings }: RegionHealth): Promis
     )
   else if (adminState)
     await describeStateSecret(family.secretNamed(adminState.value, family.scopeOf(name)))
-}
-
-/**
- * Adds a finding for each replica that AWS reports as failed. Only the primary secret's description
- * shows the failure, while the replica keeps returning the value that it has.
- */
-function checkReplicas(
-  { findings }: RegionHealth,
-  secret: AwsSecret,
-  { replicas }: SecretDescription,
-): void {
-  for (const { region } of replicas.filter(({ status }) => status === 'Failed')) {
-    findings.add('error', 'REPLICA_FAILED', `AWS can't replicate ${secret.name} to ${region}`, {
-      instruction: "For AWS's reason:",
-      command: secret.awsCommand('describe-secret'),
-    })
-  }
 }

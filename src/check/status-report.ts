@@ -47,7 +47,7 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
  */
 export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<StatusWithStep> {
   const allRegions = await readRegions(family, skip)
-  return { ...describeFamily(family, allRegions), next: nextStep(family, allRegions, skip) }
+  return { ...describeFamily(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
 }
 
 async function isSimulated(family: OpenFamily, { regions }: Status): Promise<boolean> {

@@ -4,14 +4,14 @@ import type { RunFacts } from '../advice/facts.js'
 import { nextStep } from '../advice/next-step.js'
 import { joinSteps } from '../advice/step.js'
 import { type Finding, Findings, findUncured, withNextStep, worstFirst } from '../check/findings.js'
-import { factsOf, regionsOf } from '../check/region-health.js'
+import { checkedCondition, evidenceOfChecks, regionsOf } from '../check/region-health.js'
 import { LockstepError, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList, formatMinute } from '../common/text.js'
 import { hasEnded, hasRun } from '../rotation/change.js'
 import type { FailoverFacts } from './family-failover.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
-import { isStopped, needsRepair, type RemainingRegion } from './remaining-region.js'
+import { needsRepair, type RemainingRegion } from './remaining-region.js'
 
 /**
  * The result of a failover. The outcome is `done` if at least one Region has HSMs, all Regions with
@@ -77,7 +77,7 @@ function outcomeOf(
   if (starts.length > started.length) return request.dryRun ? 'planned' : 'declined'
   if (needsCluster || started.some(({ error }) => error)) return 'partial'
   const running = checked.filter(({ hsmCount }) => hsmCount !== 0)
-  const allWork = running.length > 0 && running.every(({ works }) => works)
+  const allWork = running.length > 0 && running.every((one) => checkedCondition(one) === 'works')
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
 
@@ -107,7 +107,10 @@ function stepFacts(
   // A repair that has ended leaves a Region broken if its state has no password to set.
   const wasLeftAlone =
     change?.outcome === 'partial' &&
-    broken.some((one) => isStopped(one) || one.region?.state.document.generations.length === 0)
+    broken.some(
+      (one) =>
+        checkedCondition(one) === 'stopped' || one.region?.state.document.generations.length === 0,
+    )
   const remedy = (error ?? findUncured(findings).first)?.remedy ?? null
   const instruction =
     'If one Region is in the way, add --skip with its name to repair the others first.'
@@ -116,16 +119,13 @@ function stepFacts(
   const isUnstarted = facts.starts.length > facts.started.length
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
-    ...factsOf(checked),
+    seen: evidenceOfChecks(checked),
     blocker: canSkip ? joinSteps({ instruction }, remedy) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
-      keyless: checked.flatMap(({ name, accepted, works }) =>
-        error === null && accepted && works === false ? name : [],
-      ),
       lost,
       startable: needsCluster ? [] : [...added, ...(isUnstarted ? facts.toStart : [])],
       again: { lost: request.lost, start, skip: skip.withoutRegions(lost).names },

@@ -1,6 +1,7 @@
 // The steps of one family's failover. `failOver` runs each step for all families before the next.
 
 import { checkBackups, type RestorePoint } from '../check/backups.js'
+import { checkedCondition } from '../check/region-health.js'
 import { inactiveHsms } from '../clusters/active.js'
 import { activeHsms } from '../clusters/cluster.js'
 import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
@@ -120,7 +121,7 @@ export class FamilyFailover {
     // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
     // run would only wait for the same timeouts again.
     await this.#checkAgain(
-      this.checked.filter((one) => (one.works || needsRepair(one)) && !this.#isHalfStarted(one)),
+      this.checked.filter((one) => (works(one) || needsRepair(one)) && !this.#isHalfStarted(one)),
       this.skip,
     )
   }
@@ -135,12 +136,12 @@ export class FamilyFailover {
     const { family, request } = this
     const ends = await this.#started
     const mayStopWorking = this.checked.some(
-      (one) => one.works && this.#isStarting(one) && one.clusters?.length !== 1,
+      (one) => works(one) && this.#isStarting(one) && one.clusters?.length !== 1,
     )
     // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
     if (ends.some(({ hasSent }) => hasSent))
       this.checked = this.checked.map((one) =>
-        one.works && this.#isStarting(one) ? { ...one, works: null, workedAt: null } : one,
+        works(one) && this.#isStarting(one) ? { ...one, contact: undefined, workedAt: null } : one,
       )
     if (ends.length === 0 || family.operator.signal.aborted) return
     const running = ends.flatMap(({ cluster }) =>
@@ -195,7 +196,7 @@ export class FamilyFailover {
       if (signal.aborted || !outdated.includes(before)) return before
       const after = await checkRemainingRegion(family, before.name, skip)
       if (signal.aborted) return before
-      if (request.start?.length && after.works && !before.works)
+      if (request.start?.length && works(after) && !works(before))
         request.onRegion?.(summarizeRegion(after), family.settings.name)
       return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
     })
@@ -223,4 +224,8 @@ export class FamilyFailover {
   #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
     return cached(this.#backups, health.name, () => checkBackups(health))
   }
+}
+
+function works(health: TimedHealth): boolean {
+  return checkedCondition(health) === 'works'
 }

@@ -11,6 +11,7 @@ import type { Skip } from '../common/skip.js'
 import type { FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
+import { CONDITIONS } from '../regions/condition.js'
 import type { ChangeResult } from '../rotation/change.js'
 import {
   type DrillRecord,
@@ -139,13 +140,13 @@ function recordFamily(
 }
 
 /** Returns what a change knows about its Regions, for a run that hasn't checked them afterward. */
-function regionsAfter({ outcome, status, working, stopped }: ChangeResult): RecoveredRegion[] {
+function regionsAfter({ outcome, status }: ChangeResult): RecoveredRegion[] {
   if (outcome === 'planned' || outcome === 'declined') return []
   return status.regions
     .filter(({ state }) => state !== 'skipped')
-    .map(({ region, state, clusters }) => ({
+    .map(({ region, state, condition, clusters }) => ({
       region,
-      works: working.includes(region) || (stopped.includes(region) ? false : null),
+      works: CONDITIONS[condition].works,
       hsms: state === 'unknown' ? null : clusters.flatMap(({ hsms }) => hsms).length,
       keys: null,
       workedAt: null,

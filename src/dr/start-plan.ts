@@ -5,6 +5,7 @@ import type { Step } from '../advice/step.js'
 import type { AwsScope } from '../aws/aws.js'
 import type { RestorePoint } from '../check/backups.js'
 import type { RegionHealth } from '../check/region-health.js'
+import { checkedCondition } from '../check/region-health.js'
 import { activeHsms } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
@@ -139,8 +140,9 @@ function isCold({ regions, members }: FamilySettings, name: RegionName): boolean
 }
 
 /** Tells whether a Region works, and lockstep has set and verified its password on every HSM. */
-function isSetUp({ family, region, works }: RegionHealth): boolean {
-  if (!works || region === null) return false
+function isSetUp(health: RegionHealth): boolean {
+  const { family, region } = health
+  if (checkedCondition(health) !== 'works' || region === null) return false
   const { document } = region.state
   const { clusters } = regionStatus(family, region, document)
   // Before lockstep has stored a password, it has none to set.

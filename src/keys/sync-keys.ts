@@ -231,8 +231,9 @@ function stepAfter(plan: Plan, { error, keys }: KeySync): Step | null {
       instruction:
         'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.',
     }
-  const working = [...plan.from, ...plan.to]
-  return nextStep(family, allRegions, skip, { working, isAside: true })
+  const accepted = { contact: 'accepted' } as const
+  const seen = new Map([...plan.from, ...plan.to].map((region) => [region, accepted]))
+  return nextStep(family, allRegions, skip, { seen, isAside: true })
 }
 
 function describeRerun(error: LockstepError | null): string {

@@ -1,6 +1,6 @@
 import type { Step } from '../advice/step.js'
 import { AwsSecret } from '../aws/secret.js'
-import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
+import type { Cluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -18,7 +18,6 @@ import {
   isKnown,
   mergeHistories,
 } from '../state/history.js'
-import { wasRefused } from '../state/refusals.js'
 import { NewerFormat, StoredState } from '../state/stored-state.js'
 import { type PublishedSecret, readSecrets } from './secrets/published-secret.js'
 import { credentialsOf, includesCredential } from './slots.js'
@@ -147,16 +146,6 @@ export function publishedAnywhere(
   regions: readonly Region[],
 ): Credential[] {
   return regions.flatMap((region) => publishedCredentials(settings, region))
-}
-
-/** Returns those of a Region's `publishedCredentials` that its state remembers as refused. */
-export function refusedCredentials(settings: FamilySettings, region: Region): Credential[] {
-  return publishedCredentials(settings, region).filter((credential) =>
-    region.clusters.some((cluster) => {
-      const scope = { clusterId: cluster.clusterId, hsmIds: hsmIdsOf([cluster]) }
-      return scope.hsmIds.length > 0 && wasRefused(region.state.document, scope, credential)
-    }),
-  )
 }
 
 /**

@@ -3,6 +3,7 @@ import { isoTime } from '../common/clock.js'
 import { LockstepError } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import type { PasswordName } from '../state/decisions.js'
@@ -25,6 +26,8 @@ import {
   wasVerified,
 } from '../state/history.js'
 import { concernsAny } from '../state/refusals.js'
+import type { Condition, EvidenceByRegion } from './condition.js'
+import { conditionOf } from './condition.js'
 import {
   damageError,
   historyOf,
@@ -107,6 +110,10 @@ export interface RegionStatus {
    * - `skipped`: the command left the Region out.
    */
   readonly state: 'current' | 'empty' | 'behind' | 'pending' | 'changing' | 'unknown' | 'skipped'
+  /** Whether its applications can work, as far as the command has seen. */
+  readonly condition: Condition
+  /** What is wrong with how the applications' secrets are set up, such as AWS's own rotation. */
+  readonly blockers: readonly LockstepError[]
   /** Why the state is `unknown`. Null for any other state. */
   readonly error: LockstepError | null
   /**
@@ -124,6 +131,9 @@ export interface RegionStatus {
   readonly inUse: { readonly holder: string; readonly until: string } | null
   readonly clusters: readonly ClusterStatus[]
 }
+
+/** The part of a `RegionStatus` that follows from the Region's own state and secrets. */
+type RecordedStatus = Omit<RegionStatus, 'condition' | 'blockers'>
 
 /** What was last seen on a cluster. */
 export interface ClusterStatus {
@@ -152,7 +162,12 @@ export const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty']
 const GRACE_MS = 25 * 60 * 60 * 1000
 
 /** Computes a family's status from Regions that were already read. */
-export function describeFamily(family: OpenFamily, allRegions: RegionsByName): Status {
+export function describeFamily(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  skip = Skip.NOTHING,
+  seen: EvidenceByRegion = new Map(),
+): Status {
   const { settings, clock } = family
   const { everyMs = 0 } = settings
   const readable = readableRegions(allRegions)
@@ -160,8 +175,11 @@ export function describeFamily(family: OpenFamily, allRegions: RegionsByName): S
   const desired = desiredGeneration(history)
   const regions = settings.regions.map((name) => {
     const region = allRegions.get(name) ?? null
-    if (region === null || region instanceof LockstepError) return unreadRegion(name, region)
-    return regionStatus(family, region, history)
+    const condition = conditionOf(settings, region, { skip, ...seen.get(name) })
+    if (region === null || region instanceof LockstepError)
+      return { ...unreadRegion(name, region), condition, blockers: [] }
+    const blockers = region.secrets.flatMap((one) => one.findBlocker(settings, readable) ?? [])
+    return { ...regionStatus(family, region, history), condition, blockers }
   })
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
@@ -179,6 +197,14 @@ export function describeFamily(family: OpenFamily, allRegions: RegionsByName): S
     regions,
     history: describeHistory(history, hasReachedAll(allRegions, regions, desired)),
   }
+}
+
+/** Returns the Regions whose condition passes a test. */
+export function regionsWhere(
+  { regions }: Status,
+  test: (condition: Condition) => boolean,
+): RegionName[] {
+  return regions.filter(({ condition }) => test(condition)).map(({ region }) => region)
 }
 
 /** Returns the last decision's `isFinished`. A later repair doesn't make it unfinished. */
@@ -225,7 +251,7 @@ function oldestInUse(desired: Generation, regions: readonly RegionStatus[]): str
 }
 
 /** Computes a Region's status by comparing it with the generation that `history` last chose. */
-export function regionStatus(family: OpenFamily, region: Region, history: History): RegionStatus {
+export function regionStatus(family: OpenFamily, region: Region, history: History): RecordedStatus {
   const { settings, clock } = family
   const { document } = region.state
   if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
@@ -245,18 +271,12 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
   }
 }
 
-/**
- * Tells whether a Region needs no repair, as far as its state and secrets show. Its own state must
- * name the latest password too, because a failover repairs the Region from that state alone.
- */
-export function isUpToDate(family: OpenFamily, region: Region, history: History): boolean {
-  const state = regionState(family.settings, region, history)
-  const knowsDesired =
-    desiredGeneration(region.state.document)?.id === desiredGeneration(history)?.id
-  return (state === 'current' || state === 'empty') && knowsDesired
+/** Tells whether a Region needs no repair, as far as its state and secrets show. */
+export function isUpToDate({ settings }: OpenFamily, region: Region, history: History): boolean {
+  return ['current', 'empty'].includes(regionState(settings, region, history))
 }
 
-function unreadRegion(region: RegionName, error: LockstepError | null): RegionStatus {
+function unreadRegion(region: RegionName, error: LockstepError | null): RecordedStatus {
   const state = error ? 'unknown' : 'skipped'
   return {
     region,
@@ -279,7 +299,10 @@ function regionState(
   if (document.changing) return 'changing'
   if (isPending(document)) return 'pending'
   const desired = credentialsOf(settings, desiredGeneration(history))
+  if (region.secrets.some(({ isInconsistent }) => isInconsistent)) return 'behind'
   if (desired.length === 0) return 'empty'
+  // A failover repairs a Region from its own state alone, so that must name the password too.
+  if (desiredGeneration(document)?.id !== desiredGeneration(history)?.id) return 'behind'
   const published = publishedCredentials(settings, region)
   const running = region.clusters.filter(({ hsms }) => hsms.length > 0)
   const inPlace = desired.filter(

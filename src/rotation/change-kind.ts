@@ -6,12 +6,12 @@ import type { Step } from '../advice/step.js'
 import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
 import type { HsmWriter } from './phases/hsm-writer.js'
-import type { ListedRegion } from './region-condition.js'
 import type { UnusableRegion } from './remedies.js'
 import type {
   Choice,
   ConfirmedCredential,
   GivenPasswords,
+  ListedRegion,
   LoginSituation,
   PasswordSources,
   Situation,

@@ -155,10 +155,7 @@ export interface ChangeResult {
    * there, although their password was set.
    */
   readonly issues: readonly LockstepError[]
-  /**
-   * The Regions that accepted their applications' password at this run's last contact with them, and
-   * aren't stopped.
-   */
+  /** The Regions whose condition is `works` at the end of the run. */
   readonly working: readonly RegionName[]
   /**
    * The Regions whose applications are stopped, or must stay stopped, until the change ends there.

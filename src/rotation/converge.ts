@@ -7,18 +7,14 @@ import {
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { typedCredentials } from '../family/given-passwords.js'
+import type { EvidenceByRegion } from '../regions/condition.js'
+import { isStopped } from '../regions/condition.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { renewCredentials, startApplications, stopApplications } from './phases/applications.js'
 import { buildGoals } from './phases/build-goals.js'
-import {
-  bake,
-  noteFailure,
-  requireStillWorking,
-  unreachableRegions,
-  workingRegions,
-} from './phases/contact.js'
+import { bake, evidenceOfRun, noteFailure, requireStillWorking } from './phases/contact.js'
 import type { RegionGoal } from './phases/goal.js'
 import { shareKeys } from './phases/keys.js'
 import { Leases } from './phases/leases.js'
@@ -42,14 +38,13 @@ import { undoOrThrow } from './phases/undo.js'
 import { awaitInFlightWrites } from './phases/waits.js'
 import type { Plan } from './plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
-import { isStopped, mustStop, refusesAnywhere } from './region-condition.js'
 import type { GivenPasswords } from './situation.js'
+import { conditionInChange, mustStop } from './situation.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
-  extends Pick<ChangeResult, 'error' | 'issues' | 'working' | 'stopped' | 'undone'> {
-  /** The Regions whose HSMs didn't all answer at the run's last contact with them. */
-  readonly unreachable: readonly RegionName[]
+  extends Pick<ChangeResult, 'error' | 'issues' | 'stopped' | 'undone'> {
+  readonly seen: EvidenceByRegion
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
 }
@@ -70,8 +65,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
     return {
       error: pause ?? notRecorded,
       issues: run.progress.issues.map(({ error }) => error),
-      working: workingRegions(run),
-      unreachable: unreachableRegions(run),
+      seen: evidenceOfRun(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
       ),
@@ -112,7 +106,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
     typedCredentials(given.current),
   )
   const change = await buildGoals({ ...plan, guard }, given)
-  const stages = stagesOf(settings, rules, change.goals)
+  const stages = stagesOf(plan, rules, change.goals)
   requirePausable(settings, request, stages)
   // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
   for (const { region } of change.goals)
@@ -123,7 +117,7 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   await writer.logInAdmins(clustersOf(stages.flat()))
   await leases.confirm(regionNames(plan.regions))
   requireNoBlockerElsewhere(request, stages[0] ?? [])
-  const progress = newProgress(plan, change.workingAtStart)
+  const progress = newProgress(plan, change.acceptedAtStart)
   return { ...plan, ...change, rules, leases, guard, writer, stages, progress }
 }
 
@@ -237,7 +231,8 @@ async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]
 async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<void> {
   const running = stage.goals.filter(
     (goal) =>
-      refusesAnywhere(goal, goal.published) && !mustStop(goal, goal.published, goal.credentials),
+      conditionInChange(stage, goal, goal.published) === 'degraded' &&
+      !mustStop(stage, goal, goal.published, goal.credentials),
   )
   const isBlocked =
     hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.hasInFlightWrite

@@ -31,7 +31,8 @@ export interface UnusableRegion {
  */
 export function failOverIfLost(situation: Situation, unusable: UnusableRegion): Step | null {
   const { name, mayBeLost, hasOthers } = unusable
-  return hasOthers && mayBeLost ? familyStep(situation, { unreachable: [name] }) : null
+  const seen = new Map([[name, { contact: 'unreachable' } as const]])
+  return hasOthers && mayBeLost ? familyStep(situation, { seen }) : null
 }
 
 /** Returns the family's next step, for an error that it covers. */

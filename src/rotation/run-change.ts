@@ -5,7 +5,7 @@ import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
-import { describeFamily } from '../regions/status.js'
+import { describeFamily, regionsWhere } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import type { ChangeKind } from './change-kind.js'
@@ -92,7 +92,7 @@ function unchanged(plan: Plan): Omit<ChangeResult, 'outcome'> {
 
 function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, issues, stopped, undone, unreleased } = ending
+  const { error, issues, stopped, undone, unreleased, seen } = ending
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
@@ -104,15 +104,12 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
     })
 
   const unreachable = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
-  const working = ending.working.filter((name) => !unreachable.has(name))
   const regions = new Map([...allRegions, ...unreachable])
-  const status = describeFamily(family, regions)
+  const status = describeFamily(family, regions, request.skip, seen)
   const next = nextStep(family, regions, request.skip, {
-    working,
+    seen,
     remedy: issues[0]?.remedy ?? null,
-    ...(error === null
-      ? { change: 'ended' }
-      : { change: 'paused', unreachable: ending.unreachable, toRepeat: plan.kind.toRepeat }),
+    ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
@@ -122,7 +119,7 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
     outcome: error ? 'paused' : outcome,
     error,
     issues,
-    working,
+    working: regionsWhere(status, (condition) => condition === 'works'),
     stopped,
     undone,
     status,

@@ -6,13 +6,24 @@ import { ForeignText } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { GivenCredential, UserSource } from '../family/given-passwords.js'
+import type { UserListing } from '../hsm/hsm-client.js'
 import type { SessionPool } from '../hsm/session-pool.js'
+import type { Condition } from '../regions/condition.js'
+import { CONDITIONS, conditionOf } from '../regions/condition.js'
 import type { LoginGuard } from '../regions/logins/login-guard.js'
-import { historyOf } from '../regions/region.js'
+import type { Region } from '../regions/region.js'
+import { historyOf, losesPassword } from '../regions/region.js'
+import type { ActiveClusterWithState } from '../regions/targets.js'
 import type { Decision, Generation, RegionState } from '../state/document.js'
 import { desiredGeneration, type History, withDecision } from '../state/history.js'
 import type { ChangeRequest } from './change.js'
-import type { ListedRegion } from './region-condition.js'
+
+/** A Region with its clusters that have HSMs, and the lists of users that were read from them. */
+export interface ListedRegion {
+  readonly region: Region
+  readonly clusters: readonly ActiveClusterWithState[]
+  readonly listings: readonly UserListing[]
+}
 
 /** What a kind of change has to go by. */
 export interface Situation {
@@ -103,4 +114,30 @@ export function desiredEverywhere(
 /** Returns the choice of a change that has no password to set, and that `requireReady` refuses. */
 export function nothingToSet(situation: Situation): Choice {
   return { history: storedHistory(situation), byRegion: new Map(), adopted: undefined }
+}
+
+/** The part of a plan or a run that says which family it changes, and without which HSMs. */
+export type ChangeScope = Pick<Situation, 'family' | 'request'>
+
+/**
+ * Returns a Region's condition as a change sees it, from the state and the users that were listed.
+ * @param credentials what the applications have, if not what the Region has published
+ */
+export function conditionInChange(
+  { family, request }: ChangeScope,
+  { region, listings }: ListedRegion,
+  credentials?: readonly Credential[],
+): Condition {
+  return conditionOf(family.settings, region, { listings, skip: request.skip, credentials })
+}
+
+/** Tells whether applications that have the `current` passwords must stop before `next` is set. */
+export function mustStop(
+  scope: ChangeScope,
+  listed: ListedRegion,
+  current: readonly Credential[],
+  next: readonly Credential[],
+): boolean {
+  const { isDown } = CONDITIONS[conditionInChange(scope, listed, current)]
+  return isDown || losesPassword(listed.region, current, next)
 }

@@ -127,7 +127,9 @@ export async function stepOfFamily(
   // A Region may rightly refuse any other password than the one that its applications have.
   const refusing = [...unusableIn, ...refusedIn.filter((name) => lastPublished.includes(name))]
   if (refusing.length > 0 && (acceptedIn.length > 0 || refusedIn.length === 0))
-    return nextStep(family, allRegions, skip, { refusing })
+    return nextStep(family, allRegions, skip, {
+      seen: new Map(refusing.map((name) => [name, { contact: 'refused' }])),
+    })
   return {
     instruction:
       'Your password may be mistyped or outdated. To try the current password in each Region:',

@@ -17,7 +17,7 @@ const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
 const ROUNDS = 3
 
 /** The standby is the second stage. */
-const INACTIVE = 'eu-west-1'
+const STANDBY = 'eu-west-1'
 
 /**
  * A Region's shortest downtime is a change, a login and one write of the secret. lockstep also waits for
@@ -148,8 +148,8 @@ async function benchSignal(calmMs: number): Promise<void> {
   })
   const { exitCode, stdout, stderr } = await ended
   equal(exitCode, 4, stdout + stderr)
-  await requirePassword(fleet, OLD_PASSWORD, [INACTIVE])
-  const ms = takeHookTime(fleet, 'started', INACTIVE) - signaledAt
+  await requirePassword(fleet, OLD_PASSWORD, [STANDBY])
+  const ms = takeHookTime(fleet, 'started', STANDBY) - signaledAt
   printTime('standby runs after a signal, against a rotation', ms, calmMs, 1)
 }
 
@@ -161,8 +161,8 @@ async function benchRecovery(calmMs: number, way: 'failover' | 'resume'): Promis
   const line = way === 'failover' ? 'dr failover --lost us-east-1' : 'rotate resume --take-over'
   const startedAt = Date.now()
   await time(startLockstep(fleet, `${line} --yes`))
-  await requirePassword(fleet, password, way === 'failover' ? [INACTIVE] : REGIONS)
-  const ms = takeHookTime(fleet, 'started', INACTIVE) - startedAt
+  await requirePassword(fleet, password, way === 'failover' ? [STANDBY] : REGIONS)
+  const ms = takeHookTime(fleet, 'started', STANDBY) - startedAt
   printTime(`standby runs again by ${way}, against a rotation`, ms, calmMs, 1.5)
 }
 
@@ -254,11 +254,11 @@ async function timeUsersList(fleet: RunningFleet): Promise<number> {
 
 /** Sends SIGKILL once the standby has the new password, and hasn't answered. It returns that password. */
 async function killRotation(fleet: RunningFleet): Promise<string> {
-  await fleet.fault('die-after', `--region=${INACTIVE}`)
+  await fleet.fault('die-after', `--region=${STANDBY}`)
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
-  while (!(await findRegionsWith(fleet, NEW)).includes(INACTIVE)) {
-    equal(child.exitCode, null, `the rotation has ended before its write in ${INACTIVE}`)
+  while (!(await findRegionsWith(fleet, NEW)).includes(STANDBY)) {
+    equal(child.exitCode, null, `the rotation has ended before its write in ${STANDBY}`)
     await setTimeout(HSM_MS / 10)
   }
   child.kill('SIGKILL')

@@ -32,7 +32,7 @@ import { rotated, World } from '../world/world.js'
 const DAY_MS = 86_400_000
 const OTHER = new Secret('another-password')
 const SOURCE = { region: US, hsms: 1 }
-const INACTIVE = { region: EU, hsms: 1 }
+const STANDBY = { region: EU, hsms: 1 }
 const COLD_CLUSTER: Layout = { clusters: [SOURCE, { region: EU, hsms: 0 }] }
 const ONLY_BACKUPS: Layout = { clusters: [SOURCE], backupRegions: [EU] }
 
@@ -131,7 +131,7 @@ describe('logins', () => {
   })
 
   test('a quorum is a note', async () => {
-    const world = new World({ clusters: [SOURCE, { ...INACTIVE, quorum: 2 }] })
+    const world = new World({ clusters: [SOURCE, { ...STANDBY, quorum: 2 }] })
     expect(summary(await check(world))).toContain(`note APPROVAL_NEEDED ${EU}`)
   })
 
@@ -225,7 +225,7 @@ describe('readiness', () => {
   })
 
   test("an admin's secret in another Region is an error, and a prompt is a note", async () => {
-    const world = await rotated({ clusters: [SOURCE, INACTIVE] })
+    const world = await rotated({ clusters: [SOURCE, STANDBY] })
     const { ARN } = world.cloud.send(US, 'DescribeSecret', { SecretId: ADMIN_SECRET }) as {
       ARN: string
     }
@@ -236,7 +236,7 @@ describe('readiness', () => {
   })
 
   test("Regions that share the applications' secret work, but aren't ready", async () => {
-    const world = new World({ clusters: [SOURCE, INACTIVE], secrets: 'replicated' })
+    const world = new World({ clusters: [SOURCE, STANDBY], secrets: 'replicated' })
     await world.change('repair')
     const result = await check(world)
     expect(summary(result)).toEqual([
@@ -264,7 +264,7 @@ describe('readiness', () => {
       AddReplicaRegions: [{ Region: EU }],
     })
     await world.time.pass(DAY_MS)
-    expect(summary(await check(world))).toEqual(['not-ready', `error REPLICA_FAILED ${US}`])
+    expect(summary(await check(world))).toEqual(['not-ready', `error SECRET_UNUSABLE ${US}`])
   })
 
   test('a password is overdue only once a daily job has had its time', async () => {
@@ -277,12 +277,12 @@ describe('readiness', () => {
 
   test('a kmsuser that only the source has is a note', async () => {
     const users = [{ type: 'CU' as const, name: 'kmsuser', password: 'password-of-kms' }]
-    const world = await rotated({ clusters: [{ ...SOURCE, users }, INACTIVE] })
+    const world = await rotated({ clusters: [{ ...SOURCE, users }, STANDBY] })
     expect(summary(await check(world))).toEqual(['ready', 'note USERS_DIFFER'])
   })
 
   test('a clone in a new Region is an error, but silence there is a note', async () => {
-    const world = await rotated({ clusters: [SOURCE, { ...INACTIVE, unlisted: true }] })
+    const world = await rotated({ clusters: [SOURCE, { ...STANDBY, unlisted: true }] })
     expect(summary(await check(world))).toEqual(['not-ready', 'error CLONE_NOT_LISTED'])
     world.setLost(EU)
     expect(summary(await check(world))).toEqual(['ready', 'note NOT_CHECKED'])
@@ -296,7 +296,7 @@ describe('readiness', () => {
 
   test('a check names an origin outside search-regions', async () => {
     const world = await rotated({
-      clusters: [{ ...SOURCE, unlisted: true }, INACTIVE],
+      clusters: [{ ...SOURCE, unlisted: true }, STANDBY],
       settings: { searchRegions: [EU] },
     })
     expect(JSON.parse(JSON.stringify((await check(world)).findings))).toContainEqual(
@@ -315,7 +315,7 @@ describe('readiness', () => {
     world.calls.at({ name: 'after-change' }, 'deny')
     await world.change('rotate')
     const result = await check(world)
-    expect([result.regions[0]?.accepted, ...works(result)]).toEqual([true, null, true, true])
+    expect([result.regions[0]?.condition, ...works(result)]).toEqual(['stopped', false, true, true])
     expect(result.notChecked[0]).toContain("applications' copy")
   })
 

@@ -299,6 +299,22 @@ test('check --role-name asks STS for that role in the account of role-arn', asyn
   expect(stdout).toContain('on resource: arn:aws:iam::999999999999:role/audit')
 })
 
+test.each([
+  ['check payments --skip hsm-zzzzzzzzzzz', 'lockstep clusters list --verbose --profile audit'],
+  ['status payments', 'lockstep rotate start payments --profile audit'],
+])('the step of %s repeats --profile', async (line, command) => {
+  const profiles = join(fleet.dir, 'profiles')
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: key } = process.env
+  const lines = ['[profile audit]', `aws_access_key_id = ${id}`, `aws_secret_access_key = ${key}`]
+  await writeFile(profiles, lines.join('\n'))
+  const before = process.env
+  process.env = { ...before, AWS_CONFIG_FILE: profiles }
+  const { stdout } = await run(`${line} --profile audit --json`).finally(() => {
+    process.env = before
+  })
+  expect(stdout).toContain(`"${command}"`)
+})
+
 describe('--out', () => {
   test.each([
     ['a.html', '', /^<!doctype html>/],

@@ -42,7 +42,7 @@ export interface ClusterLogin {
  */
 export interface LoginResult {
   /** Whether every target has accepted it. */
-  readonly works: boolean
+  readonly isAccepted: boolean
   readonly accepted: readonly Target[]
   readonly failures: readonly FailedLogin[]
 }
@@ -112,8 +112,8 @@ export class LoginGuard {
         await recordRefusal(cluster, credential, toTry.slice(index))
       }
     }
-    const result = { works: accepted.length === cluster.targets.length, accepted, failures }
-    if (result.works) await clearRefusal(cluster, credential)
+    const result = { isAccepted: accepted.length === cluster.targets.length, accepted, failures }
+    if (result.isAccepted) await clearRefusal(cluster, credential)
     else await narrowRefusal(cluster, credential, accepted)
     if (toTry.length > 0) this.#results.push({ clusterId, credential, result })
     return result

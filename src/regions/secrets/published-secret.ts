@@ -73,7 +73,7 @@ export function secretsOf(family: OpenFamily, region: RegionName): NamedSecret[]
  * A secret that applications read, as this run has last seen it. The methods throw `LockstepError`.
  */
 export class PublishedSecret {
-  /** The login in the secret, or null while the secret is empty. */
+  /** The credential in the secret, or null while the secret is empty. */
   credential: Credential | null = null
   #version: SecretVersion | null = null
 
@@ -85,7 +85,7 @@ export class PublishedSecret {
   ) {}
 
   /**
-   * Whether some value, such as `pin`, has a different password from `login`. An edit by hand can
+   * Whether some value, such as `pin`, has a different password from `credential`. An edit by hand can
    * cause this.
    */
   get isInconsistent(): boolean {
@@ -94,7 +94,7 @@ export class PublishedSecret {
   }
 
   /**
-   * Tells whether the secret has one of these logins, and all of its values agree on that login.
+   * Tells whether the secret has one of these credentials, and all of its values agree on it.
    */
   hasOneOf(credentials: readonly Credential[]): boolean {
     return (
@@ -167,6 +167,19 @@ export class PublishedSecret {
       ),
       `Remove the password there, or make it a value of its own. ${OTHER_FORM_REMEDY}`,
     )
+  }
+
+  /** Returns the first reason why the family isn't ready with this secret, whatever its value is. */
+  findBlocker({ regions }: FamilySettings, known: readonly RegionSecrets[]): LockstepError | null {
+    try {
+      this.secret.requireNoAwsRotation(this.description)
+      this.requireNotShared(regions, known)
+      this.secret.requireWorkingReplicas(this.description)
+      return null
+    } catch (error) {
+      if (error instanceof LockstepError) return error
+      throw error
+    }
   }
 
   /**

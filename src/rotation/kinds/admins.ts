@@ -14,8 +14,8 @@ import { desiredGeneration, isKnown, mergeHistories, newGeneration } from '../..
 import type { ChangeRequest, ChangeResult } from '../change.js'
 import type { ChangeKind } from '../change-kind.js'
 import { AdminWriter } from '../phases/admin-writer.js'
-import type { ListedRegion } from '../region-condition.js'
 import { runChange } from '../run-change.js'
+import type { ListedRegion } from '../situation.js'
 import {
   type Choice,
   type ConfirmedCredential,

@@ -4,14 +4,14 @@
 import { LockstepError, Message } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
-import { publishedCredentials } from '../../regions/region.js'
+import { CONDITIONS } from '../../regions/condition.js'
 import { isUpToDate } from '../../regions/status.js'
 import { desiredGeneration } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import { hasStages, regionNames } from '../plan/stages.js'
-import { isDown, type ListedRegion, refusesAnywhere } from '../region-condition.js'
 import { failOverIfLost, familyStep } from '../remedies.js'
-import { type Situation, storedHistory } from '../situation.js'
+import type { ListedRegion } from '../situation.js'
+import { conditionInChange, type Situation, storedHistory } from '../situation.js'
 import { repairKind } from './repair.js'
 
 /** @param to the Regions that have returned */
@@ -45,10 +45,10 @@ function isLeftAlone(
 ): boolean {
   const { family } = situation
   const { region, clusters } = listed
-  const published = publishedCredentials(family.settings, region)
-  if (isDown(listed, published)) return false
+  const { isDown, needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
+  if (isDown) return false
   if (clusters.length > 0 && !to.includes(region.name)) return true
-  return isUpToDate(family, region, storedHistory(situation)) && !refusesAnywhere(listed, published)
+  return isUpToDate(family, region, storedHistory(situation)) && !needsRepair
 }
 
 /**

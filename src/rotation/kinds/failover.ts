@@ -4,7 +4,8 @@
 import type { Step } from '../../advice/step.js'
 import type { RegionName } from '../../common/ids.js'
 import { rerunStep } from '../../common/operator.js'
-import { credentialsSetByHand, publishedCredentials, type Region } from '../../regions/region.js'
+import { CONDITIONS } from '../../regions/condition.js'
+import { credentialsSetByHand, type Region } from '../../regions/region.js'
 import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
 import {
@@ -15,9 +16,15 @@ import {
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import { HsmWriter } from '../phases/hsm-writer.js'
-import { isStopped, type ListedRegion, refusesAnywhere } from '../region-condition.js'
 import type { UnusableRegion } from '../remedies.js'
-import { type Choice, NO_SOURCES, type Situation, storedHistory } from '../situation.js'
+import type { ListedRegion } from '../situation.js'
+import {
+  type Choice,
+  conditionInChange,
+  NO_SOURCES,
+  type Situation,
+  storedHistory,
+} from '../situation.js'
 
 /** @param started the Regions that `--start` has given HSMs, which are set even if a login works */
 export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
@@ -66,14 +73,15 @@ function choose(situation: Situation, started: readonly RegionName[]): Choice {
  * Region whose secret has a password that lockstep didn't set is left alone.
  */
 function needsFailover(
-  { family: { settings } }: Situation,
+  situation: Situation,
   listed: ListedRegion,
   started: readonly RegionName[],
 ): boolean {
+  const { settings } = situation.family
   const { region } = listed
   if (credentialsSetByHand(settings, region, region.state.document).length > 0) return false
   if (started.includes(region.name)) return true
-  return isStopped(listed) || refusesAnywhere(listed, publishedCredentials(settings, region))
+  return CONDITIONS[conditionInChange(situation, listed)].needsRepair
 }
 
 /**

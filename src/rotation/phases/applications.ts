@@ -2,10 +2,11 @@
 
 import { hasCode, orError, throwIfInterrupted } from '../../common/errors.js'
 import type { HookName } from '../../family/settings.js'
+import { isStopped } from '../../regions/condition.js'
 import { regionNames } from '../plan/stages.js'
-import { isStopped, wasStopped } from '../region-condition.js'
 import { logInAgain } from './contact.js'
 import type { RegionGoal } from './goal.js'
+import { wasStopped } from './goal.js'
 import { noteKeyless } from './keys.js'
 import { publish } from './publish.js'
 import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'

@@ -6,6 +6,7 @@ import type { RegionName } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
+import { isRefusing, isStopped } from '../../regions/condition.js'
 import type { LoginGuard, LoginResult } from '../../regions/logins/login-guard.js'
 import { publishedCredentials } from '../../regions/region.js'
 import {
@@ -24,11 +25,12 @@ import {
   isKnown,
 } from '../../state/history.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
-import { isStopped, mustStop, refusesAnywhere } from '../region-condition.js'
 import {
   type Choice,
   type ConfirmedCredential,
+  conditionInChange,
   type GivenPasswords,
+  mustStop,
   storedHistory,
 } from '../situation.js'
 import type { RegionGoal } from './goal.js'
@@ -48,7 +50,7 @@ export interface RunGoals {
    * The Regions whose HSMs all accepted their applications' password at the start of the run,
    * whether or not they're to be changed.
    */
-  readonly workingAtStart: readonly RegionName[]
+  readonly acceptedAtStart: readonly RegionName[]
 }
 
 /** A plan whose leases are taken, with the guard for its logins. */
@@ -65,7 +67,7 @@ interface ConfirmedChoice extends Choice {
 interface PublishedCredentials {
   readonly credentials: readonly Credential[]
   /** Whether there is a password for every user, and every target has accepted each of them. */
-  readonly works: boolean
+  readonly isAccepted: boolean
   readonly results: readonly (LoginResult & {
     cluster: ActiveClusterWithState
     credential: Credential
@@ -93,16 +95,17 @@ export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promi
   kind.requireReady(plan, given)
 
   const goals: RegionGoal[] = []
-  const workingAtStart: RegionName[] = []
+  const acceptedAtStart: RegionName[] = []
   for (const { planned, published } of tried) {
     const generation = choice.byRegion.get(planned.region.name)
     const wasExamined = planned.expected.length > 0
     if (generation && wasExamined && !kind.leavesAlone(plan, planned))
       goals.push(goalOf(plan, planned, generation, published, choice))
-    if (published.works && planned.clusters.length > 0) workingAtStart.push(planned.region.name)
+    if (published.isAccepted && planned.clusters.length > 0)
+      acceptedAtStart.push(planned.region.name)
   }
   const firstAdopted = storedHistory(plan).decisions.length === 0 ? choice.adopted : undefined
-  return { history: choice.history, firstAdopted, goals, workingAtStart }
+  return { history: choice.history, firstAdopted, goals, acceptedAtStart }
 }
 
 /** Finds out which passwords a Region's applications have, and whether its clusters accept them. */
@@ -113,11 +116,11 @@ async function tryPublished(
 ): Promise<PublishedCredentials> {
   const { settings } = plan.family
   const { region, expected } = planned
-  if (!plan.kind.rules.hasApplications) return { credentials: [], works: false, results: [] }
+  if (!plan.kind.rules.hasApplications) return { credentials: [], isAccepted: false, results: [] }
   const published = publishedCredentials(settings, region)
   // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
-  if (expected.length === 0 && !refusesAnywhere(planned, published))
-    return { credentials: published, works: false, results: [] }
+  if (expected.length === 0 && !isRefusing(conditionInChange(plan, planned)))
+    return { credentials: published, isAccepted: false, results: [] }
   if (region.secrets.some(({ credential }) => credential !== null))
     return tryLogins(plan, planned, choice.history, published)
 
@@ -131,7 +134,7 @@ async function tryPublished(
       choice.history,
       credentialsOf(settings, choice.adopted),
     )
-    if (result.works || last === undefined) return result
+    if (result.isAccepted || last === undefined) return result
   }
   return tryLogins(plan, planned, choice.history, credentialsOf(settings, last))
 }
@@ -152,8 +155,9 @@ async function tryLogins(
     for (const credential of toTry)
       results.push({ cluster, credential, ...(await guard.tryPassword(cluster, credential)) })
   }
-  const works = emptySlots(settings, toTry).length === 0 && results.every((one) => one.works)
-  return { credentials, works, results }
+  const isAccepted =
+    emptySlots(settings, toTry).length === 0 && results.every((one) => one.isAccepted)
+  return { credentials, isAccepted, results }
 }
 
 function goalOf(
@@ -171,8 +175,8 @@ function goalOf(
   // Without a secret, applications get an adopted password only through the hooks. So they must
   // stop and restart even if the HSMs have that password already.
   const delivered = publishedCredentials(settings, region)
-  const needsDelivery = delivered.length > 0 && mustStop(planned, delivered, credentials)
-  const losesService = needsDelivery || mustStop(planned, published.credentials, credentials)
+  const needsDelivery = delivered.length > 0 && mustStop(plan, planned, delivered, credentials)
+  const losesService = needsDelivery || mustStop(plan, planned, published.credentials, credentials)
   // A login can replace a write only if the utility addresses single HSMs. A login on a whole
   // cluster doesn't show that each of its HSMs has the password.
   const trusted =
@@ -205,7 +209,7 @@ function acceptedIn(
   { confirmed }: ConfirmedChoice,
 ): RegionGoal['accepted'] {
   const ofApplications = results
-    .filter(({ works, cluster }) => works && cluster.isWhole)
+    .filter(({ isAccepted, cluster }) => isAccepted && cluster.isWhole)
     .map(({ cluster, credential }) => ({ clusterId: cluster.clusterId, credential }))
   const others = region.clusters.flatMap(({ clusterId }) =>
     confirmed
@@ -227,7 +231,7 @@ function couldRun(settings: FamilySettings, { results }: PublishedCredentials): 
 function publishedGenerationId(
   { family: { settings } }: LeasedPlan,
   { region, clusters }: RegionPlan,
-  { credentials, works }: PublishedCredentials,
+  { credentials, isAccepted }: PublishedCredentials,
   { history, adopted }: Choice,
 ): string | null {
   const { lastPublished } = region.state.document
@@ -235,7 +239,7 @@ function publishedGenerationId(
     credentialsOf(settings, generationById(history, lastPublished)),
     credentials,
   )
-  if (isRecorded || !works) return lastPublished
+  if (isRecorded || !isAccepted) return lastPublished
   const generation = generationWith(history, credentials)
   // A cold Region has no HSM to confirm the password in its secret. A failover sets `lastPublished`, so
   // the secret alone must not be able to change `lastPublished`.

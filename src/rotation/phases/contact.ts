@@ -4,9 +4,8 @@
 import { type ErrorCode, hasCode, LockstepError, orError, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
-import { publishedCredentials } from '../../regions/region.js'
+import type { Evidence, EvidenceByRegion } from '../../regions/condition.js'
 import { regionNames } from '../plan/stages.js'
-import { isStopped, refusesAnywhere } from '../region-condition.js'
 import type { RegionGoal } from './goal.js'
 import { inPhase, type Run, type StageRun } from './run.js'
 import { listActiveClusters } from './set.js'
@@ -95,30 +94,21 @@ export function noteFailure({ goals, leases, progress }: StageRun, error: unknow
 }
 
 /**
- * Returns the Regions whose HSMs accepted their applications' password at the last contact. It
- * leaves out those that are stopped, and those in which the user sees no key.
+ * Returns what a run has seen of each Region. The plan's listings are left out, since they may show
+ * a locked user that the run has unlocked.
  */
-export function workingRegions({ family, regions, progress }: Run): RegionName[] {
-  const working = regions.filter((planned) => {
-    const { region } = planned
-    // The plan's listings are left out, since they may show a locked user that the run has unlocked.
-    const published = publishedCredentials(family.settings, region)
-    const refuses = refusesAnywhere({ ...planned, listings: [] }, published)
-    const lacksKeys = progress.issues.some((issue) => issue.region === region.name)
-    const hasAccepted = progress.lastContact.get(region.name) === null
-    return hasAccepted && !isStopped(planned) && !refuses && !lacksKeys
-  })
-  return regionNames(working)
-}
+export function evidenceOfRun({ regions, progress }: Run): EvidenceByRegion {
+  function contactWith(name: RegionName): Evidence['contact'] {
+    const error = progress.lastContact.get(name)
+    if (error === null) return 'accepted'
+    const isOwn = error instanceof HsmFailure && error.where.region === name
+    return isOwn && error.code === 'HSM_UNREACHABLE' ? 'unreachable' : undefined
+  }
 
-/** Returns the Regions with an HSM that didn't answer at the last contact. */
-export function unreachableRegions({ progress }: Run): RegionName[] {
-  return [...progress.lastContact]
-    .filter(
-      ([region, error]) =>
-        error instanceof HsmFailure &&
-        error.code === 'HSM_UNREACHABLE' &&
-        error.where.region === region,
-    )
-    .map(([region]) => region)
+  return new Map(
+    regionNames(regions).map((name) => {
+      const lacksKeys = progress.issues.some(({ region }) => region === name)
+      return [name, { contact: contactWith(name), lacksKeys }]
+    }),
+  )
 }

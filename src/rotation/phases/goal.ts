@@ -3,7 +3,8 @@ import type { Credential } from '../../common/password.js'
 import type { Target } from '../../hsm/target.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import type { ChangingKind, Generation, RegionState } from '../../state/document.js'
-import type { ListedRegion } from '../region-condition.js'
+import { countsAsStopped } from '../../state/document.js'
+import type { ListedRegion } from '../situation.js'
 
 /** A Region's goal: the passwords that the run must set there, and what it found at the start. */
 export interface RegionGoal extends ListedRegion {
@@ -33,4 +34,9 @@ export interface RegionGoal extends ListedRegion {
    * Tells whether a target should have this password already, so that a login replaces the write.
    */
   needsOnlyLogin(target: Target, credential: Credential): boolean
+}
+
+/** Tells whether an earlier run had left a Region stopped when this run began. */
+export function wasStopped({ before }: RegionGoal): boolean {
+  return countsAsStopped(before)
 }

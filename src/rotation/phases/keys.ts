@@ -62,7 +62,7 @@ async function shareOnCluster(
 ): Promise<void> {
   const { family, guard, writer, leases, progress } = stage
   // If the cluster refuses the applications' present password, they have no keys to lose there.
-  if (!(await guard.tryPassword(cluster, published)).works) return
+  if (!(await guard.tryPassword(cluster, published)).isAccepted) return
   const { needed, unshared, refusals } = await shareOwnKeys(
     { cluster, credential: published },
     {

@@ -1,12 +1,13 @@
 import { type LockstepError, orError, waitForAll } from '../../common/errors.js'
 import type { ClusterId, RegionName } from '../../common/ids.js'
 import type { PhaseScope } from '../../common/operator.js'
+import { isStopped } from '../../regions/condition.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesCredentials } from '../../regions/slots.js'
 import type { ChangeRules } from '../change-rules.js'
 import type { Plan } from '../plan/plan.js'
 import { regionNames } from '../plan/stages.js'
-import { isStopped, type ListedRegion } from '../region-condition.js'
+import type { ListedRegion } from '../situation.js'
 import type { RunGoals } from './build-goals.js'
 import type { RegionGoal } from './goal.js'
 import type { HsmWriter } from './hsm-writer.js'
@@ -61,10 +62,10 @@ export interface StageRun extends Run {
   readonly failures: Map<RegionGoal, LockstepError>
 }
 
-/** @param working the Regions that have accepted their applications' password so far */
+/** @param accepting the Regions that have accepted their applications' password so far */
 export function newProgress(
   { family, regions }: Plan,
-  working: readonly RegionName[],
+  accepting: readonly RegionName[],
 ): RunProgress {
   // Without `before-change`, a person may have stopped any Region's applications.
   const running = family.settings.hooks['before-change']
@@ -75,7 +76,7 @@ export function newProgress(
     ended: [],
     needNoRestart: new Set(regionNames(running)),
     undone: [],
-    lastContact: new Map(working.map((region) => [region, null])),
+    lastContact: new Map(accepting.map((region) => [region, null])),
     bothSeeKeys: new Set(),
     issues: [],
   }

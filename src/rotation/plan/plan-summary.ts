@@ -7,6 +7,7 @@ import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { lacksUser } from '../../hsm/listed-users.js'
 import { formatTarget } from '../../hsm/target.js'
+import { isStopped } from '../../regions/condition.js'
 import {
   historyOf,
   nameOfDesired,
@@ -24,7 +25,6 @@ import {
   unfinishedKind,
 } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
-import { isStopped } from '../region-condition.js'
 import { storedHistory } from '../situation.js'
 import { safeFrom } from './in-flight-writes.js'
 import {

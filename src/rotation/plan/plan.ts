@@ -29,6 +29,7 @@ import {
   requireRotatable,
 } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
+import { CONDITIONS } from '../../regions/condition.js'
 import { AdminGuard } from '../../regions/logins/admin-guard.js'
 import { readAdminState } from '../../regions/logins/admin-state.js'
 import {
@@ -50,11 +51,13 @@ import { hasUser, isUnfinished } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
 import type { ChangeKind } from '../change-kind.js'
 import { usersInUse } from '../current-passwords.js'
-import { isUp, type ListedRegion, mustStop } from '../region-condition.js'
 import { familyStep } from '../remedies.js'
+import type { ListedRegion } from '../situation.js'
 import {
   type Choice,
+  conditionInChange,
   type GivenPasswords,
+  mustStop,
   type PasswordSources,
   type Situation,
   storedHistory,
@@ -146,24 +149,27 @@ export async function planChange(input: PlanInput): Promise<Plan> {
  * Region turns out to refuse its password.
  */
 export function expectedStages(plan: Plan): RegionPlan[][] {
-  const { family, kind, regions } = plan
+  const { kind, regions } = plan
   const changed = regions.filter((one) => one.expected.length > 0 && !kind.leavesAlone(plan, one))
-  return stagesOf(family.settings, kind.rules, changed)
+  return stagesOf(plan, kind.rules, changed)
 }
 
 /** Tells whether a plan expects that a Region's applications must stop. */
-export function stopsApplications({ family, kind }: PlanInput, planned: RegionPlan): boolean {
+export function stopsApplications(input: PlanInput, planned: RegionPlan): boolean {
+  const { family, kind } = input
   const { settings } = family
   if (kind.rules.applicationsStop === 'everywhere' && settings.hooks['before-change']) return true
   const published = publishedCredentials(settings, planned.region)
-  return kind.rules.hasApplications && mustStop(planned, published, planned.expected)
+  return kind.rules.hasApplications && mustStop(input, planned, published, planned.expected)
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
 export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
   if (input.kind.rules.applicationsStop === 'where-broken') return []
-  const { settings } = input.family
-  return regionNames(regions.filter((one) => isUp(settings, one) && stopsApplications(input, one)))
+  const running = regions.filter(
+    (one) => one.clusters.length > 0 && !CONDITIONS[conditionInChange(input, one)].isDown,
+  )
+  return regionNames(running.filter((one) => stopsApplications(input, one)))
 }
 
 /** Returns a Region's secrets that don't have the expected passwords yet, and must be written. */

@@ -2,12 +2,13 @@ import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
-import { publishedCredentials } from '../../regions/region.js'
+import { isRefusing, isStopped } from '../../regions/condition.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
 import type { ChangeRules } from '../change-rules.js'
-import { type ListedRegion, refusesAnywhere } from '../region-condition.js'
+import type { ChangeScope, ListedRegion } from '../situation.js'
+import { conditionInChange } from '../situation.js'
 
 /**
  * Divides the Regions of a change into stages, which are groups that change together, and orders
@@ -15,24 +16,26 @@ import { type ListedRegion, refusesAnywhere } from '../region-condition.js'
  * refuse their password. That way no working Region is stopped while a broken one waits.
  */
 export function stagesOf<T extends ListedRegion>(
-  settings: FamilySettings,
+  scope: ChangeScope,
   rules: ChangeRules,
   regions: readonly T[],
 ): T[][] {
-  function conditionOf(listed: T): 'stopped' | 'troubled' | 'working' {
-    const { changing } = listed.region.state.document
-    if (changing?.stopped) return 'stopped'
-    const refuses = refusesAnywhere(listed, publishedCredentials(settings, listed.region))
-    return changing || refuses ? 'troubled' : 'working'
+  function isUrgent(listed: T): boolean {
+    return (
+      listed.region.state.document.changing !== null || isRefusing(conditionInChange(scope, listed))
+    )
   }
 
+  const { settings } = scope.family
   if (regions.length === 0) return []
   if (!rules.isStaged || !hasStages(settings)) return [[...regions]]
-  const usual = usualStages(settings, regions)
+  const usual = usualStages(settings, regions).map((stage) =>
+    stage.filter((one) => !isStopped(one)),
+  )
   return [
-    regions.filter((one) => conditionOf(one) === 'stopped'),
-    ...usual.map((stage) => stage.filter((one) => conditionOf(one) === 'troubled')),
-    ...usual.map((stage) => stage.filter((one) => conditionOf(one) === 'working')),
+    regions.filter(isStopped),
+    ...usual.map((stage) => stage.filter(isUrgent)),
+    ...usual.map((stage) => stage.filter((one) => !isUrgent(one))),
   ].filter((stage) => stage.length > 0)
 }
 

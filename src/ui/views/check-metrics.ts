@@ -85,7 +85,8 @@ function measureFamily(check: FamilyCheck, checkedAt: string): Values {
 
 function measureRegion({ state, works, stopped }: RegionCheck): Values {
   const values: Values = { RegionReady: Number(state === 'ready') }
-  if (works !== null) values.RegionWorks = Number(works)
+  // Every change stops a Region for a moment, so that has a metric of its own.
+  if (works !== null && !stopped) values.RegionWorks = Number(works)
   if (stopped !== null) values.RegionStopped = Number(stopped)
   return values
 }

@@ -7,6 +7,7 @@ import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import type { Finding, Readiness } from '../../check/findings.js'
 import { groupBy } from '../../common/maps.js'
 import { formatDay, formatList, formatMinute } from '../../common/text.js'
+import type { Condition } from '../../regions/condition.js'
 import { indented, type Line, marked, paragraphs } from '../lines.js'
 import { paint, type Text, type Tone, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
@@ -29,6 +30,17 @@ export const SEVERITIES: Record<Finding['severity'], Tone> = {
   error: 'failed',
   unknown: 'unknown',
   note: 'warning',
+}
+
+const LOGIN_CELLS: Record<Condition, string> = {
+  works: 'accepted',
+  'without-keys': 'accepted',
+  degraded: 'failed',
+  refuses: 'failed',
+  stopped: 'stopped',
+  cold: '-',
+  unreachable: '-',
+  untried: '-',
 }
 
 /**
@@ -156,11 +168,10 @@ export function verdictOnRegion({ state, hsms }: RegionCheck): Verdict {
 }
 
 /** Returns a Region's table cells for HSMs, login, keys and last backup, in that order. */
-export function cellsOf({ hsms, accepted, keys, backupAt }: RegionCheck): string[] {
-  const login = accepted ? 'accepted' : 'failed'
+export function cellsOf({ hsms, condition, keys, backupAt }: RegionCheck): string[] {
   return [
     hsms === 0 ? 'cold' : String(hsms ?? '-'),
-    accepted === null ? '-' : login,
+    LOGIN_CELLS[condition],
     String(keys ?? '-'),
     backupAt === null ? '-' : formatDay(backupAt),
   ]

@@ -77,25 +77,32 @@ export function failbackView(verbose = false): RecoveryView<Failback> {
 }
 
 /** Says in one line whether applications can use a Region. */
-export function verdictOnRemaining(remaining: RemainingRegion): Verdict {
-  const { region, works, stopped, hsms, findings } = remaining
-  if (works)
-    return {
-      tone: 'ok',
-      text: `${region} works: a login succeeded with the password that its applications get`,
-    }
-  if (works === false) {
-    const isRefused = findings.some(({ code }) => code === 'LOGIN_REFUSED')
-    const why = isRefused ? 'a login with the current password failed' : 'its user sees no key'
-    return { tone: 'failed', text: `${region} doesn't work: ${why}` }
+export function verdictOnRemaining({ region, condition }: RemainingRegion): Verdict {
+  switch (condition) {
+    case 'works':
+      return {
+        tone: 'ok',
+        text: `${region} works: a login succeeded with the password that its applications get`,
+      }
+    case 'refuses':
+    case 'degraded':
+      return {
+        tone: 'failed',
+        text: `${region} doesn't work: a login with the current password failed`,
+      }
+    case 'without-keys':
+      return { tone: 'failed', text: `${region} doesn't work: its user sees no key` }
+    case 'stopped':
+      return {
+        tone: 'warning',
+        text: `${region} doesn't work yet: a password change is unfinished there`,
+      }
+    case 'cold':
+      return { tone: 'warning', text: `${region} is cold: it has no HSMs yet` }
+    case 'unreachable':
+    case 'untried':
+      return { tone: 'unknown', text: `can't tell whether ${region} works` }
   }
-  if (hsms === 0) return { tone: 'warning', text: `${region} is cold: it has no HSMs yet` }
-  if (stopped)
-    return {
-      tone: 'warning',
-      text: `${region} doesn't work yet: a password change is unfinished there`,
-    }
-  return { tone: 'unknown', text: `can't tell whether ${region} works` }
 }
 
 function rowOf({ family, result }: FamilyOutcome<Recovery>): Row {

@@ -4,6 +4,7 @@ import { stepLines } from '../../advice/step.js'
 import type { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
+import { isRefusing } from '../../regions/condition.js'
 import type { RegionStatus, Status } from '../../regions/status.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import type { FamilyResult } from '../../rotation/rotate-all.js'
@@ -39,9 +40,9 @@ function describeRegions(result: ChangeResult): Verdict[] {
       result.stopped.includes(region) ||
       clusters.some(({ hsms }) => hsms.length > 0),
   )
-  const alike = groupBy(running, (region) => conditionOf(region, result, '').text)
+  const alike = groupBy(running, (region) => verdictAfterPause(region, result, '').text)
   const verdicts = [...alike.values()].map((regions) =>
-    conditionOf(regions[0], result, formatList(regions.map(({ region }) => region))),
+    verdictAfterPause(regions[0], result, formatList(regions.map(({ region }) => region))),
   )
   return ['failed', 'warning', 'ok'].flatMap((worst) =>
     verdicts.filter(({ tone }) => tone === worst),
@@ -49,9 +50,9 @@ function describeRegions(result: ChangeResult): Verdict[] {
 }
 
 /** @param names the Regions that the sentence is about */
-function conditionOf(
-  { region, published, clusters }: RegionStatus,
-  { working, stopped, undone, status, error }: ChangeResult,
+function verdictAfterPause(
+  { region, published, condition }: RegionStatus,
+  { stopped, undone, status, error }: ChangeResult,
   names: string,
 ): Verdict {
   if (stopped.includes(region)) {
@@ -62,13 +63,12 @@ function conditionOf(
     return { tone: 'failed', text }
   }
   const undo = undone.includes(region) ? ' lockstep has undone the change there.' : ''
-  if (working.includes(region)) {
+  if (condition === 'works') {
     const password =
       published === null || published === 'other' ? 'current password' : nameOf(published, status)
     return { tone: 'ok', text: `Logins work in ${names} with the ${password}.${undo}` }
   }
-  const users = status.desired?.users ?? []
-  if (clusters.some(({ refused }) => refused.some((user) => users.includes(user))))
+  if (isRefusing(condition))
     return {
       tone: 'failed',
       text: `A login was refused in ${names}, so applications there may not work.${undo}`,
