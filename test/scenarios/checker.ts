@@ -34,8 +34,6 @@ export class Checker {
   readonly #meddledAt = new Map<PlacedHsm, number>()
   /** The HSMs of `--start` that others haven't meddled with. */
   readonly #pristine = new Set<PlacedHsm>()
-  /** When others last meddled anywhere. */
-  lastMeddledAt = 0
   /** The run that has written each Region's newest revision. */
   readonly #writers = new Map<string, { pid: number; revision: number; at: number }>()
   /** The Regions whose applications lockstep has stopped, and not started again. */
@@ -84,7 +82,6 @@ export class Checker {
 
   /** Exception "until-repair": what others change, an HSM that is new, and one that is skipped, until the next repair. */
   excuse(place?: string): void {
-    this.lastMeddledAt = this.world.time.now()
     for (const hsm of this.world.hsms.in(place)) {
       this.#meddledAt.set(hsm, this.world.time.now())
       this.#pristine.delete(hsm)

@@ -7,13 +7,10 @@ import { includesCredential } from '../../src/regions/slots.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { again, stepText, textOf } from '../helpers/screens.js'
-import { HSM_WRITES } from '../world/calls.js'
-import { STATE } from '../world/layout.js'
-import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS, type World } from '../world/world.js'
-import type { Claims, CommandLine, StartedCommand } from './commands.js'
+import type { Claims, CommandLine } from './commands.js'
 import { helpWithKeys } from './key-owners.js'
 import { attempt, currentCredentials, isRefusalHidden } from './recovery.js'
-import { MAX_LATENCY_MS, type Scenario } from './scenario.js'
+import type { Scenario } from './scenario.js'
 
 const MAX_STEPS = 5
 
@@ -50,13 +47,8 @@ interface Screen {
  * `check`, until the family is ready. No step may do harm that its command's plan hasn't named.
  */
 export async function followNextSteps(scenario: Scenario): Promise<void> {
-  const { world, checker, random } = scenario
-  // Exception "outdated-step": a write to a state that is still on its way would outdate any step.
-  const isLate = world.calls
-    .matching({ secret: STATE })
-    .some(({ fault }) => fault?.endsWith('late'))
-  if (isLate) await world.time.pass(RESPONSE_TIMEOUT_MS)
-  let screen = !isLate && random.chance(0.7) ? lastScreen(scenario) : null
+  const { checker, random } = scenario
+  let screen = random.chance(0.7) ? lastScreen(scenario) : null
   let steps = 0
   let extraSteps = 0
   while (checker.violation === null) {
@@ -82,35 +74,12 @@ async function stepOfCheck(scenario: Scenario): Promise<Pasted | null> {
   return step
 }
 
-/** Exception "outdated-step": the last command's screen counts only if it could know all that has happened. */
-function lastScreen({ world, checker, runs }: Scenario): Screen | null {
+/** The last command's step may be outdated by now. That must do no harm, since its plan isn't. */
+function lastScreen({ runs }: Scenario): Screen | null {
   const run = runs.at(-1)
   const end = run?.process.end
   if (run === undefined || !end || 'error' in end) return null
-  const since = run.startedAt - MAX_READ_LAG_MS
-  const hasOtherWrite = world.calls.all.some(
-    ({ name, pid, sentAt, isAnswered }) =>
-      (name === 'PutSecretValue' || HSM_WRITES.includes(name)) &&
-      pid !== run.process.pid &&
-      sentAt >= since - (isAnswered ? MAX_LATENCY_MS : RESPONSE_TIMEOUT_MS),
-  )
-  if (hasOtherWrite || checker.lastMeddledAt >= since || hasMissedDecision(world, run)) return null
   return { next: nextOf(end.value), after: run.line }
-}
-
-/** Tells whether only Regions that a run couldn't read know of the last decision. */
-function hasMissedDecision(world: World, { process: { pid } }: StartedCommand): boolean {
-  function lastOf(regions: readonly string[]): string | undefined {
-    return regions
-      .flatMap((region) => world.state(region)?.decisions.at(-1)?.at ?? [])
-      .sort()
-      .at(-1)
-  }
-  const { regions } = world.settings
-  const read = regions.filter((region) =>
-    world.calls.matching({ pid, region, secret: STATE }).some(({ isAnswered }) => isAnswered),
-  )
-  return lastOf(read) !== lastOf(regions)
 }
 
 function nextOf(result: Claims | Error | null): Step | null {

@@ -9,11 +9,11 @@ import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 /** A command of CloudHSM CLI. */
 export interface CliCommand extends Syntax {
   /** Returns the `data` of the JSON. */
-  readonly run: (program: CliProgram, values: Values) => Promise<unknown>
+  readonly run: (program: SimulatedCli, values: Values) => Promise<unknown>
 }
 
 /** One run of CloudHSM CLI: its config and its open connections. */
-export class CliProgram {
+export class SimulatedCli {
   hasQuit = false
   /** How often `cluster hsm-info` has answered. */
   hsmInfoAnswers = 0
@@ -58,7 +58,7 @@ export class CliProgram {
   /** @throws {CommandFailed} if no user is logged in */
   async connectLoggedIn(
     id: string | undefined,
-    side: keyof CliProgram['logins'] = 'source',
+    side: keyof SimulatedCli['logins'] = 'source',
   ): Promise<ClusterConnection> {
     const cluster = await this.connect(id)
     const login = this.logins[side]

@@ -7,7 +7,7 @@ import { INTERACTIVE, INTERACTIVE_COMMANDS, SHELL_COMMANDS } from './commands/in
 import { clustersFor, readSettings, type Settings } from './config.js'
 import { CommandFailed, fatal, PlainOutput } from './errors.js'
 import { LogNoise } from './log-noise.js'
-import { type CliCommand, CliProgram } from './program.js'
+import { type CliCommand, SimulatedCli } from './program.js'
 import { Prompts } from './prompts.js'
 import { ASSUMED_CLI_TEXTS } from './texts.js'
 
@@ -48,7 +48,7 @@ async function runInteractive(host: Host, settings: Settings, values: Values): P
   const noise = new LogNoise(settings.cliLogNoise)
   const addNoise = noise.insertInto.bind(noise)
   const terminal = new UtilityTerminal(host, addNoise)
-  const program = new CliProgram(
+  const program = new SimulatedCli(
     host,
     settings,
     clusters,
@@ -68,7 +68,7 @@ async function runInteractive(host: Host, settings: Settings, values: Values): P
 /** A line that ends with `\` continues on the next one. */
 async function readLine(
   terminal: UtilityTerminal,
-  { host, settings, prompt }: CliProgram,
+  { host, settings, prompt }: SimulatedCli,
 ): Promise<string | null> {
   const repaints = settings.cliLineEditor === 'asks-cursor' && host.stdin.isTTY
   if (repaints && !(await terminal.findCursor())) throw fatal(ASSUMED_CLI_TEXTS.noCursor)
@@ -81,7 +81,7 @@ async function readLine(
 }
 
 async function runLine(
-  program: CliProgram,
+  program: SimulatedCli,
   terminal: UtilityTerminal,
   line: string,
 ): Promise<void> {
@@ -105,7 +105,7 @@ async function runSingleCommand(
   command: CliCommand,
 ): Promise<number> {
   const clusters = clustersFor(values, settings)
-  const program = new CliProgram(
+  const program = new SimulatedCli(
     host,
     settings,
     clusters,

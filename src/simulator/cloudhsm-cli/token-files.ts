@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { readHostFile, writeHostFile } from '../utility/host.js'
 import { type ClusterConnection, isRole, ROLE_TYPES } from './cluster-connection.js'
 import { CommandFailed } from './errors.js'
-import type { CliProgram } from './program.js'
+import type { SimulatedCli } from './program.js'
 import { checkNotBusy, failureFor, refusalsIn, successesIn } from './replies.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
@@ -27,7 +27,7 @@ interface MfaFile {
  * @param records one from each HSM, in base64
  */
 export function writeQuorumFile(
-  program: CliProgram,
+  program: SimulatedCli,
   path: string,
   service: string,
   records: readonly string[],
@@ -47,7 +47,7 @@ export function writeQuorumFile(
  * @throws {CommandFailed} if all HSMs refuse
  */
 export async function submitApproval(
-  program: CliProgram,
+  program: SimulatedCli,
   cluster: ClusterConnection,
   path?: string,
 ): Promise<void> {
@@ -65,7 +65,7 @@ export async function submitApproval(
 
 /** Writes a digest for each HSM, asks for the signed file, and returns a signature for each HSM. */
 export async function askMfaSignatures(
-  program: CliProgram,
+  program: SimulatedCli,
   cluster: ClusterConnection,
   path: string,
 ) {
@@ -79,7 +79,7 @@ export async function askMfaSignatures(
   return digests.map((digest) => tokens.find(({ unsigned }) => unsigned === digest)?.signed ?? '')
 }
 
-function readTokenFile<T>({ host }: CliProgram, path: string): T {
+function readTokenFile<T>({ host }: SimulatedCli, path: string): T {
   try {
     return JSON.parse(readHostFile(host, path).toString())
   } catch {
@@ -87,7 +87,7 @@ function readTokenFile<T>({ host }: CliProgram, path: string): T {
   }
 }
 
-function writeTokenFile({ host }: CliProgram, path: string, content: object): void {
+function writeTokenFile({ host }: SimulatedCli, path: string, content: object): void {
   try {
     writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
   } catch {

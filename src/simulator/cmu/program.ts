@@ -15,11 +15,11 @@ export interface CmuCommand {
   /** The only mode that has the command, which is assumed. By default, both have it. */
   readonly mode?: 'global' | 'server'
   /** Undefined if the command isn't simulated. Its name still makes abbreviations ambiguous. */
-  readonly run?: (program: CmuProgram, args: readonly string[]) => Promise<void> | void
+  readonly run?: (program: SimulatedCmu, args: readonly string[]) => Promise<void> | void
 }
 
 /** One run of CMU: its servers and its mode. */
-export class CmuProgram {
+export class SimulatedCmu {
   /** The server of server mode; null in global mode. */
   selected: Server | null = null
   hasQuit = false

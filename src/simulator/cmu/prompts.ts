@@ -1,5 +1,5 @@
 import { readHostFile, writeHostFile } from '../utility/host.js'
-import type { CmuProgram } from './program.js'
+import type { SimulatedCmu } from './program.js'
 import type { Server } from './servers.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS, caution } from './texts.js'
 
@@ -7,7 +7,7 @@ import { ASSUMED_CMU_TEXTS, CMU_TEXTS, caution } from './texts.js'
 export const HIDDEN_PASSWORD = '-hpswd'
 
 /** Asks again after anything but y and n, so input that was typed ahead can become the answer. */
-export async function confirm(program: CmuProgram): Promise<boolean> {
+export async function confirm(program: SimulatedCmu): Promise<boolean> {
   program.print(caution(program.settings))
   for (;;) {
     const answer = await program.terminal.ask(CMU_TEXTS.continueQuestion)
@@ -21,7 +21,7 @@ export async function confirm(program: CmuProgram): Promise<boolean> {
  * @returns null if the input ends
  */
 export async function choose(
-  { terminal }: CmuProgram,
+  { terminal }: SimulatedCmu,
   menu: string,
   letters: string,
 ): Promise<string | null> {
@@ -36,7 +36,7 @@ export async function choose(
  * ends.
  */
 export async function readNewPassword(
-  program: CmuProgram,
+  program: SimulatedCmu,
   argument: string,
 ): Promise<string | null> {
   if (argument !== HIDDEN_PASSWORD) return argument
@@ -57,7 +57,7 @@ interface MfaFile {
  * @returns the signatures in base64, which are none without `-2fa`, or null if it fails
  */
 export async function askMfa(
-  program: CmuProgram,
+  program: SimulatedCmu,
   args: readonly string[],
 ): Promise<ReadonlyMap<Server, string> | null> {
   const signatures = new Map<Server, string>()

@@ -3,7 +3,7 @@ import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host, type UtilitySettings } from '../utility/host.js'
 import { UtilityTerminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
-import { CmuProgram, syntaxOf } from './program.js'
+import { SimulatedCmu, syntaxOf } from './program.js'
 import { connectServers, readServers } from './servers.js'
 import { ASSUMED_CMU_TEXTS, prompt } from './texts.js'
 
@@ -27,7 +27,7 @@ export async function runCmu(
     return flushAndExit(host, 1)
   }
   if (!(await connectServers(host, settings, servers))) return flushAndExit(host, 1)
-  const program = new CmuProgram(host, terminal, settings, servers)
+  const program = new SimulatedCmu(host, terminal, settings, servers)
   while (!program.hasQuit) {
     const line = await terminal.ask(prompt(settings, program.selected?.id))
     if (line === null) break
@@ -38,7 +38,7 @@ export async function runCmu(
 }
 
 async function runCommand(
-  program: CmuProgram,
+  program: SimulatedCmu,
   word: string,
   args: readonly string[],
 ): Promise<void> {

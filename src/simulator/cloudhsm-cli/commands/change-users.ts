@@ -1,7 +1,7 @@
 import { type HsmReply, type HsmStatus, OK, STATUS } from '../../hsm/status.js'
 import { ROLE_TYPES } from '../cluster-connection.js'
 import { CommandFailed } from '../errors.js'
-import type { CliCommand, CliProgram } from '../program.js'
+import type { CliCommand, SimulatedCli } from '../program.js'
 import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
 import { ASSUMED_CLI_TEXTS } from '../texts.js'
 import { submitApproval } from '../token-files.js'
@@ -77,7 +77,7 @@ export const userDeleteCommand: CliCommand = {
 
 /** Assumed: the program itself checks the length, before any HSM does. */
 async function readNewPassword(
-  { prompts }: CliProgram,
+  { prompts }: SimulatedCli,
   optionValue: string | undefined,
 ): Promise<string> {
   const password = optionValue ?? (await prompts.newPassword())
@@ -92,7 +92,7 @@ async function readNewPassword(
  *   a partial one
  */
 function checkChanged(
-  { settings }: CliProgram,
+  { settings }: SimulatedCli,
   command: string,
   replies: readonly HsmReply[],
   alreadyDone?: HsmStatus,

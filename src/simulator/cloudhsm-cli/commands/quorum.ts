@@ -1,5 +1,5 @@
 import { KEY_USAGE, SERVICE, type TokenListing } from '../../hsm/protocol.js'
-import type { CliCommand, CliProgram } from '../program.js'
+import type { CliCommand, SimulatedCli } from '../program.js'
 import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
 import { CLI_TEXTS } from '../texts.js'
 import { writeQuorumFile } from '../token-files.js'
@@ -119,7 +119,7 @@ function keyToken(user: string) {
   }
 }
 
-function lowest({ settings }: CliProgram, values: readonly number[]) {
+function lowest({ settings }: SimulatedCli, values: readonly number[]) {
   const value = Math.min(...values)
   return settings.cliTokenNumbers === 'plain' ? value : { value }
 }

@@ -1,5 +1,5 @@
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
-import type { CmuCommand, CmuProgram } from '../program.js'
+import type { CmuCommand, SimulatedCmu } from '../program.js'
 import { choose, confirm, readNewPassword } from '../prompts.js'
 import type { Server } from '../servers.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../texts.js'
@@ -124,7 +124,7 @@ function formatCode(reply: HsmReply): string {
  * @returns the letter that stopped the command, if any
  */
 async function changeEachServer(
-  program: CmuProgram,
+  program: SimulatedCmu,
   [menu, letters]: readonly [string, string],
   change: (server: Server) => Promise<boolean>,
 ): Promise<string | null> {
