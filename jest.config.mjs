@@ -2,6 +2,7 @@
 const ONLY_IN_TEST_ALL = ['/dist/test/deploy/', '/dist/test/recipes/', '\\.all\\.test\\.js$']
 
 export default {
+  testEnvironment: '<rootDir>/test/support/environment.cjs',
   testSequencer: '<rootDir>/test/support/sequencer.cjs',
   // With dist/src here, coverage also lists the files that no test loads.
   roots: ['<rootDir>/dist/src', '<rootDir>/dist/test'],
