@@ -14,6 +14,9 @@ export default {
   // For two cores: some tests wait for programs. The workers inherit the larger young heap that
   // package.json asks for, so they collect garbage less often.
   maxWorkers: 3,
+  // A worker ends with a heap of nearly 1 GB. Jest gives it half a second to exit, and then reports
+  // a leak. That is too short on a busy machine.
+  workerGracefulExitTimeout: 5_000,
   // Tests wait for events, not for time. This is only the upper bound on a busy machine.
   testTimeout: 300_000,
   // This provider follows the source maps back to the TypeScript files.
