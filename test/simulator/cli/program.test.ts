@@ -1,4 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -131,9 +132,9 @@ describe('start', () => {
         stdio: ['pipe', 'pipe', 'inherit'],
       },
     )
-    await new Promise((resolve) => child.stdout.once('data', resolve))
-    expect((await readdir(dir)).length).toBeGreaterThan(0)
     const ended = new Promise((resolve) => child.once('exit', (code) => resolve(code)))
+    await Promise.race([once(child.stdout, 'data'), ended])
+    expect((await readdir(dir)).length).toBeGreaterThan(0)
     child.kill(signal)
     expect(await ended).toBe(0)
     expect(await readdir(dir)).toEqual([])
