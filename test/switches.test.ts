@@ -129,9 +129,9 @@ for (const [utility, variant] of [
 
 for (const [utility, variant, fault, kind] of [
   ['cmu', { unreachableEndsUtility: false }, 'unreachable', 'unreachable'],
-  ['cmu', { connectTimeoutMs: 5000 }, 'unreachable', 'disconnected'],
+  ['cmu', { connectTimeoutMs: 5000 }, 'silent', 'disconnected'],
   ['cloudhsm-cli', { cliUnreachable: 'fail' }, 'unreachable', 'unreachable'],
-  ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'unreachable', 'not-responding'],
+  ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'silent', 'not-responding'],
 ] as const) {
   testWith(variant, `an HSM that is ${fault} gets ${utility} no session`, async (behaviour) => {
     const { sim, a, b, open } = await startFleet(utility, { behaviour })
