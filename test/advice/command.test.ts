@@ -50,7 +50,7 @@ test('no sentence has a whole command, which would lack the repeated flags', () 
 })
 
 /** The build fails if one of these mistakes begins to compile. */
-export function mistakes(findings: Findings): void {
+function _mistakes(findings: Findings): void {
   // @ts-expect-error A finding that isn't a note needs a remedy.
   findings.add('error', 'BEHIND', 'behind')
   const repair = new LockstepCommand('repair')

@@ -25,7 +25,7 @@ import { randomLayout } from './random-layout.js'
 const MAX_CALLS = 20_000
 
 /** The longest that a call to AWS or an HSM takes, unless it has a fault. */
-export const MAX_LATENCY_MS = 1500
+const MAX_LATENCY_MS = 1500
 
 /** A hook can take long enough for a lease to need renewing. */
 export const MAX_HOOK_MS = 8 * 60_000
