@@ -19,7 +19,7 @@ const AGE_FILE = /^(age-encryption\.org\/|AGE-SECRET-KEY-)/m
 const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
 
 interface WriteOptions {
-  /** The mode of a file that doesn't exist yet. */
+  /** If it's given, the file gets this mode and belongs to this account, whatever it replaces. */
   readonly mode?: number
   /** If true, the write fails if the file exists, and `errnoOf` the error is EEXIST. */
   readonly exclusive?: boolean
@@ -52,8 +52,8 @@ export function decodeText(bytes: Uint8Array): string | null {
 
 /**
  * Writes a file so that readers see either the old content or the new, even after a crash. Refuses
- * to replace a link, a device, or an age file such as a state. A replaced file keeps its mode and,
- * if this account may set them, its owner and group.
+ * to replace a link, a device, or an age file such as a state. By default, a replaced file keeps its
+ * mode and, if this account may set them, its owner and group.
  *
  * The packages write-file-atomic and atomically aren't used, because they follow links, don't flush
  * the folder, and have no exclusive write.
@@ -67,9 +67,9 @@ export async function writeFileAtomically(
   const draft = `${path}.${randomUUID()}.tmp`
   try {
     const replaced = exclusive ? null : await requireReplaceable(path)
-    const file = await open(draft, 'wx', replaced ? 0o600 : mode)
+    const file = await open(draft, 'wx', mode ?? (replaced ? 0o600 : undefined))
     try {
-      if (replaced) {
+      if (replaced && mode === undefined) {
         await file.chown(replaced.uid, replaced.gid).catch(ignoreUnsupported)
         await file.chmod(replaced.mode).catch(ignoreUnsupported)
       }

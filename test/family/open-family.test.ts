@@ -273,6 +273,13 @@ describe('password get', () => {
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
   })
 
+  test('a command can open /dev/stdin, so install can give the file another mode', async () => {
+    const to = parsePasswordSink('command:install -m 640 /dev/stdin ~/out')
+    await deliverPassword(LOGIN, { to }, operator.signal)
+    expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
+    expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o640)
+  })
+
   test("--pin puts the user's name first", async () => {
     await deliverPassword(
       LOGIN,
