@@ -1,5 +1,14 @@
 // The `check` command: checks each Region, then compares the Regions, and sums up the findings.
 
+import {
+  type Finding,
+  Findings,
+  findUncured,
+  type Readiness,
+  readinessOf,
+  withNextStep,
+  worstFirst,
+} from '../advice/findings.js'
 import { nextStep, rotateAdminsStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
 import { followedBy } from '../advice/step.js'
@@ -31,15 +40,6 @@ import type { DecisionStatus } from '../regions/status.js'
 import { describeFamily, type Status } from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
-import {
-  type Finding,
-  Findings,
-  findUncured,
-  type Readiness,
-  readinessOf,
-  withNextStep,
-  worstFirst,
-} from './findings.js'
 import { checkKeys } from './keys.js'
 import {
   checkedCondition,

@@ -1,3 +1,4 @@
+import { Findings } from '../advice/findings.js'
 import { describeSingleHsm } from '../clusters/active.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
@@ -14,7 +15,6 @@ import { readSecrets } from '../regions/secrets/published-secret.js'
 import { credentialFor, emptySlots } from '../regions/slots.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
-import { Findings } from './findings.js'
 import { checkLogins } from './logins.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 

@@ -1,3 +1,4 @@
+import type { Findings } from '../advice/findings.js'
 import type { Cluster } from '../clusters/cluster.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
@@ -7,7 +8,6 @@ import type { Condition, Evidence, EvidenceByRegion } from '../regions/condition
 import { conditionOf } from '../regions/condition.js'
 import type { KeyListing } from '../regions/keys.js'
 import type { Region } from '../regions/region.js'
-import type { Findings } from './findings.js'
 
 /**
  * The results of checking one Region. `checkRegion` creates this object, and later checks, such as

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
 import { commandsAsText } from '../advice/command.js'
+import { readinessOf } from '../advice/findings.js'
 import { checkFamilies } from '../check/check-family.js'
-import { readinessOf } from '../check/findings.js'
 import { EXIT } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
 import { BaseCommand } from '../ui/base-command.js'

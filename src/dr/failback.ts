@@ -1,7 +1,7 @@
 import { LockstepCommand } from '../advice/command.js'
+import { type Finding, Findings } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import { checkFamily, type FamilyCheck } from '../check/check-family.js'
-import { type Finding, Findings } from '../check/findings.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'

@@ -1,9 +1,15 @@
 // Turns what a family's failover has seen into its verdict and its next step.
 
 import type { RunFacts } from '../advice/facts.js'
+import {
+  type Finding,
+  Findings,
+  findUncured,
+  withNextStep,
+  worstFirst,
+} from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
 import { joinSteps } from '../advice/step.js'
-import { type Finding, Findings, findUncured, withNextStep, worstFirst } from '../check/findings.js'
 import { checkedCondition, evidenceOfChecks, regionsOf } from '../check/region-health.js'
 import { LockstepError, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'

@@ -1,5 +1,5 @@
+import type { Finding, Findings } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
-import type { Finding, Findings } from '../check/findings.js'
 import type { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { FamilySettings } from '../family/settings.js'

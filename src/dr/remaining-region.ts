@@ -1,9 +1,9 @@
 // What a failover finds out about one Region that is neither lost nor skipped.
 
+import { type Finding, worstFirst } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import type { RestorePoint } from '../check/backups.js'
 import { checkRegion } from '../check/check-region.js'
-import { type Finding, worstFirst } from '../check/findings.js'
 import type { RegionHealth } from '../check/region-health.js'
 import { checkedCondition } from '../check/region-health.js'
 import { isoTime } from '../common/clock.js'

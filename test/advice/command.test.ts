@@ -9,7 +9,7 @@ import {
   HARMLESS_COMMANDS,
   LockstepCommand,
 } from '../../src/advice/command.js'
-import type { Findings } from '../../src/check/findings.js'
+import type { Findings } from '../../src/advice/findings.js'
 import { mapRepeatedFlags, REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { projectPath } from '../helpers/project.js'
 

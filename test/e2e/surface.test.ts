@@ -1,6 +1,6 @@
 import { test } from '@jest/globals'
 import { Config } from '@oclif/core'
-import { FINDING_CODES } from '../../src/check/findings.js'
+import { FINDING_CODES } from '../../src/advice/findings.js'
 import { ERROR_CODES } from '../../src/common/errors.js'
 import { clusterSchema, familySchema, fileSchema } from '../../src/family/yaml/schema.js'
 import { projectPath } from '../helpers/project.js'

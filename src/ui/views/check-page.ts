@@ -1,6 +1,6 @@
+import { readinessOf } from '../../advice/findings.js'
 import { stepLines } from '../../advice/step.js'
 import type { FamilyCheck } from '../../check/check-family.js'
-import { readinessOf } from '../../check/findings.js'
 import type { RepeatedFlags } from '../../common/repeated-flags.js'
 import { formatMinute } from '../../common/text.js'
 import {

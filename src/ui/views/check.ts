@@ -1,10 +1,10 @@
 // The screen of `check`, and the wording that its HTML page and the `dr` screens share with it.
 
 import { isDeepStrictEqual } from 'node:util'
+import type { Finding, Readiness } from '../../advice/findings.js'
 import type { Step } from '../../advice/step.js'
 import { stepLines } from '../../advice/step.js'
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
-import type { Finding, Readiness } from '../../check/findings.js'
 import { groupBy } from '../../common/maps.js'
 import { formatDay, formatList, formatMinute } from '../../common/text.js'
 import type { Condition } from '../../regions/condition.js'

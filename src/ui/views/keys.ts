@@ -1,6 +1,6 @@
 // The plan and the final screen of `keys sync`.
 
-import { type Finding, Findings } from '../../check/findings.js'
+import { type Finding, Findings } from '../../advice/findings.js'
 import { Listing, Message, Quotation } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'

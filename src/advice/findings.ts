@@ -1,6 +1,6 @@
-import type { Need, Remedy, Step } from '../advice/step.js'
 import { ERROR_CODES, type ErrorCode, LockstepError, Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import type { Need, Remedy, Step } from './step.js'
 
 /**
  * The codes that occur only in findings, with their meanings. A finding that comes from a
