@@ -8,11 +8,12 @@ import type { Credential } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import { formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import { compareKeys } from '../regions/compare-keys.js'
+import { reportGaps } from '../regions/key-findings.js'
 import { isPublic } from '../regions/keys.js'
-import { noKeysError } from '../regions/logins/login.js'
 import { publishedCredentials, readValidState } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/published-secret.js'
-import { credentialFor, emptySlots } from '../regions/slots.js'
+import { emptySlots } from '../regions/slots.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { checkLogins } from './logins.js'
@@ -119,20 +120,15 @@ async function tryPasswords(
   if (isAccepted !== null) health.contact ??= isAccepted ? 'accepted' : 'refused'
 }
 
-/**
- * Adds an error for each cluster on which the applications' user sees no key. An alternating user only gets keys that
- * are shared with it, so it may be able to log in and still have no key to use.
- */
+/** An alternating user may be able to log in, and still have no key to use. Its Region doesn't work then. */
 function reportKeyless(health: RegionHealth): void {
-  const published = health.region ? publishedCredentials(health.family.settings, health.region) : []
-  for (const { user, cluster, keys } of health.keys) {
-    if (!keys.every(isPublic) || !credentialFor([user], published)) continue
-    // If the inactive user sees keys there, `checkKeys` names them, and the command that shares them.
-    const others = health.keys.filter((listing) => listing.cluster === cluster)
-    if (others.every((listing) => listing.keys.every(isPublic)))
-      health.findings.addError(noKeysError(formatUser(user), cluster), 'error')
-    health.lacksKeys = true
-  }
+  const gaps = compareKeys(health.family.settings, health.keys)
+  // If the inactive user sees keys there, `checkKeys` names them, and the command that shares them.
+  reportGaps(
+    health.findings,
+    gaps.filter(({ kind }) => kind === 'keyless'),
+  )
+  health.lacksKeys = health.keys.some(({ isInactive, keys }) => !isInactive && keys.every(isPublic))
 }
 
 function emptyHealth(

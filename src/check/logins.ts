@@ -170,6 +170,7 @@ async function listKeys(
   for (const credential of credentials)
     health.keys.push({
       user: credential.user,
+      isInactive: false,
       cluster,
       keys: await guard.listKeys(cluster, credential),
     })
@@ -179,7 +180,8 @@ async function listKeys(
   const verified = verifiedCredentials(family.settings, cluster.state.document, cluster.clusterId)
   for (const credential of verified.filter(({ user }) => !credentialFor([user], credentials))) {
     const keys = await orError(guard.listKeys(cluster, credential))
-    if (!(keys instanceof LockstepError)) health.keys.push({ user: credential.user, cluster, keys })
+    if (!(keys instanceof LockstepError))
+      health.keys.push({ user: credential.user, isInactive: true, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED') throw keys
     else
       findings.note(

@@ -4,9 +4,9 @@ import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { UserListing } from '../hsm/hsm-client.js'
+import type { KeyListing } from '../regions/compare-keys.js'
 import type { Condition, Evidence, EvidenceByRegion } from '../regions/condition.js'
 import { conditionOf } from '../regions/condition.js'
-import type { KeyListing } from '../regions/keys.js'
 import type { Region } from '../regions/region.js'
 
 /**

@@ -1,23 +1,20 @@
 // Lists the keys of a sync's clusters, and finds those to copy or to share.
 
+import { Findings } from '../advice/findings.js'
+import type { Remedy } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, orError, waitForAll } from '../common/errors.js'
-import { formatUser, sameName, sameUser } from '../common/hsm-user.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
+import { formatUser, sameName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import {
-  findMissingKeys,
-  isPublic,
-  type KeyListing,
-  keysByCluster,
-  type MissingKey,
-  subtract,
-} from '../regions/keys.js'
-import { findUnusable, isOwnedBy } from '../regions/share-keys.js'
+import type { FamilySettings } from '../family/settings.js'
+import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../regions/compare-keys.js'
+import { compareKeys } from '../regions/compare-keys.js'
+import { isOwnedBy, isPublic } from '../regions/keys.js'
 import { credentialFor, emptySlots } from '../regions/slots.js'
 import type { ClusterWithCredentials, OpenClusters } from './clusters.js'
-import type { UnsharedKey } from './copy-keys.js'
 
 /** The Regions to copy from, and those to copy to. */
 export interface Route {
@@ -27,52 +24,66 @@ export interface Route {
 
 /** What listing the keys has shown. Its Regions are those that had a cluster to compare. */
 export interface Comparison extends Route {
+  /** All gaps between those Regions, in whichever direction. */
+  readonly gaps: readonly KeyGap[]
+  /** The gaps on the route. Those without a blocker are copied. */
   readonly missing: readonly MissingKey[]
+  /** The keys to share, including those that must be copied first. */
   readonly unshared: readonly UnsharedKey[]
-  /** A sentence for each user whose keys couldn't be listed on a cluster, or one about CMU. */
-  readonly unlisted: readonly string[]
+  /** A finding for each user whose keys couldn't be listed on a cluster, or one about CMU. */
+  readonly unlisted: Findings
 }
 
 /** @throws {LockstepError} `LOGIN_REFUSED` if a cluster refuses its applications' user */
-export async function compareKeys(
-  family: OpenFamily,
+export async function compareOnRoute(
+  { settings }: OpenFamily,
   open: OpenClusters,
   { from, to }: Route,
 ): Promise<Comparison> {
-  const { settings } = family
+  const unlisted = new Findings(null)
+  const nothing = { from: [], to: [], gaps: [], missing: [], unshared: [], unlisted }
   if (!open.hasKeyCommands) {
-    const unlisted =
-      open.clusters.length > 1
-        ? ['CMU has no commands for keys, so you must compare them yourself']
-        : []
-    return { from: [], to: [], missing: [], unshared: [], unlisted }
+    if (open.clusters.length > 1)
+      unlisted.add(
+        'unknown',
+        'NOT_CHECKED',
+        'CMU has no commands for keys',
+        'Compare them yourself.',
+      )
+    return nothing
   }
   const sources = open.clusters.filter(({ region }) => from.includes(region))
   const destinations = open.clusters.filter((cluster) => {
     const mayShare = settings.alternate && cluster.credentials.length > 1
     return to.includes(cluster.region) && sources.some((source) => source !== cluster || mayShare)
   })
-  const involved = destinations.length > 0 ? [...new Set([...sources, ...destinations])] : []
-  const listings = (await waitForAll(involved.map((cluster) => listKeys(open, cluster)))).flat()
-  const listed = keysByCluster(settings, listings)
-  const origins = listed.filter(({ cluster }) => from.includes(cluster.region))
-  const missing = listed
-    .filter(({ cluster }) => to.includes(cluster.region))
-    .flatMap((here) => findMissingKeys(origins, here))
+  if (destinations.length === 0) return nothing
+
+  // The sources come first, so that a key is missing from one of them if they have it.
+  const involved = [...new Set([...sources, ...destinations])]
+  const listed = await waitForAll(involved.map((one) => listKeys(settings, open, one, unlisted)))
+  const listings = listed.flat()
+  const gaps = compareKeys(settings, listings)
+  const arriving = gaps.filter((gap) => to.includes(gap.to.region))
+  const missing = arriving
+    .filter((gap) => gap.kind === 'missing')
+    .filter((gap) => from.includes(gap.from.region))
+  const unshared = [
+    ...arriving.filter((gap) => gap.kind === 'unshared').filter((gap) => gap.sharedBy === 'sync'),
+    ...missing.flatMap((gap) => shareAfterCopy(gap, listings)),
+  ]
   return {
-    from: regionsOf(destinations.length > 0 ? sources : []),
+    from: regionsOf(sources),
     to: regionsOf(destinations),
+    gaps,
     missing,
-    unshared: destinations.flatMap((cluster) => findUnshared(family, cluster, listings, missing)),
-    unlisted: involved.flatMap((cluster) => describeUnlisted(family, cluster, listings)),
+    unshared,
+    unlisted,
   }
 }
 
 /** Leaves out the keys that a confirmed comparison didn't have, since no person has seen those. */
 export function narrowTo(confirmed: Comparison, latest: Comparison): Comparison {
-  function subjectOf({ key, to }: MissingKey | UnsharedKey): string {
-    return `${to.clusterId} ${key.reference} ${key.identity}`
-  }
   const copies = new Map(confirmed.missing.map((one) => [subjectOf(one), one]))
   const shares = new Set(confirmed.unshared.map(subjectOf))
   return {
@@ -85,65 +96,60 @@ export function narrowTo(confirmed: Comparison, latest: Comparison): Comparison 
   }
 }
 
-/** Lists a cluster's keys as each user. If only the inactive user is refused, the others go on. */
+/** Returns a text that identifies a key on a cluster, from one comparison to the next. */
+export function subjectOf({ key, to }: Pick<MissingKey, 'key' | 'to'>): string {
+  return `${to.clusterId} ${key.reference} ${key.identity}`
+}
+
+/**
+ * Lists a cluster's keys as each user, and adds to `unlisted` whose keys it can't see. An inactive
+ * alternating user without a password isn't named, since it may never have been used.
+ */
 async function listKeys(
+  settings: FamilySettings,
   open: OpenClusters,
   cluster: ClusterWithCredentials,
+  unlisted: Findings,
 ): Promise<KeyListing[]> {
+  function addUnlisted(users: readonly HsmUserRef[], remedy: Remedy): void {
+    const message = `lockstep has no working password of ${formatList(users.map(formatUser), 'or')} on ${formatCluster(cluster)}, so it couldn't compare those keys`
+    unlisted.add('unknown', 'NOT_CHECKED', message, remedy)
+  }
+
   const listings: KeyListing[] = []
   for (const credential of cluster.credentials) {
     const { user } = credential
+    const isInactive = settings.alternate && !credentialFor([user], cluster.published)
     await open.requireStillNotInUse()
     const keys = await orError(open.guard.listKeys(cluster, credential))
-    if (!(keys instanceof LockstepError)) listings.push({ user, cluster, keys })
-    else if (keys.code !== 'LOGIN_REFUSED' || credentialFor([user], cluster.published)) throw keys
+    if (!(keys instanceof LockstepError)) listings.push({ user, isInactive, cluster, keys })
+    else if (keys.code !== 'LOGIN_REFUSED' || !isInactive) throw keys
+    else
+      addUnlisted(
+        [user],
+        'The next rotation gives that user a new password. Sync again after that.',
+      )
   }
+  for (const users of emptySlots(settings, cluster.credentials))
+    if (users[0].type === 'CU') addUnlisted(users, { needs: 'repair' })
   return listings
 }
 
 /**
- * Returns the inactive user's keys that a cluster's applications can't use, including those that are
- * about to be copied there. The standby may have made them while it still had that user.
+ * Returns the gap that a copy will open, if the inactive user owns the key and hasn't shared it. The
+ * standby may have made such keys while its applications still had that user.
  */
-function findUnshared(
-  { settings }: OpenFamily,
-  to: ClusterWithCredentials,
-  listings: readonly KeyListing[],
-  missing: readonly MissingKey[],
+function shareAfterCopy(
+  { key, to, blocker }: MissingKey,
+  all: readonly KeyListing[],
 ): UnsharedKey[] {
-  const [published] = to.published
-  const own = listings.filter(({ cluster }) => cluster === to)
-  const ofPublished = own.find(({ user }) => published && sameUser(user, published.user))
-  const ofInactive = own.find((listing) => listing !== ofPublished)
-  if (!settings.alternate || ofPublished === undefined || ofInactive === undefined) return []
-  const { user } = ofPublished
-  const copies = missing
-    .filter((one) => one.to === to && one.blocker === null)
-    .map(({ key }) => key)
-  const unshared = [
-    ...findUnusable(subtract(ofInactive.keys, copies), ofPublished.keys, user),
-    ...copies.filter(
-      (key) => !isPublic(key) && !key.users.some(({ name }) => sameName(name, user.name)),
-    ),
-  ]
-  return unshared.filter((key) => isOwnedBy(key, ofInactive.user)).map((key) => ({ key, to, user }))
-}
-
-/** An inactive alternating user without a password isn't named, since it may never have been used. */
-function describeUnlisted(
-  { settings }: OpenFamily,
-  cluster: ClusterWithCredentials,
-  listings: readonly KeyListing[],
-): string[] {
-  const listed = listings.filter((listing) => listing.cluster === cluster)
-  const refused = cluster.credentials
-    .filter(({ user }) => !credentialFor([user], listed))
-    .map(({ user }) => [user])
-  const unknown = emptySlots(settings, cluster.credentials).filter(([user]) => user.type === 'CU')
-  return [...refused, ...unknown].map(
-    (users) =>
-      `lockstep has no working password of ${formatList(users.map(formatUser), 'or')} on ${formatCluster(cluster)}, so it couldn't compare those keys`,
+  const user = all.find(({ cluster, isInactive }) => cluster === to && !isInactive)?.user
+  const isInactiveOwner = all.some(
+    (one) => one.cluster === to && one.isInactive && isOwnedBy(key, one.user),
   )
+  if (blocker !== null || user === undefined || !isInactiveOwner || isPublic(key)) return []
+  if (key.users.some(({ name }) => sameName(name, user.name))) return []
+  return [{ kind: 'unshared', key, to, user, sharedBy: 'sync' }]
 }
 
 function regionsOf(clusters: readonly ClusterWithCredentials[]): RegionName[] {

@@ -2,23 +2,16 @@
 // owner, and finds out by a listing whether that has worked.
 
 import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
-import { type HsmUserRef, sameName } from '../common/hsm-user.js'
+import { sameName } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import type { CommandResult, KeyCommands, TokenKey } from '../hsm/hsm-client.js'
-import { formatKey, type MissingKey, subtract } from '../regions/keys.js'
+import type { MissingKey, UnsharedKey } from '../regions/compare-keys.js'
+import { formatKey, subtract } from '../regions/keys.js'
 import type { ClusterLogin } from '../regions/logins/login-guard.js'
 import { shareOwnKeys } from '../regions/share-keys.js'
 import type { OpenClusters } from './clusters.js'
-
-/** A key of the inactive alternating user, which a cluster's applications can't use until it's shared. */
-export interface UnsharedKey {
-  readonly key: TokenKey
-  readonly to: Member
-  /** The user that the applications there have. */
-  readonly user: HsmUserRef
-}
 
 /** What has become of a key whose command was sent. */
 export interface KeyOutcome {

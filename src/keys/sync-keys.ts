@@ -1,27 +1,33 @@
 // The `keys sync` command: finds the keys that a family's clusters lack, asks once, and copies them.
 
+import type { Finding } from '../advice/findings.js'
+import { Findings, findUncured, withNextStep } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
-import type { Step } from '../advice/step.js'
+import type { Need, Step } from '../advice/step.js'
 import { joinSteps } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import {
   hasCode,
   LockstepError,
+  Message,
   orError,
+  Quotation,
   throwIfInterrupted,
   withoutErrors,
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { groupBy } from '../common/maps.js'
 import { rerunStep } from '../common/operator.js'
 import type { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
+import { counted, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import type { MissingKey } from '../regions/keys.js'
+import type { KeyGap, MissingKey, UnsharedKey } from '../regions/compare-keys.js'
+import { groupOf, keysDetail, reportGaps } from '../regions/key-findings.js'
 import type { RegionsByName } from '../regions/region.js'
 import { type OpenClusters, withClusters } from './clusters.js'
-import { type Comparison, compareKeys, narrowTo, type Route } from './compare.js'
+import { type Comparison, compareOnRoute, narrowTo, type Route, subjectOf } from './compare.js'
 import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
 /** What `keys sync` was asked to do. Each family takes those of the Regions that it has. */
@@ -42,7 +48,7 @@ export interface KeySyncRequest {
 export interface KeySync {
   readonly family: string
   /**
-   * `done` if the clusters have every key now, and `partial` if some are still missing. It's `failed`
+   * `done` if `check` would find no gap between these Regions now, and else `partial`. It's `failed`
    * if `error` came before the first copy, or is another run's lease, and `paused` after a signal.
    */
   readonly outcome: 'done' | 'partial' | 'paused' | 'failed' | 'declined' | 'planned'
@@ -53,8 +59,8 @@ export interface KeySync {
   readonly to: readonly RegionName[]
   /** Every key that was missing, once for each cluster that lacked it, and then those to share. */
   readonly keys: readonly SyncedKey[]
-  /** A sentence for each user whose keys couldn't be listed, and one for what was skipped. */
-  readonly notChecked: readonly string[]
+  /** What couldn't be compared, copied or shared, and the gaps that `check` would still report. */
+  readonly findings: readonly Finding[]
   /** The one next step, or null if nothing is left to do. */
   readonly next: Step | null
 }
@@ -74,6 +80,8 @@ export interface SyncedKey {
   /** Why lockstep has held it back, or the utility's words about a failure. */
   readonly reason: string | null
 }
+
+const UNSENT = { result: 'planned', words: null } as const
 
 /** A family's keys to copy and to share. */
 interface Plan extends Comparison {
@@ -109,7 +117,10 @@ export async function syncKeys(families: Families, request: KeySyncRequest): Pro
   const isConfirmed = toCopy.length > 0 && (await request.confirm(summaries)) && !request.dryRun
   const unconfirmed = request.dryRun ? 'planned' : 'declined'
   const results = new Map(
-    plans.map((plan) => [plan, hasWork(plan) ? summarize(plan, unconfirmed) : conclude(plan)]),
+    plans.map((plan) => [
+      plan,
+      hasWork(plan) ? summarize(plan, unconfirmed) : conclude(plan, plan.gaps),
+    ]),
   )
   if (isConfirmed)
     await families.changeEach(async (family) => {
@@ -127,7 +138,7 @@ export function hasSentKeys({ keys }: KeySync): boolean {
 }
 
 /** Tells whether a listing has confirmed a copy or a share. */
-export function hasArrived({ result }: SyncedKey): boolean {
+export function hasArrived({ result }: Pick<SyncedKey, 'result'>): boolean {
   return result === 'copied' || result === 'shared'
 }
 
@@ -161,7 +172,7 @@ function withComparison<T>(
   const { from, to } = route
   const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
   return withClusters(family, names, skip, async (open) => {
-    const comparison = await orError(compareKeys(family, open, route))
+    const comparison = await orError(compareOnRoute(family, open, route))
     if (!(comparison instanceof LockstepError)) return work(comparison, open)
     const isRefused = comparison.code === 'LOGIN_REFUSED'
     throw comparison.withRemedy(isRefused ? nextStep(family, open.allRegions, skip) : null)
@@ -185,55 +196,93 @@ async function carryOut(confirmed: Plan): Promise<KeySync> {
       const copier = new KeyCopier(family, open)
       await copier.copyAll(copyable(plan))
       await copier.shareAll(plan.unshared)
-      return conclude(plan, copier)
+      // A copy can close or open other gaps, so only a new comparison shows what is left.
+      if (copier.errors.length === 0) {
+        const after = await orError(compareOnRoute(family, open, confirmed))
+        if (after instanceof LockstepError) copier.errors.push(after)
+        else return conclude({ ...plan, unlisted: after.unlisted }, after.gaps, copier)
+      }
+      const heldBack = plan.missing.filter(({ blocker }) => blocker !== null)
+      return conclude(plan, heldBack, copier)
     }),
   )
   if (!(result instanceof LockstepError)) return result
   return { ...summarize(confirmed, 'failed'), error: result, next: result.remedy }
 }
 
-/** Returns the result of a sync that has nothing more to try. */
-function conclude(plan: Plan, copier?: KeyCopier): KeySync {
+/**
+ * Returns the result of a sync that has nothing more to try.
+ * @param gaps those that are left
+ */
+function conclude(plan: Plan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySync {
   const errors = copier?.errors ?? []
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
-  const result = { ...summarize(plan, 'done', copier?.outcomes), error }
-  return { ...result, outcome: outcomeOf(result), next: stepAfter(plan, result) }
+  const summary = summarize(plan, 'done', copier?.outcomes)
+  const left = new Findings(null)
+  const unfinished = reportUnfinished(left, [...copyable(plan), ...plan.unshared], copier?.outcomes)
+  reportGaps(
+    left,
+    gaps.filter((gap) => !('key' in gap && unfinished.has(subjectOf(gap)))),
+  )
+  // The notes are left to `check`.
+  const findings = [...left.all, ...summary.findings].filter(({ severity }) => severity !== 'note')
+  const result = { ...summary, findings, error }
+  const next = stepAfter(plan, result, [...left.needs, ...plan.unlisted.needs])
+  return { ...result, outcome: outcomeOf(result), findings: withNextStep(findings, next), next }
+}
+
+/** Adds findings for the keys whose copy or share no listing has confirmed, and returns their subjects. */
+function reportUnfinished(
+  findings: Findings,
+  work: readonly (MissingKey | UnsharedKey)[],
+  outcomes?: KeyCopier['outcomes'],
+): Set<string> {
+  const open = work
+    .map((gap) => ({ gap, ...(outcomes?.get(gap) ?? UNSENT) }))
+    .filter((one) => !hasArrived(one))
+  for (const alike of groupBy(
+    open,
+    (one) => `${groupOf(one.gap)} ${one.result} ${one.words}`,
+  ).values()) {
+    const [{ gap, result, words }] = alike
+    const keys = alike.map((one) => one.gap.key)
+    const what =
+      gap.kind === 'missing'
+        ? `copy ${counted(keys.length, 'key')} from ${formatCluster(gap.from)} to ${formatCluster(gap.to)}`
+        : `share ${counted(keys.length, 'key')} with ${gap.user.name} on ${formatCluster(gap.to)}`
+    let headline = `didn't get to ${what}`
+    if (result === 'sent') headline = `began to ${what}, but didn't get to confirm that`
+    if (result === 'failed') headline = `couldn't ${what}`
+    const message = new Message(headline, keysDetail(keys), words !== null && new Quotation(words))
+    const { region } = gap.kind === 'missing' ? gap.from : gap.to
+    findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: region })
+  }
+  return new Set(open.map(({ gap }) => subjectOf(gap)))
 }
 
 function outcomeOf(result: KeySync): KeySync['outcome'] {
-  const { error, keys, notChecked } = result
+  const { error, findings } = result
   if (error !== null && (error.code === 'IN_USE' || !hasSentKeys(result))) return 'failed'
   if (error?.code === 'INTERRUPTED') return 'paused'
-  return error === null && notChecked.length === 0 && keys.every(hasArrived) ? 'done' : 'partial'
+  return error === null && findings.length === 0 ? 'done' : 'partial'
 }
 
-function stepAfter(plan: Plan, { error, keys }: KeySync): Step | null {
+function stepAfter(plan: Plan, { error, keys, findings }: KeySync, needs: Need[]): Step | null {
   const { family, allRegions, skip } = plan
-  const open = keys.filter((key) => !hasArrived(key))
-  const lacksPassword =
-    hasCode(error, 'LOGIN_REFUSED') ||
-    (error === null && plan.unlisted.length > 0 && plan.from.length > 0)
   // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
-  const ofFamily = lacksPassword ? nextStep(family, allRegions, skip) : null
+  const ofFamily = hasCode(error, 'LOGIN_REFUSED') ? nextStep(family, allRegions, skip) : null
   if (ofFamily) return ofFamily
   const again = rerunStep(family.operator, describeRerun(error))
   if (error !== null) return joinSteps(error.remedy, again)
-  if (open.some(({ result }) => result !== 'held-back')) {
+  if (keys.some(({ result }) => result === 'failed')) {
     const instruction = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
     return joinSteps({ instruction }, again)
   }
-  if (lacksPassword)
-    return {
-      instruction: 'The next rotation gives that user a new password. Sync again after that.',
-    }
-  if (open.length > 0)
-    return {
-      instruction:
-        'Compare the keys that were held back in CloudHSM CLI, and copy those that you need as their owner.',
-    }
-  const accepted = { contact: 'accepted' } as const
-  const seen = new Map([...plan.from, ...plan.to].map((region) => [region, accepted]))
-  return nextStep(family, allRegions, skip, { seen, isAside: true })
+  const working = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
+  const seen = new Map(working.map((region) => [region, { contact: 'accepted' } as const]))
+  // A user whose keys couldn't be listed may be the reason for the other findings.
+  const remedy = findUncured([...plan.unlisted.all, ...findings]).first?.remedy ?? null
+  return nextStep(family, allRegions, skip, { seen, needs, remedy, isAside: true })
 }
 
 function describeRerun(error: LockstepError | null): string {
@@ -249,9 +298,9 @@ function summarize(
 ): KeySync {
   const keys = [...missing, ...unshared].map((one): SyncedKey => {
     const { label, keyClass, reference, owner } = one.key
-    const isCopy = 'from' in one
+    const isCopy = one.kind === 'missing'
     const blocker = isCopy ? one.blocker : null
-    const { result = 'planned', words = null } = outcomes?.get(one) ?? {}
+    const { result, words } = outcomes?.get(one) ?? UNSENT
     return {
       label,
       keyClass,
@@ -265,15 +314,16 @@ function summarize(
     }
   })
   const { name } = family.settings
-  const left =
-    skipped.length > 0 && from.length > 0
-      ? [`you skipped ${formatList(skipped)}, where keys may still be missing`]
-      : []
-  const notChecked = [...unlisted, ...left]
-  return { family: name, outcome, error: null, simulated, from, to, keys, notChecked, next: null }
+  const unseen = new Findings(null)
+  if (skipped.length > 0 && from.length > 0) {
+    const message = `you skipped ${formatList(skipped)}, where keys may still be missing`
+    unseen.add('unknown', 'NOT_CHECKED', message, 'Sync again when you no longer need --skip.')
+  }
+  const findings = [...unlisted.all, ...unseen.all]
+  return { family: name, outcome, error: null, simulated, from, to, keys, findings, next: null }
 }
 
 function unplanned(family: string, error: LockstepError): KeySync {
-  const nothing = { simulated: false, from: [], to: [], keys: [], notChecked: [] }
+  const nothing = { simulated: false, from: [], to: [], keys: [], findings: [] }
   return { family, outcome: 'failed', error, ...nothing, next: error.remedy }
 }

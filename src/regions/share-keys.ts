@@ -1,9 +1,9 @@
 // Shares the keys of one alternating user with the other, for a rotation and for `keys sync`.
 
-import { type HsmUserRef, sameName } from '../common/hsm-user.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { Operator } from '../common/operator.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
-import { formatKey, isPublic } from './keys.js'
+import { findUnusable, formatKey, isOwnedBy, isPublic } from './keys.js'
 import type { ClusterLogin, LoginGuard } from './logins/login-guard.js'
 
 /** Whom to share keys with, and by what means. */
@@ -45,28 +45,6 @@ export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promi
   if (owned.length === 0) return { needed, unshared, refusals: [] }
   const refusals = await sendShares(owner, owned, sharing)
   return { needed, unshared: findUnusable(needed, await listTheirs(), user), refusals }
-}
-
-/**
- * Returns those of a cluster's keys that a user can't use on every HSM. A key that is shared on only
- * some HSMs fails on the others.
- * @param theirs the keys that this user sees there
- */
-export function findUnusable(
-  keys: readonly TokenKey[],
-  theirs: readonly TokenKey[],
-  { name }: HsmUserRef,
-): TokenKey[] {
-  const usable = theirs.filter(
-    (key) => key.users.find((user) => sameName(user.name, name))?.isEverywhere ?? key.isOnEveryHsm,
-  )
-  const references = new Set(usable.map(({ reference }) => reference))
-  return keys.filter((key) => !isPublic(key) && !references.has(key.reference))
-}
-
-/** Only a key's owner can share or copy it. */
-export function isOwnedBy({ owner }: TokenKey, { name }: HsmUserRef): boolean {
-  return owner !== null && sameName(owner, name)
 }
 
 function sendShares(

@@ -1,5 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
+import type { Finding } from '../../src/advice/findings.js'
 import { stepLines } from '../../src/advice/step.js'
+import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Skip } from '../../src/common/skip.js'
 import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/keys/sync-keys.js'
@@ -39,6 +41,16 @@ async function withNewKeys(region = US, layout?: Layout): Promise<World> {
 
 function labels(world: World): string[][] {
   return [US, EU, AP].map((region) => world.hsms.labelsIn(region))
+}
+
+function keyErrors(findings: readonly Finding[]): string[] {
+  return findings
+    .filter(({ severity }) => severity === 'error')
+    .map(({ message }) => String(message))
+}
+
+function isSync(command: string): boolean {
+  return command.includes('keys sync')
 }
 
 describe('keys sync', () => {
@@ -154,6 +166,31 @@ describe('keys sync', () => {
     for (const region of [US, EU]) world.hsms.makeKey(region, 'aes', { seed: region })
     expect((await sync(world, { from: [US, EU] })).outcome).toBe('partial')
     expect(labels(world)).toEqual([['aes'], ['aes'], ['aes']])
+  })
+
+  test.each<[string, Layout, (world: World) => void]>([
+    ['a key that only a destination has', {}, ({ hsms }) => hsms.makeKey(EU, 'other')],
+    [
+      "a destination's key of an owner outside the family",
+      { users: [USER, 'stranger'], settings: { users: [{ type: 'CU', name: USER }] } },
+      ({ hsms }) => hsms.makeKey(EU, 'other', { owner: 'stranger', sharedWith: [USER] }),
+    ],
+  ])("isn't done if it leaves %s, and names it as check does", async (_, layout, prepare) => {
+    const world = await withNewKeys(US, layout)
+    prepare(world)
+    const synced = await sync(world)
+    const checked = await world.run((family) => checkFamily(family, { keys: true }))
+    expect([synced.outcome, checked.state]).toEqual(['partial', 'not-ready'])
+    expect(keyErrors(synced.findings)).toEqual(keyErrors(checked.findings))
+    expect(commandsIn(synced.next).filter(isSync)).toEqual(commandsIn(checked.next).filter(isSync))
+  })
+
+  test("isn't done while the applications' alternating user sees no key", async () => {
+    const { outcome, findings } = await sync(await rotated({ alternate: true, keys: [] }))
+    expect([outcome, findings[0]?.message.headline]).toEqual([
+      'partial',
+      expect.stringContaining('sees no key'),
+    ])
   })
 
   test('logs in as each alternating user for its own keys', async () => {

@@ -61,12 +61,14 @@ export class Keys {
     if (visible === undefined) return
     if (sync) this.#requireCopied(run, sync)
     if (summary !== (sync ? 'done' : 'ready')) return
-    const keys = [...visible]
-      .filter(([hsm]) => !sync || (run.from ?? [US]).includes(hsm.region))
-      .filter(([hsm]) => !this.wasMeddledIn(run, hsm))
-      .flatMap(([, seen]) => seen)
-    for (const hsm of [...visible.keys()].filter(({ region }) => isDestination(run, region)))
-      for (const { reference } of keys) this.#requireKey(run, hsm, reference)
+    const { alternate } = this.world.settings
+    // A sync vouches for as much as a check does, among the Regions of `--from` and `--to`.
+    const compared = [...visible].filter(
+      ([{ region }]) => (run.from ?? [US]).includes(region) || isDestination(run, region),
+    )
+    const keys = compared.flatMap(([hsm, seen]) => (this.wasMeddledIn(run, hsm) ? [] : seen))
+    for (const [hsm] of compared)
+      for (const { reference } of keys) this.#requireKey(run, hsm, reference, alternate)
   }
 
   #requireCopied(run: StartedCommand, { keys }: KeySync): void {
@@ -77,10 +79,10 @@ export class Keys {
     }
   }
 
-  #requireKey(run: StartedCommand, placed: PlacedHsm, reference: string): void {
-    // A check also vouches that an alternating user can use the key.
+  /** @param isUsable whether the run also vouches that the applications' user can use the key */
+  #requireKey(run: StartedCommand, placed: PlacedHsm, reference: string, isUsable = false): void {
     const keys =
-      run.keys && this.world.settings.alternate && !this.wasMeddledIn(run, placed)
+      isUsable && !this.wasMeddledIn(run, placed)
         ? keysSeenBy(this.#publishedNames(placed.region), placed)
         : [...placed.hsm.keys.values()]
     if (this.world.hsms.all.includes(placed) && !keys.some((key) => key.reference === reference))

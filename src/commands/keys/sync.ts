@@ -19,13 +19,7 @@ import {
 } from '../../ui/flags.js'
 import { paragraphs } from '../../ui/lines.js'
 import type { Recorder } from '../../ui/recorder.js'
-import {
-  findingsOfSync,
-  keyPlanHeadline,
-  keyQuestion,
-  renderKeyPlan,
-  renderKeySyncs,
-} from '../../ui/views/keys.js'
+import { keyPlanHeadline, keyQuestion, renderKeyPlan, renderKeySyncs } from '../../ui/views/keys.js'
 import { lastStep } from '../../ui/views/step.js'
 
 type SyncFlags = Interfaces.InferredFlags<typeof Sync.flags>
@@ -91,12 +85,7 @@ export default class Sync extends ChangeCommand {
         step.length > 0 ? step : stepLines(this.#finalStep(families, flags)),
       ]),
     )
-    await recorder?.finish(
-      endings.map((end) => ({
-        family: end.family,
-        result: { ...end, findings: findingsOfSync(end) },
-      })),
-    )
+    await recorder?.finish(endings.map((result) => ({ family: result.family, result })))
     return { families: results }
   }
 

@@ -1,17 +1,14 @@
 // The plan and the final screen of `keys sync`.
 
-import { type Finding, Findings } from '../../advice/findings.js'
-import { Listing, Message, Quotation } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
 import { counted, formatList } from '../../common/text.js'
 import { hasArrived, type KeySync, type SyncedKey } from '../../keys/sync-keys.js'
-import { formatKey } from '../../regions/keys.js'
 import { renderErrorMessage } from '../errors.js'
 import { type Line, paragraphs, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
 import { columns, renderTable } from '../table.js'
-import { renderFindings } from './check.js'
+import { renderFindings, withOwnRemedies } from './check.js'
 
 /** Renders the plans of all families, with every key. The sums come last, next to the question. */
 export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
@@ -73,7 +70,7 @@ export function renderKeySyncs(results: readonly KeySync[]): Line[] {
   const isSeveral = results.length > 1
   const details = results.map((result) => {
     const prefix = isSeveral ? `${result.family}: ` : ''
-    const findings = findingsOfSync(result).map((one) => ({
+    const findings = withOwnRemedies(result.findings, result.next, false).map((one) => ({
       ...one,
       message: one.message.withPrefix(prefix),
     }))
@@ -88,49 +85,6 @@ export function renderKeySyncs(results: readonly KeySync[]): Line[] {
     withMark({ tone, text: `${family}: ${text}` }),
   )
   return paragraphs([...details, isSeveral ? renderTable(['FAMILY', 'RESULT'], rows) : lines])
-}
-
-/** Returns a finding for the users and keys that a sync has left out, for the screen and the record. */
-export function findingsOfSync({ outcome, keys, notChecked }: KeySync): Finding[] {
-  const findings = new Findings(null)
-  for (const sentence of notChecked)
-    findings.add(
-      'unknown',
-      'NOT_CHECKED',
-      sentence,
-      'Sync again once lockstep can list those keys.',
-    )
-  // The plan has just shown those keys.
-  if (outcome === 'planned' || outcome === 'declined') return findings.all
-  const open = keys.filter((key) => !hasArrived(key))
-  for (const alike of groupBy(
-    open,
-    (key) => `${key.result} ${routeOf(key)} ${key.reason}`,
-  ).values()) {
-    const [first] = alike
-    const { result, reason } = first
-    const what = `${counted(alike.length, 'key')} ${routeOf(first)}`
-    const why =
-      reason !== null &&
-      (result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason))
-    findings.add(
-      'error',
-      'KEYS_MISSING',
-      new Message(describeOpen(first, what), new Listing('Keys', alike.map(formatKey)), why),
-      'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.',
-    )
-  }
-  return findings.all
-}
-
-/** @param what such as `2 keys from A to B` */
-function describeOpen({ result, shareWith }: SyncedKey, what: string): string {
-  if (result === 'held-back') return `held back ${what}`
-  const verb = shareWith === null ? 'copy' : 'share'
-  if (result === 'failed') return `couldn't ${verb} ${what}`
-  return result === 'sent'
-    ? `began to ${verb} ${what}, but didn't get to confirm that`
-    : `didn't get to ${verb} ${what}`
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {

@@ -1,0 +1,208 @@
+// The one comparison of a family's keys. `check` reports the gaps that it finds, and `keys sync` closes
+// those without a blocker.
+
+import { formatCluster } from '../clusters/cluster.js'
+import { type HsmUserRef, sameName, sameUser } from '../common/hsm-user.js'
+import { groupBy } from '../common/maps.js'
+import type { FamilySettings, Member } from '../family/settings.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
+import { findUnusable, isOwnedBy, isPublic, subtract } from './keys.js'
+
+/** The keys that a user sees on one cluster. They include every user's public keys. */
+export interface KeyListing {
+  readonly user: HsmUserRef
+  /** Whether it's the alternating user that the applications there don't have. */
+  readonly isInactive: boolean
+  readonly cluster: Member
+  readonly keys: readonly TokenKey[]
+}
+
+/** Something that the cluster `to` lacks. */
+export type KeyGap = MissingKey | PartialKey | UnsharedKey | KeylessUser
+
+/** A key of one cluster that another cluster lacks, or has on only some HSMs. */
+export interface MissingKey {
+  readonly kind: 'missing'
+  readonly key: TokenKey
+  readonly from: Member
+  readonly to: Member
+  /** All the family's keys on `from`, which a listing of `to` is compared with after the copy. */
+  readonly among: readonly TokenKey[]
+  /** Why lockstep won't copy it, as a fragment without a full stop. Null if it can be copied. */
+  readonly blocker: string | null
+  /** False if the key may be there after all, since no user that would see it was listed there. */
+  readonly isCertain: boolean
+}
+
+/** A key on only some HSMs of a cluster, which no other cluster has on all of its HSMs. */
+interface PartialKey {
+  readonly kind: 'partial'
+  readonly key: TokenKey
+  readonly to: Member
+}
+
+/** A key that a cluster has, but that one of the family's users can't use there. */
+export interface UnsharedKey {
+  readonly kind: 'unshared'
+  readonly key: TokenKey
+  readonly to: Member
+  readonly user: HsmUserRef
+  /** Who can share it. Only `sync` is without a blocker. The inactive user waits for a `rotation`. */
+  readonly sharedBy: 'sync' | 'rotation' | 'owner'
+}
+
+/** The applications' alternating user, on a cluster where neither user has a key. */
+interface KeylessUser {
+  readonly kind: 'keyless'
+  readonly to: Member
+  readonly user: HsmUserRef
+}
+
+/** What the family's users see on one cluster. */
+interface ClusterKeys {
+  readonly cluster: Member
+  readonly listings: readonly KeyListing[]
+  /** Every key that one of them sees. */
+  readonly seen: readonly TokenKey[]
+  /** The same, without the public keys of users outside the family. */
+  readonly own: readonly TokenKey[]
+}
+
+/**
+ * Returns what each cluster lacks. If several others have a key, it's missing from the one that comes
+ * first in `listings`.
+ */
+export function compareKeys(settings: FamilySettings, listings: readonly KeyListing[]): KeyGap[] {
+  const clusters = keysByCluster(settings, listings)
+  return clusters.flatMap((here) => {
+    const missing = findMissing(clusters, here)
+    return [
+      ...missing,
+      ...findPartial(here, missing),
+      ...here.listings.flatMap((listing) => findUnshared(settings, here, listing, listings)),
+      ...(settings.alternate ? findKeyless(here) : []),
+    ]
+  })
+}
+
+/** Merges the users' listings into one for each cluster. */
+export function keysByCluster(
+  settings: FamilySettings,
+  listings: readonly KeyListing[],
+): ClusterKeys[] {
+  return [...groupBy(listings, ({ cluster }) => cluster.clusterId).values()].map((alike) => {
+    const views = groupBy(
+      alike.flatMap(({ keys }) => keys),
+      ({ reference }) => reference,
+    )
+    // A listing may show a key's owner only to that owner, and shows a key that is shared on only some
+    // HSMs as if the others lacked it.
+    const seen = [...views.values()].map((same) => ({
+      ...(same.find(({ owner }) => owner) ?? same[0]),
+      isOnEveryHsm: same.some(({ isOnEveryHsm }) => isOnEveryHsm),
+    }))
+    const own = seen.filter(
+      (key) => !isPublic(key) || settings.users.some((user) => isOwnedBy(key, user)),
+    )
+    return { cluster: alike[0].cluster, listings: alike, seen, own }
+  })
+}
+
+/** Returns the keys of `sources` that a cluster lacks. A key on several of them is returned once. */
+function findMissing(sources: readonly ClusterKeys[], here: ClusterKeys): MissingKey[] {
+  const missing: MissingKey[] = []
+  for (const source of sources.filter((one) => one !== here)) {
+    const known = [...here.seen, ...missing.map(({ key }) => key)]
+    // An interrupted copy may have reached only some HSMs, so such a key still counts as missing.
+    const complete = new Set(
+      source.own.filter(({ isOnEveryHsm }) => isOnEveryHsm).map(({ identity }) => identity),
+    )
+    const whole = known.filter((key) => key.isOnEveryHsm || !complete.has(key.identity))
+    const findConflict = conflictsWith(known, source)
+    for (const key of subtract(source.own, whole)) {
+      const viewers = key.users.map(({ name }) => name)
+      missing.push({
+        kind: 'missing',
+        key,
+        from: source.cluster,
+        to: here.cluster,
+        among: source.own,
+        blocker: findConflict(key) ?? describeAbsentOwner(key, [source, here]),
+        isCertain:
+          isPublic(key) || viewers.length === 0 || viewers.some((name) => isListed(here, name)),
+      })
+    }
+  }
+  return missing
+}
+
+function findPartial({ cluster, own }: ClusterKeys, missing: readonly MissingKey[]): PartialKey[] {
+  const reported = new Set(missing.map(({ key }) => key.identity))
+  return own
+    .filter((key) => !key.isOnEveryHsm && !reported.has(key.identity))
+    .map((key) => ({ kind: 'partial', key, to: cluster }))
+}
+
+/** An alternating user needs every key of its cluster, and any other user those that it sees on another. */
+function findUnshared(
+  { alternate }: FamilySettings,
+  here: ClusterKeys,
+  { user, isInactive, keys }: KeyListing,
+  all: readonly KeyListing[],
+): UnsharedKey[] {
+  function sharedBy(key: TokenKey): UnsharedKey['sharedBy'] {
+    if (isInactive) return 'rotation'
+    return here.listings.some((one) => one.isInactive && isOwnedBy(key, one.user))
+      ? 'sync'
+      : 'owner'
+  }
+
+  const anywhere = all.filter((other) => sameUser(other.user, user)).flatMap((other) => other.keys)
+  const needed = new Set(anywhere.map(({ identity }) => identity))
+  return findUnusable(here.own, keys, user)
+    .filter((key) => key.isOnEveryHsm && (alternate || needed.has(key.identity)))
+    .map((key) => ({ kind: 'unshared', key, to: here.cluster, user, sharedBy: sharedBy(key) }))
+}
+
+/** An alternating user gets only the keys that are shared with it, so it may log in and have none. */
+function findKeyless({ cluster, listings, seen }: ClusterKeys): KeylessUser[] {
+  const published = listings.find(({ isInactive }) => !isInactive)
+  if (published === undefined || !seen.every(isPublic)) return []
+  return [{ kind: 'keyless', to: cluster, user: published.user }]
+}
+
+/**
+ * Returns a function that says why a key must not be copied. `key replicate` refuses a reference that
+ * is taken, and a second key with the same class and label would make applications find two keys.
+ * @param known the destination's keys
+ */
+function conflictsWith(known: readonly TokenKey[], source: ClusterKeys) {
+  const strangers = subtract(known, source.seen)
+  const references = new Set(strangers.map(({ reference }) => reference))
+  const names = new Set(strangers.filter(({ label }) => label !== '').map(nameOf))
+  const partial = known.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
+  return (key: TokenKey): string | null => {
+    if (references.has(key.reference)) return 'another key there has the same reference'
+    // Copying a key again completes a partial copy only if that has kept the reference.
+    if (partial.some((one) => one.identity === key.identity && one.reference !== key.reference))
+      return 'some HSMs there have the key already, under another reference'
+    if (!names.has(nameOf(key))) return null
+    return `another key there, which ${source.cluster.region} lacks, has the same class and label`
+  }
+}
+
+/** `key replicate` needs the owner's login on both clusters. */
+function describeAbsentOwner({ owner }: TokenKey, both: readonly ClusterKeys[]): string | null {
+  const lacking = both.find((one) => !isListed(one, owner))
+  if (lacking === undefined) return null
+  const who = owner === null ? 'the owner' : `the owner ${owner}`
+  return `lockstep has no working password of ${who} on ${formatCluster(lacking.cluster)}`
+}
+
+function isListed({ listings }: ClusterKeys, name: string | null): boolean {
+  return name !== null && listings.some(({ user }) => sameName(user.name, name))
+}
+
+function nameOf({ keyClass, label }: TokenKey): string {
+  return `${keyClass} ${label}`
+}

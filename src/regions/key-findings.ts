@@ -1,0 +1,76 @@
+// The findings about gaps in a family's keys, which `check` and `keys sync` both show.
+
+import type { Findings } from '../advice/findings.js'
+import { formatCluster } from '../clusters/cluster.js'
+import { Listing, Message } from '../common/errors.js'
+import { formatUser } from '../common/hsm-user.js'
+import { groupBy } from '../common/maps.js'
+import { counted } from '../common/text.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
+import type { KeyGap, MissingKey, UnsharedKey } from './compare-keys.js'
+import { formatKey } from './keys.js'
+import { noKeysError } from './logins/login.js'
+
+/** Adds one finding for each group of gaps that differ only in their key. */
+export function reportGaps(findings: Findings, gaps: readonly KeyGap[]): void {
+  for (const alike of groupBy(gaps, groupOf).values()) {
+    const [gap] = alike
+    const keys = alike.flatMap((one) => ('key' in one ? one.key : []))
+    if (gap.kind === 'missing') reportMissing(findings, gap, keys)
+    else if (gap.kind === 'unshared') reportUnshared(findings, gap, keys)
+    else if (gap.kind === 'partial') reportPartial(findings, gap, keys)
+    else findings.addError(noKeysError(formatUser(gap.user), gap.to), 'error')
+  }
+}
+
+/** Returns the line of a message that names these keys. */
+export function keysDetail(keys: readonly TokenKey[]): Listing {
+  return new Listing('Keys', keys.map(formatKey))
+}
+
+/** Returns a text that is the same for gaps that one sentence can describe. */
+export function groupOf(gap: KeyGap): string {
+  const place = `${gap.kind} ${gap.to.clusterId}`
+  if (gap.kind === 'missing')
+    return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain}`
+  return gap.kind === 'unshared' ? `${place} ${gap.user.name} ${gap.sharedBy}` : place
+}
+
+function reportMissing(findings: Findings, gap: MissingKey, keys: readonly TokenKey[]): void {
+  const { from, to, blocker, isCertain } = gap
+  const message = new Message(
+    `${formatCluster(to)} ${isCertain ? 'lacks' : 'may lack'} ${counted(keys.length, 'key')} of ${formatCluster(from)}`,
+    keysDetail(keys),
+    blocker !== null && `lockstep won't copy them: ${blocker}.`,
+  )
+  const byHand = 'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
+  if (!isCertain) findings.add('unknown', 'NOT_CHECKED', message, byHand)
+  else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, byHand)
+  else findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: from.region })
+}
+
+function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly TokenKey[]): void {
+  const { to, user, sharedBy } = gap
+  const message = new Message(
+    `${formatUser(user)} can't use ${counted(keys.length, 'key')} on ${formatCluster(to)}`,
+    keysDetail(keys),
+  )
+  if (sharedBy === 'rotation')
+    findings.note(
+      'KEYS_MISSING',
+      message.withDetails("The next rotation shares them, but a rollback doesn't."),
+    )
+  else if (sharedBy === 'sync')
+    findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: to.region })
+  else findings.add('error', 'KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
+}
+
+function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenKey[]): void {
+  const headline = `only some HSMs of ${formatCluster(to)} have ${counted(keys.length, 'key')}`
+  findings.add(
+    'error',
+    'KEYS_MISSING',
+    new Message(headline, keysDetail(keys)),
+    'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner.',
+  )
+}
