@@ -12,7 +12,9 @@ import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { verifiedCredentials } from '../regions/keys.js'
-import { AdminGuard, describeAdminRefusal, isAdminRefused } from '../regions/logins/admin-guard.js'
+import { describeAdminRefusal } from '../regions/logins/admin-error.js'
+import { isAdminRefused, logInAdmin } from '../regions/logins/admin-login.js'
+import { adminScopeOf } from '../regions/logins/admin-scope.js'
 import { describeFailedLogins, quoteFailures } from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { readValidState } from '../regions/region.js'
@@ -204,8 +206,12 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
     requireAdmin(listing, cluster.admin, quorum.change, health.family.settings.signers)
   const { family } = health
   if (cluster.state && options.adminLogin) {
-    const guard = new AdminGuard(family, options.retry ?? false)
-    const credential = await guard.logIn(await sessions.get('admin', cluster.targets), cluster)
+    const scope = adminScopeOf(family, cluster, options.retry)
+    const credential = await logInAdmin(
+      scope,
+      await sessions.get('admin', cluster.targets),
+      cluster,
+    )
     await checkRotatedAdmin(health, cluster, credential)
   } else if (isAdminRefused(cluster)) {
     throw new LockstepError('ADMIN_REFUSED', describeAdminRefusal(cluster), {

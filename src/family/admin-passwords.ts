@@ -1,5 +1,5 @@
 import { scopeKey } from '../aws/aws.js'
-import type { Message } from '../common/errors.js'
+import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import type { Credential } from '../common/password.js'
@@ -19,12 +19,15 @@ import type { Member } from './settings.js'
  */
 export type AdminCluster = Omit<Member, 'role'>
 
-/** Whether a target has accepted an admin's login. */
-interface AdminAnswer {
+/** An admin with a password. A typed one may be tried even if an earlier run saw it refused. */
+export interface AdminCredential extends Credential {
+  readonly isTyped: boolean
+}
+
+/** An admin's login that a target has refused, with the utility's own `words`. */
+export interface AdminRefusal extends AdminCredential {
   readonly target: Target
-  readonly credential: Credential
-  /** Null if the login was accepted. */
-  readonly failure: Message | null
+  readonly words: string
 }
 
 /**
@@ -34,13 +37,8 @@ interface AdminAnswer {
 export class AdminMemory {
   /** The passwords read so far, by admin, source and clusters. */
   readonly reads = new Map<string, Promise<Secret>>()
-  /**
-   * The logins that each cluster has refused during this command. Not even `--retry` allows another
-   * try.
-   */
-  readonly refused = new Map<ClusterId, Credential[]>()
-  /** Every answer to an admin's login. Unlike the fields above, it outlasts a typo. */
-  readonly answers: AdminAnswer[] = []
+  readonly accepted: (Credential & { readonly target: Target })[] = []
+  readonly refused: AdminRefusal[] = []
 }
 
 /**
@@ -58,14 +56,14 @@ export class AdminPasswords {
     private readonly name: string,
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPasswordFlag[],
-    private readonly readers: Pick<ReadOptions, 'operator' | 'aws' | 'runShell' | 'init'>,
-    private readonly memory = new AdminMemory(),
+    private readonly readers: Pick<
+      ReadOptions,
+      'operator' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'
+    >,
+    readonly memory = new AdminMemory(),
   ) {}
 
-  /**
-   * Tells whether the password of a cluster's admin comes from a prompt. A typed password may be
-   * tried even if an earlier run saw it refused.
-   */
+  /** Tells whether the password of a cluster's admin comes from a prompt. */
   isTyped(cluster: AdminCluster): boolean {
     return this.#sourceOf(cluster).kind === 'prompt'
   }
@@ -78,17 +76,11 @@ export class AdminPasswords {
     return this.flags.some((flag) => flag.clusterId === clusterId)
   }
 
-  /**
-   * Returns the logins that a cluster has refused during this command. The list is shared, and
-   * callers add new refusals to it.
-   */
-  refusedOn(clusterId: ClusterId): Credential[] {
-    return cached(this.memory.refused, clusterId, () => [])
-  }
-
-  /** The answers to the admins' logins during this command. Callers add to this shared list. */
-  get answers(): AdminAnswer[] {
-    return this.memory.answers
+  /** Returns the logins of an admin that a cluster has refused during this command. */
+  refusalsOn(clusterId: ClusterId, admin: HsmUserRef): AdminRefusal[] {
+    return this.memory.refused.filter(
+      ({ target, user }) => target.clusterId === clusterId && sameUser(user, admin),
+    )
   }
 
   /** Reads the password of a cluster's admin. It throws as `readPassword` does. */
@@ -112,13 +104,9 @@ export class AdminPasswords {
     )
   }
 
-  /**
-   * Forgets these clusters' passwords and refusals, so that a person can type a password again
-   * after a typo.
-   */
+  /** Forgets the passwords that were read, so that a person can type one again after a typo. */
   forget(): void {
     for (const key of this.#keys) this.memory.reads.delete(key)
-    for (const { clusterId } of this.clusters) this.memory.refused.delete(clusterId)
   }
 
   #sourceOf(cluster: AdminCluster): PasswordSource {

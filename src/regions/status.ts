@@ -337,9 +337,10 @@ function clusterStatus(
   const isVerified =
     generation && at && credentials.every((credential) => wasVerified(state, clusterId, credential))
   const listed = hsmIdsOf([cluster])
-  const refused = [...settings.users, admin].filter((user) =>
-    userRecord(state, clusterId, user).refused.some((refusal) => concernsAny(refusal, listed)),
-  )
+  const refused = [...settings.users, admin].filter((user) => {
+    const record = userRecord(state, clusterId, user)
+    return [...record.refused, record.refusedAsAdmin].some((one) => concernsAny(one, listed))
+  })
   return {
     clusterId,
     role,

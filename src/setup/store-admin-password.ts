@@ -10,13 +10,14 @@ import { withSecondTry } from '../common/second-try.js'
 import { Secret } from '../common/secret.js'
 import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
+import { AdminPasswords } from '../family/admin-passwords.js'
 import type { OpenFamily } from '../family/family.js'
 import { PROMPT, parseSecretSource } from '../family/password-source.js'
 import { type LocalSettings, localSettingsOf, type Member } from '../family/settings.js'
 import { readListings } from '../hsm/hsm-client.js'
 import { requireAdmin } from '../hsm/listed-users.js'
-import { sendAdminLogins } from '../regions/logins/admin-guard.js'
-import { scopeOfRun } from '../regions/logins/outdated-admin.js'
+import { logInAdmin } from '../regions/logins/admin-login.js'
+import { adminScopeOf } from '../regions/logins/admin-scope.js'
 import { activeClusters } from '../regions/targets.js'
 
 /** What would happen to an admin's password that a person types. */
@@ -77,8 +78,8 @@ function credentialKey({ admin, adminPassword }: LocalSettings): string {
 
 /** Returns a typed password that a cluster has accepted, or null if the person types none. */
 async function askAndVerify(family: OpenFamily, member: Member): Promise<Secret | null> {
-  const { operator, settings } = family
-  const { admin, region } = member
+  const { operator, aws, settings } = family
+  const { admin, region, clusterId } = member
   const clusters = await family.listClusters(region)
   const client = await family.openClient(clusters)
   const [cluster] = activeClusters([member], clusters, client.utility, Skip.NOTHING)
@@ -87,23 +88,25 @@ async function askAndVerify(family: OpenFamily, member: Member): Promise<Secret 
     throw new LockstepError('CLUSTER_UNUSABLE', message)
   }
   const { targets } = cluster
-  const which = { label: `the password of ${admin.name}`, user: admin, mayBeEmpty: true }
+  // Only the typed password may be tried, and so none from `admin-state`.
+  const prompted = { ...cluster, adminPassword: PROMPT, state: null }
+  const adminPasswords = new AdminPasswords(clusterId, [prompted], [], {
+    operator,
+    aws,
+    mayBeEmpty: true,
+  })
+  const scope = { ...adminScopeOf(family, prompted), adminPasswords, admins: null }
 
-  return withSecondTry(operator, async () => {
-    const password = await family.readPassword(PROMPT, which, region)
+  return withSecondTry(operator, async (typo) => {
+    if (typo) adminPasswords.forget()
+    const password = await adminPasswords.read(prompted)
     if (password.reveal() === '') return null
     const session = await client.open(targets, operator.signal)
     try {
       // A login needs no quorum.
       for (const listing of await readListings(session, targets))
         requireAdmin(listing, admin, 0, settings.signers)
-      const login = { targets, password, isTyped: true }
-      await sendAdminLogins(
-        scopeOfRun(family, cluster),
-        session,
-        { ...cluster, state: null },
-        login,
-      )
+      await logInAdmin(scope, session, prompted)
       return password
     } finally {
       await session.close()

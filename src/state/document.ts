@@ -53,17 +53,21 @@ const decisionSchema = z.strictObject({
   reason: freeText.optional(),
 })
 
-const refusalSchema = z.strictObject({
-  password: secret,
-  /** The HSMs that refused it. Left out with CloudHSM CLI, whose login doesn't tell which did. */
-  hsms: z.array(hsmId).optional(),
-})
+/** The HSMs that refused a login. Left out with CloudHSM CLI, which doesn't tell which did. */
+const refusingHsms = z.array(hsmId).optional()
+
+const refusalSchema = z.strictObject({ password: secret, hsms: refusingHsms })
 
 const userRecordSchema = z.strictObject({
   /** The generation that every HSM of the cluster has for the user, or null if that isn't known. */
   generation: id.nullable(),
   /** The passwords that the cluster has refused for the user, which aren't tried again unasked. */
   refused: z.array(refusalSchema),
+  /**
+   * Present if the cluster has refused this user as the acting admin. It has no password, because
+   * only `admin-state` may hold that admin's.
+   */
+  refusedAsAdmin: z.strictObject({ hsms: refusingHsms }).optional(),
 })
 
 const clusterRecordSchema = z.strictObject({

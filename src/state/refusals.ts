@@ -1,5 +1,6 @@
 // The state remembers which passwords were refused, because about five failed logins lock a user.
 
+import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import { type Refusal, type RegionState, setUserRecord, userRecord } from './document.js'
@@ -16,15 +17,19 @@ export function wasRefused(
   scope: RefusalScope,
   credential: Credential,
 ): boolean {
-  const refusal = findRefusal(state, scope, credential)
-  return refusal !== undefined && concernsAny(refusal, scope.hsmIds)
+  return concernsAny(findRefusal(state, scope, credential), scope.hsmIds)
 }
 
 /**
  * Tells whether a refusal holds for any of these HSMs. One that names its HSMs doesn't hold for
  * another, such as an HSM that has replaced them.
  */
-export function concernsAny({ hsms }: Refusal, hsmIds: readonly HsmId[] | undefined): boolean {
+export function concernsAny(
+  refusal: Pick<Refusal, 'hsms'> | undefined,
+  hsmIds: readonly HsmId[] | undefined,
+): boolean {
+  if (refusal === undefined) return false
+  const { hsms } = refusal
   return hsms === undefined || hsmIds === undefined || hsms.some((one) => hsmIds.includes(one))
 }
 
@@ -56,6 +61,35 @@ export function forgetRefusal(
   const { refused } = userRecord(draft, clusterId, credential.user)
   const others = refused.filter(({ password }) => !password.equals(credential.password))
   setUserRecord(draft, clusterId, credential.user, { refused: others })
+}
+
+/** Like `wasRefused`, for the acting admin, whose password a family's state must not have. */
+export function wasAdminRefused(
+  state: RegionState,
+  scope: RefusalScope,
+  admin: HsmUserRef,
+): boolean {
+  return concernsAny(userRecord(state, scope.clusterId, admin).refusedAsAdmin, scope.hsmIds)
+}
+
+/** Like `addRefusal`, for the acting admin. */
+export function addAdminRefusal(
+  draft: RegionState,
+  { clusterId, hsmIds }: RefusalScope,
+  admin: HsmUserRef,
+): void {
+  const isFirst = !wasAdminRefused(draft, { clusterId }, admin)
+  const refusedAsAdmin = isFirst && hsmIds ? { hsms: [...hsmIds] } : {}
+  setUserRecord(draft, clusterId, admin, { refusedAsAdmin })
+}
+
+/** Like `forgetRefusal`, for the acting admin. */
+export function forgetAdminRefusal(
+  draft: RegionState,
+  clusterId: ClusterId,
+  admin: HsmUserRef,
+): void {
+  setUserRecord(draft, clusterId, admin, { refusedAsAdmin: undefined })
 }
 
 function findRefusal(

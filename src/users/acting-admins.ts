@@ -14,20 +14,19 @@ import { groupBy } from '../common/maps.js'
 import { rerunStep } from '../common/operator.js'
 import { formatList, nearest, shortenList } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
-import { adminOf, type OpenFamily } from '../family/family.js'
+import { adminOf } from '../family/family.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
 import type { RequiredSigners } from '../hsm/approvals/signers.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
 import { describeMissingOrLocked, lacksUser, requireAdmin } from '../hsm/listed-users.js'
 import { formatTarget, type Target } from '../hsm/target.js'
 import {
-  AdminGuard,
-  adminRefusedError,
-  isAdminRefused,
-  recordAdminLogin,
-  sendAdminLogins,
-} from '../regions/logins/admin-guard.js'
-import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
+  clearAdminRefusal,
+  logInAdmin,
+  requireAdminAllowed,
+} from '../regions/logins/admin-login.js'
+import type { AdminLoginCluster, AdminScope } from '../regions/logins/admin-scope.js'
+import { firstAdminCredential, readAdminState } from '../regions/logins/admin-state.js'
 import { needsNewPassphrase } from '../regions/logins/login.js'
 import { readValidState } from '../regions/region.js'
 import { unlessExpired } from '../state/document.js'
@@ -46,11 +45,11 @@ export interface AdminOptions {
 }
 
 /**
- * Logs in as the admin on each cluster of one `users` command. If the clusters belong to a family, a
- * refused login is recorded in its state. The methods throw `LockstepError`.
+ * Says which admin acts on each cluster of one `users` command, and passes that on to `logInAdmin`.
+ * The methods throw `LockstepError`.
  */
 export class ActingAdmins {
-  readonly #passwords: AdminPasswords
+  readonly #scope: AdminScope
   readonly #states = new Map<RegionName, StoredState>()
 
   constructor(
@@ -66,11 +65,17 @@ export class ActingAdmins {
         ', ',
         1,
       )
-    this.#passwords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
+    const adminPasswords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
       operator,
       aws,
       init: family?.command('init'),
     })
+    // `admin-state` doesn't apply if `--admin` names another admin than the family's.
+    const isOwnAdmin = clusters.every(({ clusterId, admin }) =>
+      sameUser(admin, adminOf(family, clusterId)),
+    )
+    const admins = family && isOwnAdmin ? family.admins : null
+    this.#scope = { ...clones, adminPasswords, admins, retry: false }
   }
 
   /**
@@ -149,39 +154,25 @@ export class ActingAdmins {
       await state.requireWritable()
       this.#states.set(region, state)
     }
-    for (const cluster of targets.map((target) => this.#withState(target))) {
-      if (isAdminRefused(cluster) && !this.#passwords.isTyped(cluster))
-        throw adminRefusedError(this.clones, cluster, false)
-    }
+    for (const [target] of byCluster(targets))
+      await requireAdminAllowed(this.#scope, this.#withState(target))
   }
 
   /** Reads the password of a target's admin, unless it has been read already. */
   async readPassword(target: Target): Promise<void> {
     const cluster = this.#withState(target)
-    const family = this.#withAdminState
-    if (family) await readAdminPasswords(family, cluster, await readAdminState(family, cluster))
-    else await this.#passwords.read(cluster)
+    await firstAdminCredential(this.#scope, cluster, await readAdminState(this.#scope, cluster))
   }
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
   async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
-    for (const targets of groupBy(allowed, ({ clusterId }) => clusterId).values()) {
-      const cluster = this.#withState(targets[0])
-      if (this.#withAdminState) {
-        await new AdminGuard(this.#withAdminState, false).logIn(session, cluster, targets)
-      } else {
-        const scope = { ...this.clones, adminPasswords: this.#passwords }
-        const password = await this.#passwords.read(cluster)
-        const isTyped = this.#passwords.isTyped(cluster)
-        await sendAdminLogins(scope, session, cluster, { targets, password, isTyped })
-      }
-    }
+    for (const targets of byCluster(allowed))
+      await logInAdmin(this.#scope, session, this.#withState(targets[0]), targets)
   }
 
   /** Lets a person type the admins' passwords again, after a typo. */
   forgetPasswords(): void {
-    this.#passwords.forget()
-    this.clones.family?.adminPasswords.forget()
+    this.#scope.adminPasswords.forget()
   }
 
   /**
@@ -192,7 +183,7 @@ export class ActingAdmins {
   async forgetRefusalOf(user: HsmUserRef, target: Target): Promise<void> {
     if (user.type === 'CU') return
     const cluster = { ...this.#withState(target), admin: user }
-    await orError(recordAdminLogin(this.clones.family, cluster, null))
+    await orError(clearAdminRefusal(this.clones.family, cluster))
   }
 
   /** Returns this command with an admin who can act, or null if there is none, or one was named. */
@@ -203,22 +194,15 @@ export class ActingAdmins {
     return rerunStep(operator, 'To log in as another admin', { admin })
   }
 
-  /**
-   * The family, if the admin's login comes from its `admin-state`. Null without `admin-state`, or
-   * if `--admin` names another admin.
-   */
-  get #withAdminState(): OpenFamily | null {
-    const { family } = this.clones
-    const { admin } = this.options
-    if (!family?.admins) return null
-    return admin === undefined || sameUser(admin, family.settings.members[0].admin) ? family : null
-  }
-
-  #withState(target: Target) {
+  #withState(target: Target): AdminLoginCluster {
     return {
       ...this.clusterOf(target),
       state: this.#states.get(target.region) ?? null,
       targets: this.clones.targets.filter(({ clusterId }) => clusterId === target.clusterId),
     }
   }
+}
+
+function byCluster(targets: readonly Target[]): Iterable<readonly [Target, ...Target[]]> {
+  return groupBy(targets, ({ clusterId }) => clusterId).values()
 }

@@ -11,6 +11,7 @@ import { commandsIn } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import type { ChangeOptions } from '../world/changes.js'
 import {
+  A,
   ADMIN,
   ADMIN_PASSWORD,
   ADMIN_SECRET,
@@ -493,7 +494,13 @@ describe('a blocker comes before any hook or write', () => {
     for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, OTHER.reveal())
     for (let run = 0; run < 3; run++) expect(await blockerOf(world)).toBe('ADMIN_REFUSED')
     expect(failedLogins(world)).toBe(1)
+    expect(world.state(US)?.clusters[A]?.users[`CO:${ADMIN}`]).toEqual({
+      generation: null,
+      refused: [],
+      refusedAsAdmin: { hsms: [world.hsms.in(A)[0]?.hsmId] },
+    })
     expect(world.cloud.read(US, STATE)?.includes(OTHER.reveal())).toBe(false)
+    expect(await refusedIn(world)).toEqual([`CO:${ADMIN}`])
 
     for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
     await world.change('rotate', { retry: true })

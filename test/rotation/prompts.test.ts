@@ -1,10 +1,20 @@
-import { expect, test } from '@jest/globals'
+import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
 import { errorOf } from '../helpers/errors.js'
 import { stepText } from '../helpers/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
-import { ADMIN, ADMIN_PASSWORD, FIRST_PASSWORD, INACTIVE, US, USER } from '../world/layout.js'
+import {
+  ADMIN,
+  ADMIN_PASSWORD,
+  ADMIN_STATE,
+  EU,
+  FIRST_PASSWORD,
+  INACTIVE,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const TYPO = new Secret('TEST-mistyped')
@@ -12,13 +22,39 @@ const NOTHING = new Secret('')
 const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT }] }
 const AT_A_TERMINAL = { asksForCurrent: true }
 
-test("the admin's password gets two tries at a prompt, and typos don't block a job", async () => {
-  const world = await rotated()
-  world.typed.push(TYPO, new Secret('TEST-mistyped-too'), ADMIN_PASSWORD)
-  expect(stepText((await errorOf(changeAtPrompt(world))).remedy)).not.toMatch(
-    /admin-password|retry/,
-  )
-  expect((await world.change('repair')).outcome).toBe('done')
+describe.each([false, true])("the admin's typed password, with admin-state: %s", (secondAdmin) => {
+  test('is asked for again after a typo', async () => {
+    const world = new World({ secondAdmin })
+    world.typed.push(TYPO, ADMIN_PASSWORD)
+    expect((await changeAtPrompt(world, 'rotate')).outcome).toBe('done')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
+  })
+
+  test("gets only two tries, and the typos aren't stored and don't block a job", async () => {
+    const world = await rotated({ secondAdmin })
+    world.typed.push(TYPO, new Secret('TEST-mistyped-too'), ADMIN_PASSWORD)
+    expect(stepText((await errorOf(changeAtPrompt(world))).remedy)).not.toMatch(
+      /admin-password|retry/,
+    )
+    expect(failedAdminLogins(world)).toBe(2)
+    expect(JSON.stringify(world.state(US, secondAdmin ? ADMIN_STATE : STATE))).not.toContain('CO:')
+    expect((await world.change('repair')).outcome).toBe('done')
+  })
+
+  test("isn't tried again if a person types the same one twice", async () => {
+    const world = await rotated({ secondAdmin })
+    world.typed.push(TYPO, TYPO)
+    expect(stepText((await errorOf(changeAtPrompt(world))).remedy)).toContain('other HSMs')
+    expect(failedAdminLogins(world)).toBe(1)
+  })
+
+  test("isn't asked for again if another cluster has accepted it", async () => {
+    const world = await rotated({ secondAdmin })
+    world.hsms.setPassword(ADMIN, TYPO, EU)
+    world.typed.push(ADMIN_PASSWORD, TYPO)
+    expect((await errorOf(changeAtPrompt(world))).code).toBe('ADMIN_REFUSED')
+    expect([failedAdminLogins(world), world.typed.length]).toEqual([1, 1])
+  })
 })
 
 test.each([
@@ -126,8 +162,12 @@ test('that second plan gives the admin no further tries', async () => {
   const world = new World({ alternate: true, secrets: 'empty' })
   world.typed.push(TYPO, NOTHING, ...[1, 2, 3].map((number) => new Secret(`TEST-typo-${number}`)))
   await errorOf(changeAtPrompt(world, 'rotate', AT_A_TERMINAL))
-  expect(world.calls.matching({ user: ADMIN, outcome: 'login-refused' })).toHaveLength(2)
+  expect(failedAdminLogins(world)).toBe(2)
 })
+
+function failedAdminLogins(world: World): number {
+  return world.calls.matching({ user: ADMIN, outcome: 'login-refused' }).length
+}
 
 function changeAtPrompt(
   world: World,

@@ -87,10 +87,11 @@ export class Refusals {
   #isInState({ region = '', clusterId = '', hsmIds = [], user, password }: Call): boolean {
     const name = isAdminName(user) && this.world.settings.adminState ? ADMIN_STATE : STATE
     const users = this.world.state(region, name)?.clusters[clusterId as ClusterId]?.users
-    const { refused = [] } = users?.[`${isAdminName(user) ? 'CO' : 'CU'}:${user}`] ?? {}
-    return refused
-      .filter(({ hsms }) => hsms === undefined || hsms.some((id) => hsmIds.includes(id)))
-      .some((one) => this.#isUnstored(user) || one.password === password?.reveal())
+    const record = users?.[`${isAdminName(user) ? 'CO' : 'CU'}:${user}`]
+    const refusal = this.#isUnstored(user)
+      ? record?.refusedAsAdmin
+      : record?.refused.find((one) => one.password === password?.reveal())
+    return refusal !== undefined && (refusal.hsms?.some((id) => hsmIds.includes(id)) ?? true)
   }
 
   #isSameCredential(a: Call, b: Call): boolean {

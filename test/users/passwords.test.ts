@@ -206,8 +206,11 @@ describe('users set-password', () => {
     expect([error?.code, ...Object.values(sent)]).toEqual(['LOGIN_REFUSED', 'unknown'])
   })
 
-  test("after a typo in the admin's password, only that is asked for again", async () => {
-    const world = newWorld()
+  test.each([
+    false,
+    true,
+  ])("after a typo in the admin's password, only that is asked for again (admin-state: %s)", async (secondAdmin) => {
+    const world = newWorld({ secondAdmin })
     world.typed.push(OTHER, new Secret('TEST-mistyped'), ADMIN_PASSWORD)
     await set(world, { password: PROMPT, adminPasswords: [{ clusterId: null, source: PROMPT }] })
     expect(accepts(world, OTHER)).toBe(true)

@@ -5,24 +5,16 @@ import { canonicalUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
 import type { Secret } from '../../common/secret.js'
-import type { AdminCluster } from '../../family/admin-passwords.js'
+import type { AdminCluster, AdminCredential } from '../../family/admin-passwords.js'
 import type { OpenFamily } from '../../family/family.js'
 import { type RegionState, userRecord } from '../../state/document.js'
 import { generationById } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { readState } from '../region.js'
+import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 
-/**
- * A cluster with the state that the run works on. For `rotate admin`, that state is `admin-state`.
- */
-export interface ClusterWithState extends AdminCluster {
-  readonly state: StoredState | null
-}
-
-/** An admin's login. A typed password may be tried even if an earlier run saw it refused. */
-export interface AdminCredential extends Credential {
-  readonly isTyped?: boolean
-}
+/** Where a command gets the admins' passwords from. An `OpenFamily` has both. */
+type AdminSources = Pick<AdminScope, 'admins' | 'adminPasswords'>
 
 /**
  * Returns `family.admins`, the family as `rotate admin` sees it.
@@ -48,18 +40,19 @@ export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
  *   state is damaged, or if it can't be used and `--admin-password` names this cluster.
  */
 export async function readAdminState(
-  family: OpenFamily,
-  cluster: ClusterWithState,
+  { family, admins, adminPasswords }: AdminScope,
+  cluster: AdminLoginCluster,
 ): Promise<StoredState | null> {
-  if (family.admins === null) return null
-  if (family.settings.stateName === 'admin-state') return cluster.state
+  if (admins === null) return null
+  // `rotate admin` works on this state, and has its lease.
+  if (admins === family) return cluster.state
   try {
-    const state = await readState(family.admins, cluster.region)
+    const state = await readState(admins, cluster.region)
     await state.requireWritable()
     return state.damage ? null : state
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
-    if (family.adminPasswords.wasGiven(cluster.clusterId)) return null
+    if (adminPasswords.wasGiven(cluster.clusterId)) return null
     throw error.withRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
     )
@@ -67,46 +60,45 @@ export async function readAdminState(
 }
 
 /**
- * Yields the admin logins to try on a cluster, the most trusted first:
+ * Yields the credentials to try on a cluster, the most trusted first:
  * 1. the password that `--admin-password` gives for this particular cluster
  * 2. the passwords that `admin-state` records for the cluster
  * 3. `admin-password`, which is read or prompted for only if the caller gets that far
  */
 export async function* adminCredentials(
-  family: OpenFamily,
+  { admins, adminPasswords }: AdminSources,
   cluster: AdminCluster,
   adminState: StoredState | null,
 ): AsyncGenerator<AdminCredential> {
   const { admin: user, clusterId } = cluster
-  const { admins } = family
-  const isTyped = family.adminPasswords.isTyped(cluster)
-  if (family.adminPasswords.wasGiven(clusterId))
-    yield { user, password: await family.adminPasswords.read(cluster), isTyped }
+  const isTyped = adminPasswords.isTyped(cluster)
+  if (adminPasswords.wasGiven(clusterId))
+    yield { user, password: await adminPasswords.read(cluster), isTyped }
   if (admins && adminState)
     yield* knownCredentials(adminState.document, clusterId, admins.settings.users)
-  yield { user, password: await family.adminPasswords.read(cluster), isTyped }
+  yield { user, password: await adminPasswords.read(cluster), isTyped }
 }
 
-/** Returns the logins that a state records for these admins on a cluster. */
+/** Returns the credentials that a state records for these admins on a cluster. */
 function knownCredentials(
   state: RegionState,
   clusterId: ClusterId,
   admins: readonly HsmUserRef[],
-): Credential[] {
+): AdminCredential[] {
   return admins.flatMap((user) => {
     const { generation } = userRecord(state, clusterId, user)
     const password = generationById(state, generation)?.passwords[canonicalUser(user)]
-    return password === undefined ? [] : [{ user, password }]
+    return password === undefined ? [] : [{ user, password, isTyped: false }]
   })
 }
 
 /** Returns the most trusted of `adminCredentials`, without trying it. */
 export async function firstAdminCredential(
-  family: OpenFamily,
+  sources: AdminSources,
   cluster: AdminCluster,
   adminState: StoredState | null,
 ): Promise<Credential> {
-  const { value } = await adminCredentials(family, cluster, adminState).next()
+  const { value } = await adminCredentials(sources, cluster, adminState).next()
   return value
 }
 

@@ -12,7 +12,8 @@ import { setRefusal, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesCredential } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
-import { AdminGuard } from './admin-guard.js'
+import { logInAdmin } from './admin-login.js'
+import { adminScopeOf } from './admin-scope.js'
 import {
   clearRefusal,
   type FailedLogin,
@@ -57,7 +58,6 @@ export interface LoginResult {
  * can't be written.
  */
 export class LoginGuard {
-  readonly admins: AdminGuard
   readonly #results: { clusterId: ClusterId; credential: Credential; result: LoginResult }[] = []
   /**
    * The last logout on each cluster. A session runs its commands in order, so no login overtakes
@@ -79,8 +79,15 @@ export class LoginGuard {
     private readonly sessions: SessionPool,
     private readonly retry: boolean,
     private readonly typed: readonly Credential[] = [],
-  ) {
-    this.admins = new AdminGuard(family, retry)
+  ) {}
+
+  /** Calls `logInAdmin` for this run. */
+  logInAdmin(
+    session: HsmSession,
+    cluster: GuardedCluster,
+    targets?: readonly Target[],
+  ): Promise<Credential> {
+    return logInAdmin(adminScopeOf(this.family, cluster, this.retry), session, cluster, targets)
   }
 
   /**

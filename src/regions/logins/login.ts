@@ -1,11 +1,10 @@
-// The building blocks of `LoginGuard` and `AdminGuard`: sending a login, and recording a refusal.
+// The building blocks of `LoginGuard` and `logInAdmin`: sending a login, and recording a refusal.
 import { formatCluster, hsmIdsOf } from '../../clusters/cluster.js'
 import { LockstepError, Message, Quotation, throwIfInterrupted } from '../../common/errors.js'
 import { formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Operator } from '../../common/operator.js'
 import type { Credential } from '../../common/password.js'
-import { Secret } from '../../common/secret.js'
 import { asksForPassphrase, type FamilySettings, type Member } from '../../family/settings.js'
 import { type HsmSession, speaksOfPassword } from '../../hsm/hsm-client.js'
 import {
@@ -17,14 +16,6 @@ import {
 } from '../../hsm/target.js'
 import { addRefusal, forgetRefusal, type RefusalScope, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
-
-/**
- * Returns the login that a state records as refused if it must not hold the real password, such as
- * an admin's. Existing states contain the word `other`, so it must not change.
- */
-export function refusalMarker(user: HsmUserRef): Credential {
-  return { user, password: new Secret('other') }
-}
 
 /**
  * Tells whether writing to this state would first prompt for a new passphrase. Callers then don't

@@ -118,7 +118,7 @@ async function findCredential(
   const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
   if (cluster === undefined) return firstAdminCredential(family, member, region.state)
   const session = await sessions.get('admin', cluster.targets)
-  const credential = await guard.admins.logIn(session, cluster)
+  const credential = await guard.logInAdmin(session, cluster)
   await session.prepareWrites?.(cluster.targets[0])
   await session.logout()
   return credential

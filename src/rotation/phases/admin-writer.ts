@@ -5,6 +5,7 @@ import type { Credential } from '../../common/password.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { HsmSession } from '../../hsm/hsm-client.js'
 import type { Target } from '../../hsm/target.js'
+import { logIn, recordRefusal, refusedError } from '../../regions/logins/login.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { setUserRecord } from '../../state/document.js'
 import { generationWith } from '../../state/history.js'
@@ -37,10 +38,16 @@ export class AdminWriter extends HsmWriter {
   /** Sets the whole cluster, even if only an HSM that has joined is unverified. */
   protected override async setTargets({ cluster }: ClusterTargets): Promise<void> {
     const session = await this.sessions.get('admin', cluster.targets)
-    const first = await this.guard.admins.logIn(session, cluster)
+    const first = await this.guard.logInAdmin(session, cluster)
     const second = await this.#setOtherAdmin(session, cluster, first)
     await requireNoNewHsm(this.family, cluster)
-    await this.guard.admins.logInAs(session, cluster, second)
+    // The second admin acts with the password that was just verified, so there is none to choose.
+    for (const target of cluster.targets) {
+      const failure = await logIn(this.family.operator, session, target, second)
+      if (failure === null) continue
+      await recordRefusal(cluster, second, [target])
+      throw refusedError(target, second, failure)
+    }
     await this.#setOtherAdmin(session, cluster, second)
     for (const target of cluster.targets) this.markVerified(target)
   }

@@ -378,10 +378,10 @@ export class HsmWriter {
   async #logInAdmin(cluster: ActiveClusterWithState): Promise<HsmSession> {
     const session = await this.#adminSession(cluster)
     if (this.#loggedIn.has(session)) return session
-    await this.guard.admins.logIn(session, cluster)
+    await this.guard.logInAdmin(session, cluster)
     // `syncUser` needs the admin on both of its HSMs.
     const origin = this.#syncSourceOf(cluster)
-    if (origin !== cluster) await this.guard.admins.logIn(session, origin, [origin.targets[0]])
+    if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])
     await session.prepareWrites?.(cluster.targets[0])
     this.#loggedIn.add(session)
     return session

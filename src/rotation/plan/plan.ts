@@ -30,8 +30,8 @@ import {
 } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { CONDITIONS } from '../../regions/condition.js'
-import { AdminGuard } from '../../regions/logins/admin-guard.js'
-import { readAdminState } from '../../regions/logins/admin-state.js'
+import { requireAdminAllowed } from '../../regions/logins/admin-login.js'
+import { adminScopeOf } from '../../regions/logins/admin-scope.js'
 import {
   damageError,
   publishedCredentials,
@@ -273,10 +273,10 @@ async function planCluster(
   expected: readonly Credential[],
 ): Promise<TargetPlan[]> {
   if (expected.length === 0) return []
-  // Stop early if the admin was refused before. With `admin-state`, that can't be decided yet: a
-  // refusal rules out only one password, and a person may give another.
-  const adminState = await readAdminState(family, cluster)
-  if (adminState === null) new AdminGuard(family, request.retry ?? false).requireAllowed(cluster)
+  const adminState = await requireAdminAllowed(
+    adminScopeOf(family, cluster, request.retry),
+    cluster,
+  )
   const session = await sessions.get('user', cluster.targets)
   const quorum = await session.quorum(cluster.targets[0])
   const listings: TargetPlan[] = []

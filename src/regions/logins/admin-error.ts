@@ -1,0 +1,131 @@
+// The error with which an admin's login ends if no password is left to try.
+import { setPasswordStep, userFlagOf } from '../../advice/set-password-step.js'
+import type { Step } from '../../advice/step.js'
+import { formatCluster } from '../../clusters/cluster.js'
+import { LockstepError, Message, orError } from '../../common/errors.js'
+import { formatUser } from '../../common/hsm-user.js'
+import { rerunStep } from '../../common/operator.js'
+import { MistypedPassword } from '../../common/second-try.js'
+import { formatList } from '../../common/text.js'
+import type { AdminRefusal } from '../../family/admin-passwords.js'
+import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
+import { targetIdsOf } from '../../hsm/listed-users.js'
+import { formatTarget, type Target } from '../../hsm/target.js'
+import type { StoredState } from '../../state/stored-state.js'
+import { includesCredential } from '../slots.js'
+import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
+import { describeFailedLogins, quoteFailures } from './login.js'
+
+const WRONG_PASSWORD =
+  "The admin's password is wrong, or is a different one there. About five failed logins lock the admin."
+
+/**
+ * Returns the error for a cluster on which no admin could log in.
+ * @param refusals those of this login, which are none if no password could be tried
+ */
+export async function refusedAdminError(
+  scope: AdminScope,
+  session: HsmSession,
+  cluster: AdminLoginCluster,
+  adminState: StoredState | null,
+  refusals: readonly AdminRefusal[],
+): Promise<LockstepError> {
+  const { operator, adminPasswords } = scope
+  const refusal = refusals.find(({ isTyped }) => isTyped) ?? refusals[0]
+  if (refusal === undefined) {
+    const earlier = adminPasswords.refusalsOn(cluster.clusterId, cluster.admin)
+    const typed = earlier.findLast(({ isTyped }) => isTyped)
+    if (typed) return typedAgainError(scope, typed)
+    return adminState ? noAdminError(scope, cluster, []) : storedPasswordError(scope, cluster)
+  }
+
+  // If another target has accepted the password, asking again would only cost another failed login.
+  const accepted = adminPasswords.memory.accepted.find(
+    (one) => one.target.id !== refusal.target.id && includesCredential([one], refusal),
+  )
+  const message = describeRefusal(refusal)
+  if (refusal.isTyped && !accepted) {
+    const again = rerunStep(operator, 'To type it again')
+    return new MistypedPassword('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
+  }
+  if (adminState) return noAdminError(scope, cluster, refusals)
+  if (!accepted) return storedPasswordError(scope, cluster, message)
+  const noTypo = `${formatTarget(accepted.target)} has accepted the same password, so it's no typo.`
+  const step = await outdatedAdminStep(scope, session, cluster.targets, refusal)
+  return new LockstepError('ADMIN_REFUSED', message.withDetails(noTypo), step)
+}
+
+/** Returns the error for a refused `admin-password` that nobody has typed. */
+export function storedPasswordError(
+  { operator, adminPasswords }: AdminScope,
+  cluster: AdminLoginCluster,
+  message: string | Message = describeAdminRefusal(cluster),
+): LockstepError {
+  const source = adminPasswords.wasGiven(cluster.clusterId)
+    ? `${cluster.clusterId}=prompt`
+    : 'prompt'
+  const corrected = "After you have corrected the admin's password, try it once more"
+  // The `users` commands have no --retry, but a typed password that works clears the refusal too.
+  return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD)
+    .withRemedy(cluster.state && "lockstep won't try that password again by itself.")
+    .withRemedy(rerunStep(operator, corrected, { retry: true }))
+    .withRemedy(rerunStep(operator, 'To type the password instead', { 'admin-password': source }))
+}
+
+/** Returns the message for a cluster that refused an earlier login of its admin. */
+export function describeAdminRefusal(cluster: AdminLoginCluster): string {
+  return `the last login of ${formatUser(cluster.admin)} failed on ${formatCluster(cluster)}`
+}
+
+function describeRefusal(refusal: AdminRefusal): Message {
+  return describeFailedLogins(formatTarget(refusal.target), refusal.user, [refusal])
+}
+
+/** A person types the same password again if it's right, and the first target's is outdated. */
+function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepError {
+  const message = describeRefusal(refusal).withDetails(
+    'lockstep tries no password twice, and at most two that you type.',
+  )
+  return new LockstepError('ADMIN_REFUSED', message, {
+    instruction: "To see whether other HSMs accept it, at one failed login on each that doesn't:",
+    command: scope.command('users verify', {
+      user: userFlagOf(refusal.user),
+      skip: scope.skip.names,
+    }),
+  })
+}
+
+/** With `admin-state`, only `rotate admin` may set an admin, so this asks for another password. */
+function noAdminError(
+  { operator }: AdminScope,
+  cluster: AdminLoginCluster,
+  refusals: readonly AdminRefusal[],
+): LockstepError {
+  return new LockstepError(
+    'ADMIN_REFUSED',
+    new Message(
+      `no admin can log in on ${formatCluster(cluster)} with a password that lockstep has`,
+      ...quoteFailures(refusals),
+    ),
+    `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
+  ).withRemedy(
+    rerunStep(operator, 'To type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
+  )
+}
+
+/** Returns the step that repairs an admin whose password is outdated on a target, if it's safe. */
+async function outdatedAdminStep(
+  scope: AdminScope,
+  session: HsmSession,
+  targets: readonly Target[],
+  { user, target, words }: AdminRefusal,
+): Promise<Step | null> {
+  if (!speaksOfPassword(words)) return null
+  // The cluster's remaining HSMs weren't tried, and may refuse too.
+  const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
+  const [first, ...others] = listed instanceof LockstepError ? [] : listed
+  if (first === undefined) return null
+  const where = formatList(targetIdsOf([first, ...others]))
+  const purpose = `Unless ${user.name} has another password there on purpose, replace it on ${where} with the one that was accepted`
+  return setPasswordStep(scope, user, [first, ...others], purpose)
+}
