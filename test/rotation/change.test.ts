@@ -9,6 +9,7 @@ import { emptyState, MAX_REASON_LENGTH } from '../../src/state/document.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { HSM_WRITES } from '../world/calls.js'
 import type { ChangeOptions } from '../world/changes.js'
 import {
   A,
@@ -91,6 +92,24 @@ describe('a rotation', () => {
     expect([...world.applications.running.keys()]).toEqual(ALL)
     expect(failedLogins(world)).toBe(0)
     expect(world.state(EU)?.revision).toBe(7)
+  })
+
+  test.each([
+    'cloudhsm-cli',
+    'cmu',
+  ] as const)("with %s doesn't publish a password that an HSM has only claimed to set", async (utility) => {
+    const world = new World(withClone({}, { utility, hooks: true }))
+    const unchanging = world.hsms.in(EU)[1]?.hsmId
+    world.calls.onArrived = ({ name }) => {
+      if (HSM_WRITES.includes(name)) world.hsms.setPassword(USER, FIRST_PASSWORD, unchanging)
+    }
+    const { error, status } = await world.change('rotate')
+
+    expect(world.calls.matching({ name: 'setPassword', region: EU })[0]?.outcome).toBe('done')
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(world.published(EU)[0]?.password.equals(FIRST_PASSWORD)).toBe(true)
+    expect(status.regions[1]?.clusters[0]?.verified?.generation.id).not.toBe(status.desired?.id)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
   test('that is declined logs in nowhere, and writes no state', async () => {
