@@ -1,7 +1,7 @@
 version: 2
 
 defaults:
-  # The templates' policies rely on the prefixes lockstep/, hsm/ and hsm-admin/.
+  # The Terraform module's policies rely on the prefixes lockstep/, hsm/ and hsm-admin/.
   state: secretsmanager:lockstep/{family}
   secret: hsm/{family}/{user}
   admin-password: secretsmanager:hsm-admin/{family}
@@ -16,6 +16,6 @@ families:
     cold: [] # clusters without HSMs, and Regions that have only copied backups
     users: [app_crypto]
     admin: admin
-    # For "lockstep rotate admin". Add hsm-admin/payments/state to the template's secrets too:
+    # For "lockstep rotate admin". Add hsm-admin/payments/state to the module's secret_names too:
     # second-admin: admin2
     # admin-state: secretsmanager:hsm-admin/{family}/state

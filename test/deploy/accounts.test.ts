@@ -1,4 +1,4 @@
-// One lockstep.yaml, that of deploy/terraform/examples/accounts, with one account for each of its
+// One lockstep.yaml, that of deploy/terraform/examples/eks, with one account for each of its
 // three Regions. People sign in to a fourth account, which has secrets of the same names.
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -12,8 +12,8 @@ import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { lockstep } from '../helpers/lockstep.js'
 import { accessTo, simulate } from '../helpers/simulator.js'
+import { readDeployFile } from './job.js'
 import { startRecorder } from './recorder.js'
-import { readDeployFile } from './template.js'
 
 const [US, EU, NORTH] = ['us-east-1', 'eu-west-1', 'eu-north-1']
 const ACCOUNTS = { [US]: '111122223333', [EU]: '444455556666', [NORTH]: '777788889999' }
@@ -149,7 +149,7 @@ test('a planned pause notifies with a code of its own, and is no reason to page'
 })
 
 async function writeSettings(keys: object = {}): Promise<void> {
-  const settings = parse(readDeployFile('terraform/examples/accounts/lockstep.yaml'))
+  const settings = parse(readDeployFile('terraform/examples/eks/lockstep.yaml'))
   Object.assign(settings.defaults, { 'after-change': HOOK, 'search-regions': [], ...keys })
   await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(settings), { mode: 0o600 })
 }

@@ -9,9 +9,9 @@ import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { ADMIN_TOKEN, KubeApi } from '../recipes/kube-api.js'
 import { blockOf } from '../recipes/page.js'
-import { CA_CERTIFICATE, runJob, runTool } from './job.js'
+import { CA_CERTIFICATE, readDeployFile, runJob, runTool } from './job.js'
+import { planJobs, TOFU } from './module.js'
 import { startRecorder } from './recorder.js'
-import { readDeployFile, readTemplate } from './template.js'
 
 const CHART = projectPath('deploy/helm')
 const REQUIRED = {
@@ -109,18 +109,31 @@ testWith('helm', 'a missing or mistyped value is refused by name', async () => {
   for (const [values, message] of mistakes) await expect(render(values)).rejects.toThrow(message)
 })
 
-testWith('helm', "the jobs start in the minutes of CloudFormation's", async () => {
-  const { Minutes } = readTemplate('region.yaml').Mappings
-  for (const slot of [1, 2, 3, 4, 5]) {
-    for (const intervalMinutes of [10, 30, 60]) {
-      const { check, rotate } = await render({ slot, check: { intervalMinutes } })
-      expect([check.spec.schedule, rotate.spec.schedule]).toEqual([
-        `${Minutes[slot][intervalMinutes]} * * * *`,
-        `${Minutes[slot].Rotate} 3 * * *`,
-      ])
+testWith(
+  ['helm', ...TOFU],
+  "no two slots' jobs start in the same minute, and the chart has the minutes of the jobs on ECS",
+  async () => {
+    const intervals = [10, 30, 60]
+    const choices = intervals.flatMap((interval) =>
+      [1, 2, 3, 4, 5].map((slot) => ({ slot, interval })),
+    )
+    const plans = await planJobs(await newFolder(), choices)
+    const starts: string[] = []
+    for (const [index, { slot, interval }] of choices.entries()) {
+      const jobs = await render({ slot, check: { intervalMinutes: interval } })
+      for (const job of ['check', 'rotate'] as const) {
+        const [minutes, hour, ...days] = jobs[job].spec.schedule.split(' ')
+        expect([hour, ...days]).toEqual([job === 'check' ? '*' : '3', '*', '*', '*'])
+        const onEcs = plans[index]?.[`aws_scheduler_schedule lockstep-${job}`]
+        expect(onEcs.schedule_expression).toBe(`cron(${minutes} ${hour} * * ? *)`)
+        const own: string[] = minutes.split(',')
+        expect(own).toHaveLength(job === 'check' ? 60 / interval : 1)
+        starts.push(...own.map((minute) => `minute ${minute} with the interval ${interval}`))
+      }
     }
-  }
-})
+    expect([...new Set(starts)]).toEqual(starts)
+  },
+)
 
 testWith(
   ['helm', 'promtool'],

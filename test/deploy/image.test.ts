@@ -6,8 +6,7 @@ import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
 import { startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { CA_CERTIFICATE, runJob } from './job.js'
-import { readDeployFile } from './template.js'
+import { CA_CERTIFICATE, readDeployFile, runJob } from './job.js'
 
 const newFolder = tempFolders()
 

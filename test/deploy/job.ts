@@ -1,12 +1,17 @@
 // Runs a job's container without a container engine.
+import { readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Ended, startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
-import { readDeployFile } from './template.js'
 
-/** A certificate's form, which is all that the templates look at. */
+/** A certificate's form, which is all that the module and the chart look at. */
 export const CA_CERTIFICATE = '-----BEGIN CERTIFICATE-----\nVEVTVA==\n-----END CERTIFICATE-----\n'
+
+/** Returns the text of a file in deploy/. */
+export function readDeployFile(name: string): string {
+  return readFileSync(projectPath('deploy', name), 'utf8')
+}
 
 /**
  * Runs a command line that begins with the image's entrypoint.sh, or with a program that starts it.

@@ -11,22 +11,15 @@ import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { testWith } from '../helpers/installed.js'
 import { startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
 import { accessTo, simulate } from '../helpers/simulator.js'
-import { runTool } from './job.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import { allows, grantsOf, matches, trusts } from './iam.js'
+import { readDeployFile } from './job.js'
+import { containerOf, planJobs, type Resources, readPolicies, TOFU } from './module.js'
 import { type RecordedCall, startRecorder } from './recorder.js'
-import {
-  allows,
-  grantsOf,
-  matches,
-  normalize,
-  readDeployFile,
-  readTemplate,
-  type Statement,
-  trusts,
-} from './template.js'
 
-type Job = 'Check' | 'Rotate'
+const JOBS = ['check', 'rotate'] as const
+type Job = (typeof JOBS)[number]
 
 const HOME = '111122223333'
 const MEMBER = '444455556666'
@@ -68,7 +61,8 @@ const env = {
   AWS_MAX_ATTEMPTS: '1',
   LOCKSTEP_FILE: join(fleet.dir, 'lockstep.yaml'),
 }
-const stack = stackIn(HOME)
+const newFolder = tempFolders()
+let planned: Promise<Resources[]> | undefined
 let restore: () => void
 
 beforeAll(async () => {
@@ -84,8 +78,8 @@ beforeAll(async () => {
     'search-regions': [EU],
   }
   await writeFile(env.LOCKSTEP_FILE, JSON.stringify(settings))
-  const guide = await readFile(projectPath('docs/production.md'), 'utf8')
-  const names = (/NewSecrets=(\S+)/.exec(guide)?.[1] ?? '').split(',')
+  const example = readDeployFile('terraform/examples/ecs/main.tf')
+  const names: string[] = JSON.parse(/secret_names += (.+)/.exec(example)?.[1] ?? '')
   names.push('hsm-admin/payments/state')
   for (const region of [US, EU]) await createSecrets(HOME, region, names)
   await createSecrets(MEMBER, EU, ['lockstep/signing', 'hsm-admin/signing', 'prod/pin'])
@@ -106,106 +100,134 @@ afterAll(recorder.stop)
 afterAll(fleet.stop)
 
 describe('the policies', () => {
-  test.each<Job>([
-    'Check',
-    'Rotate',
-  ])("an account's %s role has that job's policy, and trusts only that job and the people", (job) => {
-    const { ManagedPolicyArns, AssumeRolePolicyDocument } = memberRoleOf(job)
-    const { ManagedPolicyName } = stackIn(MEMBER)[`${job}Policy`].Properties
-    expect(ManagedPolicyArns).toEqual([`arn:aws:iam::${MEMBER}:policy/${ManagedPolicyName}`])
-
-    const own = `arn:aws:iam::${HOME}:role/${stack[`${job}Role`].Properties.RoleName}`
+  testWith('tofu', "an account's role for a job trusts only that job and the people", async () => {
+    const { account_trust } = await policiesIn(MEMBER)
     const person = `${SSO}/eu-west-1/AWSReservedSSO_Hsm_0123456789abcdef`
-    const callers = [
-      ...['Check', 'Rotate', 'Execution', 'Scheduler'].map(
-        (name) => `arn:aws:iam::${HOME}:role/${stack[`${name}Role`].Properties.RoleName}`,
-      ),
-      `${own}-copy`,
-      own.replace(HOME, '999999999999'),
-      person,
-      person.replace('Hsm_', 'Hsm_ReadOnly_'),
-    ]
-    const trusted = callers.filter((arn) => trusts(AssumeRolePolicyDocument.Statement, arn))
-    expect(trusted).toEqual([own, person])
-  })
-
-  testWith('tofu', "Terraform's policies and trust are CloudFormation's", async () => {
-    const values = {
-      account_id: MEMBER,
-      other_secret_arns: OTHER_SECRETS,
-      deployments: DEPLOYMENTS,
+    for (const job of JOBS) {
+      const own = `arn:aws:iam::${HOME}:role/lockstep-${job}-${US}`
+      const callers = [
+        ...[...JOBS, 'execution', 'scheduler'].map(
+          (name) => `arn:aws:iam::${HOME}:role/lockstep-${name}-${US}`,
+        ),
+        `${own}-copy`,
+        own.replace(HOME, '999999999999'),
+        person,
+        person.replace('Hsm_', 'Hsm_ReadOnly_'),
+      ]
+      expect(callers.filter((arn) => trusts(account_trust[job], arn))).toEqual([own, person])
     }
-    const flags = Object.entries({ ...values, region: EU, operator_role_arns: [PEOPLE] }).map(
-      ([name, value]) =>
-        `-var=${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
-    )
-    const printed = await runTool('tofu', ['console', ...flags], {
-      cwd: projectPath('deploy/terraform/modules/policies'),
-      stdin: 'base64encode(jsonencode(local.documents))',
-    })
-    const { job_policies, job_trust, account_trust, cold_start } = JSON.parse(
-      atob(JSON.parse(printed)),
-    )
-    const member = stackIn(MEMBER)
-    const pairs = [[cold_start, memberTemplate().ColdStartPolicy.Properties.PolicyDocument]]
-    for (const job of ['Check', 'Rotate'] as const) {
-      const key = job.toLowerCase()
-      pairs.push(
-        [job_policies[key], member[`${job}Policy`].Properties.PolicyDocument],
-        [job_trust[key], member[`${job}Role`].Properties.AssumeRolePolicyDocument],
-        [account_trust[key], memberRoleOf(job).AssumeRolePolicyDocument],
-      )
+  })
+
+  testWith('tofu', 'both jobs may use KMS only through Secrets Manager', async () => {
+    const { job_policies } = await policiesIn(HOME)
+    for (const job of JOBS) {
+      const statements = job_policies[job].filter(({ Action }) => String(Action).includes('kms:'))
+      expect(statements).toMatchObject([
+        { Condition: { StringLike: { 'kms:ViaService': 'secretsmanager.*.amazonaws.com' } } },
+      ])
     }
-    for (const [ofModule, ofStack] of pairs)
-      expect(normalize(ofModule)).toEqual(normalize(ofStack.Statement))
   })
 
-  test("a check makes exactly the calls that its role and the other account's allow", async () => {
-    recorder.calls.length = 0
-    await succeed(commandOf('Check'))
-    expect(compareWithPolicies('Check')).toEqual({ denied: [], unused: [] })
-  })
+  testWith(
+    'tofu',
+    "a check can only describe the admin's secrets, even if other_secret_arns matches all",
+    async () => {
+      const { job_policies } = await policiesIn(HOME, [`arn:aws:secretsmanager:*:${HOME}:secret:*`])
+      const actions = [...new Set(grantsOf(job_policies.check).map(({ action }) => action))]
+      const names =
+        readDeployFile('lockstep.yaml').match(/(?<=admin-\w+: secretsmanager:).+/g) ?? []
+      for (const family of ['payments', 'hsm', 'lockstep', 'admin', 'state']) {
+        const allowed = names.map((name) => {
+          const resource = `arn:aws:secretsmanager:${EU}:${HOME}:secret:${name.replace('{family}', family)}-AbC123`
+          return actions.filter((action) => allows(job_policies.check, { action, resource }))
+        })
+        expect(allowed).toEqual(Array(2).fill(['secretsmanager:DescribeSecret']))
+      }
+    },
+  )
 
-  test("changes make exactly the calls that their role and the other account's allow", async () => {
-    recorder.calls.length = 0
-    await succeed('rotate:admin payments --yes')
-    jest.spyOn(systemClock, 'now').mockImplementation(() => Date.now() + 90 * 86_400_000)
-    await succeed(commandOf('Rotate'))
-    const { hsms } = await fleet.check('CU:app_crypto', OLD)
-    expect(hsms.map(({ match }) => match)).toEqual([false, false, false])
+  testWith(
+    TOFU,
+    "a check makes exactly the calls that its role and the other account's allow",
+    async () => {
+      recorder.calls.length = 0
+      await succeed(await commandOf('check'))
+      expect(await compareWithPolicies('check')).toEqual({ denied: [], unused: [] })
+    },
+  )
 
-    await lockUserIn(B)
-    await succeed(`dr:failover payments --yes --lost ${US}`)
-    await succeed(`dr:failback payments --yes --to ${US}`)
-    await succeed('repair signing --yes')
-    expect(compareWithPolicies('Rotate')).toEqual({ denied: [], unused: [] })
-  })
+  testWith(
+    TOFU,
+    "changes make exactly the calls that their role and the other account's allow",
+    async () => {
+      recorder.calls.length = 0
+      await succeed('rotate:admin payments --yes')
+      jest.spyOn(systemClock, 'now').mockImplementation(() => Date.now() + 90 * 86_400_000)
+      await succeed(await commandOf('rotate'))
+      const { hsms } = await fleet.check('CU:app_crypto', OLD)
+      expect(hsms.map(({ match }) => match)).toEqual([false, false, false])
+
+      await lockUserIn(B)
+      await succeed(`dr:failover payments --yes --lost ${US}`)
+      await succeed(`dr:failback payments --yes --to ${US}`)
+      await succeed('repair signing --yes')
+      expect(await compareWithPolicies('rotate')).toEqual({ denied: [], unused: [] })
+    },
+  )
 })
 
 describe("CloudWatch's alarms", () => {
-  test('each one finds its metric in a healthy check, and notifies the topic', async () => {
-    const { stdout } = await succeed(commandOf('Check'))
-    expect(seenBy('NotReadyAlarm', stdout)).toEqual(['payments 0', 'signing 0'])
-    expect(seenBy('CheckMissingAlarm', stdout)).toHaveLength(2)
-    expect(seenBy('NotWorkingAlarm', stdout)).toHaveLength(3)
-    expect(seenBy('StoppedAlarm', stdout)).toHaveLength(3)
-    for (const alarm of ['NotReadyAlarm', 'CheckMissingAlarm', 'NotWorkingAlarm', 'StoppedAlarm'])
-      expect(stack[alarm].Properties.AlarmActions).toEqual(['Topic'])
+  testWith(TOFU, 'each one finds its metric in a healthy check', async () => {
+    const { stdout } = await succeed(await commandOf('check'))
+    expect(await seenBy('not-ready', stdout)).toEqual(['payments 0', 'signing 0'])
+    expect(await seenBy('check-missing', stdout)).toHaveLength(2)
+    expect(await seenBy('not-working', stdout)).toHaveLength(3)
+    expect(await seenBy('stopped', stdout)).toHaveLength(3)
   })
 
-  test('while a Region is lost, they see which of the others work', async () => {
+  testWith(TOFU, 'while a Region is lost, they see which of the others work', async () => {
     await fleet.fault('region-lost', '--region', US, '--fast')
     await lockUserIn(C)
-    const { stdout } = await run(commandOf('Check'))
+    const { stdout } = await run(await commandOf('check'))
     await fleet.fault('region-lost', '--region', US, '--off')
-    expect(seenBy('NotReadyAlarm', stdout)).toEqual(['payments 1', 'signing 1'])
-    expect(seenBy('NotWorkingAlarm', stdout)).toEqual([`payments ${EU} 1`, `signing ${EU} 0`])
+    expect(await seenBy('not-ready', stdout)).toEqual(['payments 1', 'signing 1'])
+    expect(await seenBy('not-working', stdout)).toEqual([`payments ${EU} 1`, `signing ${EU} 0`])
   })
+
+  testWith(TOFU, 'each rings for the bad value, and only check-missing for no data', async () => {
+    const resources = await ecsJobs()
+    const rules = ['not-ready', 'not-working', 'stopped', 'check-missing'].map((name) => {
+      const alarm = resources[`aws_cloudwatch_metric_alarm lockstep-${name}`]
+      return [name, alarm.comparison_operator, alarm.threshold, alarm.treat_missing_data]
+    })
+    expect(rules).toEqual([
+      ['not-ready', 'GreaterThanOrEqualToThreshold', 1, 'missing'],
+      ['not-working', 'LessThanThreshold', 1, 'missing'],
+      ['stopped', 'GreaterThanOrEqualToThreshold', 1, 'missing'],
+      ['check-missing', 'LessThanThreshold', 1, 'breaching'],
+    ])
+  })
+
+  testWith(
+    TOFU,
+    "job-failed rings if a rotation fails or can't start, but not if it loses a race",
+    async () => {
+      const { event_pattern } = (await ecsJobs())['aws_cloudwatch_event_rule lockstep-job-failed']
+      expect(JSON.parse(event_pattern).detail).toEqual({
+        group: ['family:lockstep-rotate'],
+        lastStatus: ['STOPPED'],
+        $or: [
+          { containers: { exitCode: [{ 'anything-but': [0, 5] }] } },
+          { stopCode: ['TaskFailedToStart'] },
+        ],
+      })
+    },
+  )
 })
 
 describe('systemd', () => {
-  test('the unit rotates with the command of the ECS task', () => {
-    expect(commandOfUnit('rotate')).toBe(commandOf('Rotate').replace(':', ' '))
+  testWith(TOFU, 'the unit rotates with the command of the ECS task', async () => {
+    expect(commandOfUnit('rotate')).toBe((await commandOf('rotate')).replace(':', ' '))
   })
 
   test('the files that the unit writes for two families have no series in common', async () => {
@@ -228,44 +250,32 @@ describe('systemd', () => {
   })
 })
 
-function stackIn(account: string) {
-  return readTemplate('region.yaml', {
-    'AWS::AccountId': account,
-    OtherSecrets: OTHER_SECRETS,
-    RoleArns: [HOME, MEMBER].map((id) => `arn:aws:iam::${id}:role/lockstep-rotate`),
-  }).Resources
+function policiesIn(account: string, otherSecrets = OTHER_SECRETS) {
+  return readPolicies({
+    account_id: account,
+    region: account === HOME ? US : EU,
+    other_secret_arns: otherSecrets,
+    deployments: DEPLOYMENTS,
+    operator_role_arns: [PEOPLE],
+  })
 }
 
-function memberTemplate() {
-  function callersOf(job: string): string[] {
-    const jobs = DEPLOYMENTS.map(
-      ({ account_id, region }) => `arn:aws:iam::${account_id}:role/lockstep-${job}-${region}`,
-    )
-    return [...jobs, PEOPLE]
-  }
-  return readTemplate('member-role.yaml', {
-    'AWS::AccountId': MEMBER,
-    Accounts: [HOME, MEMBER],
-    ColdRegions: [EU],
-    CheckCallers: callersOf('check'),
-    RotateCallers: callersOf('rotate'),
-  }).Resources
-}
-
-function memberRoleOf(job: Job) {
-  return memberTemplate()[`${job}Role`].Properties
+/** Returns the module's jobs and alarms on ECS. Planning takes long, so all tests share one plan. */
+async function ecsJobs(): Promise<Resources> {
+  planned ??= planJobs(await newFolder(), [{ slot: 1, interval: 30 }])
+  const [resources = {}] = await planned
+  return resources
 }
 
 /** Returns the recorded calls that IAM would deny, and what the job's policy allows that none needed. */
-function compareWithPolicies(job: Job) {
-  const { ManagedPolicyArns } = stack[`${job}Role`].Properties
-  const own: Statement[] = stack[ManagedPolicyArns[0]].Properties.PolicyDocument.Statement
-  const member = memberRoleOf(job)
+async function compareWithPolicies(job: Job) {
+  const own = (await policiesIn(HOME)).job_policies[job]
+  const member = (await policiesIn(MEMBER)).job_policies[job]
 
   function isAllowed(call: RecordedCall): boolean {
-    if (call.role === null) return allows(own, call)
-    const { PolicyDocument } = stackIn(call.role.split(':')[4] ?? '')[`${job}Policy`].Properties
-    return call.role.endsWith(`/${member.RoleName}`) && allows(PolicyDocument.Statement, call)
+    if (call.role === null || call.role === `arn:aws:iam::${HOME}:role/lockstep-${job}`)
+      return allows(own, call)
+    return call.role === `arn:aws:iam::${MEMBER}:role/lockstep-${job}` && allows(member, call)
   }
   // Only Secrets Manager calls KMS, and only Pod Identity's sessions need TagSession.
   const grants = grantsOf(own).filter(({ action }) => !/^kms:|TagSession/.test(action))
@@ -279,8 +289,9 @@ function compareWithPolicies(job: Job) {
 }
 
 /** Returns the dimensions and the value of each metric in a log that an alarm's query selects. */
-function seenBy(alarm: string, log: string): string[] {
-  const [selection] = stack[alarm].Properties.Metrics[0].Expression.split('GROUP BY')
+async function seenBy(alarm: string, log: string): Promise<string[]> {
+  const { metric_query } = (await ecsJobs())[`aws_cloudwatch_metric_alarm lockstep-${alarm}`]
+  const [selection] = metric_query[0].expression.split('GROUP BY')
   const [metric, namespace, ...dimensions] = selection.match(/\w+(?=")/g)
   return log
     .trimEnd()
@@ -296,9 +307,10 @@ function seenBy(alarm: string, log: string): string[] {
     })
 }
 
-function commandOf(job: Job): string {
-  const { Command } = stack[`${job}Task`].Properties.ContainerDefinitions[0]
-  return Command.slice(Command.indexOf('lockstep') + 1)
+async function commandOf(job: Job): Promise<string> {
+  const { command } = containerOf(await ecsJobs(), job)
+  return command
+    .slice(command.indexOf('lockstep') + 1)
     .join(' ')
     .replace(/^rotate /, 'rotate:')
 }

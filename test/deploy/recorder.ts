@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { listenOnLoopback } from '../aws/stand-ins.js'
-import type { Access } from './template.js'
+import type { Access } from './iam.js'
 
 /** A call of AWS. `role` is the ARN of the assumed role that made it, or null for the job's own. */
 export interface RecordedCall extends Access {

@@ -1,9 +1,8 @@
 // The module of deploy/terraform, with OpenTofu. moto accepts almost any value, so applying to it
 // shows only that the resources fit together, and that nothing drifts.
-import { existsSync, realpathSync } from 'node:fs'
-import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { basename, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import {
   GetResourcePolicyCommand,
@@ -18,17 +17,23 @@ import { PASSWORDS, Site } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { CA_CERTIFICATE, runJob, runTool } from './job.js'
-import { readDeployFile, readTemplate } from './template.js'
+import { readDeployFile, runJob, runTool } from './job.js'
+import {
+  type Attributes,
+  containerOf,
+  copyDeployFolder,
+  initialize,
+  keyOf,
+  type Resources,
+  TOFU,
+} from './module.js'
 
-const PROVIDER = 'terraform-provider-aws'
+/** The account that moto plays. */
+const ACCOUNT = '123456789012'
 const SITES = [
   { region: 'us-east-1', cluster: 'cluster-aaaaaaaaaaa', slot: 1 },
   { region: 'eu-west-1', cluster: 'cluster-bbbbbbbbbbb', slot: 3 },
 ]
-
-/** The attributes of a resource in Terraform's state. */
-type Attributes = ReturnType<typeof JSON.parse>
 
 // Each command starts a provider of more than a gigabyte.
 jest.setTimeout(900_000)
@@ -42,17 +47,17 @@ testWith('tofu', 'the module is formatted', async () => {
 })
 
 testWith(
-  ['tofu', PROVIDER],
-  "the module's own tests pass, and the examples for EKS are valid, also in a cold Region without it",
+  TOFU,
+  "the module's own tests pass, and the example for EKS is valid, also in a cold Region without it",
   async () => {
-    const deploy = await copyDeployFolder()
+    const deploy = await copyDeployFolder(await newFolder())
     const module = await initialize(deploy, 'terraform')
     expect(await runTool('tofu', ['test', '-no-color'], { cwd: module })).toMatch(/ 0 failed/)
     const cold = join(deploy, 'terraform/examples/cold')
-    await cp(join(deploy, 'terraform/examples/accounts'), cold, { recursive: true })
+    await cp(join(deploy, 'terraform/examples/eks'), cold, { recursive: true })
     const locals = { region: 'eu-north-1', cluster_ids: [], eks_cluster: null, is_cold: true }
     await writeFile(join(cold, 'override.tf.json'), JSON.stringify({ locals }))
-    for (const example of ['eks', 'accounts', 'cold']) {
+    for (const example of ['eks', 'cold']) {
       const cwd = await initialize(deploy, `terraform/examples/${example}`)
       expect(await runTool('tofu', ['validate', '-no-color'], { cwd })).not.toContain('Warning')
     }
@@ -60,7 +65,7 @@ testWith(
 )
 
 testWith(
-  ['tofu', PROVIDER, 'moto_server'],
+  [...TOFU, 'moto_server'],
   'the example for ECS applies in two Regions, never drifts, and keeps the passwords if it is removed',
   async () => {
     moto = await startMoto()
@@ -72,7 +77,7 @@ testWith(
       AWS_ENDPOINT_URL: moto.endpoint,
       AWS_ENDPOINT_URL_CLOUDHSM_V2: clusters.url,
     }
-    const deploy = await copyDeployFolder()
+    const deploy = await copyDeployFolder(await newFolder())
     const roots = await Promise.all(SITES.map((one) => writeRoot(deploy, one)))
     function inEach(...args: string[]): Promise<string[]> {
       return Promise.all(roots.map((cwd) => runTool('tofu', [...args, '-no-color'], { cwd, env })))
@@ -81,7 +86,11 @@ testWith(
     await inEach('apply', '-auto-approve')
     await inEach('plan', '-detailed-exitcode')
     const states = await Promise.all(roots.map(readState))
-    for (const [index, state] of states.entries()) expectAsInStack(state, SITES[index])
+    for (const state of states) {
+      expectAlarmsToNotify(state)
+      expectOnlySchedulerToStartTasks(state)
+    }
+    expectEachRoleToHaveItsPolicy(states[0] ?? {})
 
     // The second Region's job rotates, with moto's secrets and the simulator's HSMs.
     for (const { region } of SITES) {
@@ -126,81 +135,55 @@ testWith(
   },
 )
 
-/** Compares a Region's jobs and alarms with what the CloudFormation templates would make there. */
-function expectAsInStack(state: Attributes, { slot, cluster } = { slot: 0, cluster: '' }): void {
-  const stack = readTemplate('region.yaml', {
-    Slot: `${slot}`,
-    CheckMinutes: '30',
-    RotateHour: '3',
-  }).Resources
-  for (const job of ['Check', 'Rotate']) {
-    const { Command } = stack[`${job}Task`].Properties.ContainerDefinitions[0]
-    expect(containerOf(state, job.toLowerCase()).command).toEqual(Command)
-    const { Name, ScheduleExpression } = stack[`${job}Schedule`].Properties
-    expect(state[`aws_scheduler_schedule ${Name}`].schedule_expression).toBe(ScheduleExpression)
-  }
-  const access = readTemplate('hsm-access.yaml', { ClusterId: cluster }).Resources
-  const alarms = Object.values<Attributes>({ ...stack, ...access }).filter(
-    ({ Type }) => Type === 'AWS::CloudWatch::Alarm',
-  )
-  expect(alarms).toHaveLength(5)
-  for (const { Properties: alarm } of alarms) {
-    const [query] = alarm.Metrics ?? []
-    expect(state[`aws_cloudwatch_metric_alarm ${alarm.AlarmName}`]).toMatchObject({
-      alarm_description: alarm.AlarmDescription,
-      alarm_actions: [state['aws_sns_topic lockstep'].arn],
-      comparison_operator: alarm.ComparisonOperator,
-      evaluation_periods: alarm.EvaluationPeriods,
-      threshold: alarm.Threshold,
-      treat_missing_data: alarm.TreatMissingData,
-      ...(query
-        ? { metric_query: [{ expression: query.Expression, period: query.Period }] }
-        : { metric_name: alarm.MetricName, period: alarm.Period }),
-    })
-  }
-  const { event_pattern } = state['aws_cloudwatch_event_rule lockstep-job-failed']
-  expect(JSON.parse(event_pattern)).toEqual(stack.JobFailedRule.Properties.EventPattern)
+function expectAlarmsToNotify(state: Resources): void {
+  const topic = state['aws_sns_topic lockstep'].arn
+  const alarms = allOf(state, 'aws_cloudwatch_metric_alarm')
+  expect(alarms.map(({ alarm_actions }) => alarm_actions)).toEqual(Array(5).fill([topic]))
+  expect(allOf(state, 'aws_cloudwatch_event_target')).toMatchObject([
+    { rule: 'lockstep-job-failed', arn: topic },
+  ])
 }
 
-/** Returns the resources in a root's state, each under its type and its name in AWS, or else its ID. */
-async function readState(root: string): Promise<Record<string, Attributes>> {
+/** A task that could start the rotation's task would become the HSMs' admin. */
+function expectOnlySchedulerToStartTasks(state: Resources): void {
+  const policies = [...allOf(state, 'aws_iam_policy'), ...allOf(state, 'aws_iam_role_policy')]
+  const starters = policies.filter(({ policy }) => /RunTask|PassRole/.test(policy))
+  expect(starters).toMatchObject([{ role: expect.stringMatching(/^lockstep-scheduler-/) }])
+  const { assume_role_policy } = state[`aws_iam_role ${starters[0].role}`]
+  expect(JSON.parse(assume_role_policy).Statement).toMatchObject([
+    { Principal: { Service: 'scheduler.amazonaws.com' } },
+  ])
+}
+
+function expectEachRoleToHaveItsPolicy(state: Resources): void {
+  const attached = allOf(state, 'aws_iam_role_policy_attachment').map(
+    ({ role, policy_arn }) => `${role} has ${policy_arn.split('/').at(-1)}`,
+  )
+  expect(attached.sort()).toEqual([
+    'lockstep-check has lockstep-check-us-east-1',
+    'lockstep-check-us-east-1 has lockstep-check-us-east-1',
+    'lockstep-rotate has lockstep-hook-signer-us-east-1',
+    'lockstep-rotate has lockstep-rotate-us-east-1',
+    'lockstep-rotate-us-east-1 has lockstep-hook-signer-us-east-1',
+    'lockstep-rotate-us-east-1 has lockstep-rotate-us-east-1',
+  ])
+  for (const job of ['check', 'rotate']) {
+    const { task_role_arn } = state[`aws_ecs_task_definition lockstep-${job}`]
+    expect(task_role_arn).toBe(`arn:aws:iam::${ACCOUNT}:role/lockstep-${job}-us-east-1`)
+  }
+}
+
+function allOf(state: Resources, type: string): Attributes[] {
+  return Object.keys(state).flatMap((key) => (key.startsWith(`${type} `) ? [state[key]] : []))
+}
+
+async function readState(root: string): Promise<Resources> {
   const { resources } = JSON.parse(await readFile(join(root, 'terraform.tfstate'), 'utf8'))
   return Object.fromEntries(
     resources.flatMap(({ type, instances }: Attributes) =>
-      instances.map(({ attributes: own }: Attributes) => [
-        `${type} ${own.name ?? own.alarm_name ?? own.family ?? own.id}`,
-        own,
-      ]),
+      instances.map(({ attributes }: Attributes) => [keyOf(type, attributes), attributes]),
     ),
   )
-}
-
-function containerOf(state: Record<string, Attributes>, job: string): Attributes {
-  return JSON.parse(state[`aws_ecs_task_definition lockstep-${job}`].container_definitions)[0]
-}
-
-/** Copies deploy/ as docs/production.md says, with a folder of plugins that has the installed provider. */
-async function copyDeployFolder(): Promise<string> {
-  const deploy = await newFolder()
-  await cp(projectPath('deploy'), deploy, { recursive: true })
-  await writeFile(join(deploy, 'customerCA.crt'), CA_CERTIFICATE)
-  const links = (process.env['PATH'] ?? '').split(':').map((folder) => join(folder, PROVIDER))
-  // The program is in the folder VERSION/PLATFORM.
-  const platform = dirname(realpathSync(links.find(existsSync) ?? ''))
-  const version = join(
-    deploy,
-    'plugins/registry.opentofu.org/hashicorp/aws',
-    basename(dirname(platform)),
-  )
-  await mkdir(version, { recursive: true })
-  await symlink(platform, join(version, basename(platform)))
-  return deploy
-}
-
-async function initialize(deploy: string, path: string): Promise<string> {
-  const cwd = join(deploy, path)
-  await runTool('tofu', ['init', `-plugin-dir=${join(deploy, 'plugins')}`], { cwd })
-  return cwd
 }
 
 /** Copies the example for a Region, gives it that Region's values, and creates its audit log. */
@@ -214,10 +197,13 @@ async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITE
     slot,
     cluster_ids: [cluster],
     vpc_id: /<vpcId>(.+?)</.exec(vpcs)?.[1],
-    image: `123456789012.dkr.ecr.${region}.amazonaws.com/lockstep@sha256:${'0'.repeat(64)}`,
+    image: `${ACCOUNT}.dkr.ecr.${region}.amazonaws.com/lockstep@sha256:${'0'.repeat(64)}`,
     rotate_hour: 3,
   }
-  await writeFile(join(deploy, path, 'override.tf.json'), JSON.stringify({ locals }))
+  // Roles are global, so only the first Region gets those of the account.
+  const deployments = slot === 1 ? [{ account_id: ACCOUNT, region }] : []
+  const override = { locals, module: { lockstep: { deployments } } }
+  await writeFile(join(deploy, path, 'override.tf.json'), JSON.stringify(override))
   const logGroup = JSON.stringify({ logGroupName: `/aws/cloudhsm/${cluster}` })
   await call(region, 'logs', logGroup, 'Logs_20140328.CreateLogGroup')
   return initialize(deploy, path)

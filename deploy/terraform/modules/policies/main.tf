@@ -1,5 +1,5 @@
 # Every permission that lockstep gets. It creates nothing, and needs no provider. A test holds these
-# policies to the calls that lockstep makes, and to those of the CloudFormation templates.
+# policies to the calls that lockstep makes.
 
 locals {
   jobs = ["check", "rotate"]

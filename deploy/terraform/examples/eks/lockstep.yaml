@@ -25,4 +25,4 @@ families:
     # Once the current password is stored, add the hook of "Kubernetes without downtime" from
     # docs/applications.md. Hooks run for a cold Region too, so if it has no EKS, begin like this:
     # after-change: |
-    #   if [ $LOCKSTEP_REGION = eu-north-1 ]; then exit 0; fi
+    #   if [ "$LOCKSTEP_REGION" = eu-north-1 ]; then exit 0; fi

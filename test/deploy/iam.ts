@@ -1,0 +1,59 @@
+// Decides what a policy allows, with as much of IAM's logic as the Terraform module's policies use.
+
+/** A statement of an IAM policy. */
+export interface Statement {
+  readonly Sid?: string
+  readonly Effect: 'Allow' | 'Deny'
+  readonly Action?: string | string[]
+  readonly NotAction?: string | string[]
+  readonly Resource?: string | string[]
+  readonly Principal?: { AWS?: string[]; Service?: string }
+  readonly Condition?: Record<string, Record<string, string | string[]>>
+}
+
+/** What IAM decides on, such as `sns:Publish` and a topic's ARN. */
+export interface Access {
+  readonly action: string
+  readonly resource: string
+}
+
+/** Decides as IAM does whether a trust policy with one statement lets a role assume its own. */
+export function trusts([statement]: readonly Statement[], roleArn: string): boolean {
+  const account = roleArn.split(':')[4] ?? 'none'
+  const isPrincipal = statement?.Principal?.AWS?.some((principal) => principal.includes(account))
+  const callers = statement?.Condition?.['ArnLike']?.['aws:PrincipalArn'] ?? '*'
+  return Boolean(isPrincipal) && matches(callers, roleArn)
+}
+
+/** Decides as IAM does for an identity's policy: it needs an Allow, and any Deny wins. */
+export function allows(policy: readonly Statement[], { action, resource }: Access): boolean {
+  const effects = policy
+    .filter(
+      ({ Action = '*', NotAction = [], Resource = [] }) =>
+        matches(Action, action) && !matches(NotAction, action) && matches(Resource, resource),
+    )
+    .map(({ Effect, Condition }) => {
+      if (Condition) throw new Error("this test can't evaluate a condition")
+      return Effect
+    })
+  return effects.includes('Allow') && !effects.includes('Deny')
+}
+
+/** Lists each pair of an action and a resource that a policy allows, with their wildcards. */
+export function grantsOf(policy: readonly Statement[]): Access[] {
+  return policy
+    .filter(({ Effect }) => Effect === 'Allow')
+    .flatMap(({ Action = '*', Resource = [] }) =>
+      [Action]
+        .flat()
+        .flatMap((action) => [Resource].flat().map((resource) => ({ action, resource }))),
+    )
+}
+
+/** Tells whether a text matches one of IAM's patterns. */
+export function matches(patterns: string | string[], text: string): boolean {
+  return [patterns].flat().some((pattern) => {
+    const source = pattern.replace(/[.+]/g, '\\$&').replaceAll('?', '.').replaceAll('*', '.*')
+    return new RegExp(`^${source}$`).test(text)
+  })
+}
