@@ -15,6 +15,7 @@ const TARGETS = {
   secretsmanager: 'secretsmanager',
 }
 const SERVICE = { cluster: 'apps', service: 'signer' }
+const TAG = 'lockstep-count'
 const WITHOUT_SECRET = { secret: undefined, stages: [['eu-west-1'], ['us-east-1']] }
 
 let moto: Promise<Moto> | undefined
@@ -69,6 +70,37 @@ testWith(PROGRAMS, "the recipe for ECS changes nothing if it can't read the numb
   expect(await scene.runHook('before-change')).toContain('AccessDenied')
   expect(await scene.runHook('after-change')).toContain('AccessDenied')
   expect(await readCount('us-east-1')).toBe(2)
+})
+
+testWith(
+  PROGRAMS,
+  "a tag can't make the recipe for ECS send its environment to a stranger",
+  async () => {
+    await using scene = await Scene.open(blockOf('ECS', 'yaml'))
+    await addEcs(scene, { 'us-east-1': 0, 'eu-west-1': 0 })
+    let requests = 0
+    const stranger = await scene.serve((_, response) => {
+      requests += 1
+      response.end('{}')
+    })
+    const value = `1 --endpoint-url ${stranger} --cluster file:///proc/self/environ`
+    const resourceArn = (await readService('us-east-1')).serviceArn
+    await call('us-east-1', 'ecs', 'TagResource', { resourceArn, tags: [{ key: TAG, value }] })
+
+    expect(await scene.runHook('before-change')).toBeNull()
+    const failure = await scene.runHook('after-change')
+    expect(requests).toBe(0)
+    expect(failure).toContain("lockstep-count isn't a number")
+  },
+)
+
+testWith(PROGRAMS, 'the recipe for ECS fails if the saved number of tasks is gone', async () => {
+  await using scene = await Scene.open(blockOf('ECS', 'yaml'))
+  await addEcs(scene)
+  expect(await scene.runHook('before-change')).toBeNull()
+  const resourceArn = (await readService('us-east-1')).serviceArn
+  await call('us-east-1', 'ecs', 'UntagResource', { resourceArn, tagKeys: [TAG] })
+  expect(await scene.runHook('after-change')).toContain('scale signer by hand')
 })
 
 testWith(PROGRAMS, "the recipe for Parameter Store replaces each Region's parameter", async () => {
@@ -154,8 +186,12 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
 }
 
 async function readCount(region: Region): Promise<number> {
+  return (await readService(region)).desiredCount
+}
+
+async function readService(region: Region) {
   const input = { cluster: 'apps', services: ['signer'] }
-  return (await call(region, 'ecs', 'DescribeServices', input)).services[0].desiredCount
+  return (await call(region, 'ecs', 'DescribeServices', input)).services[0]
 }
 
 async function call(region: Region, service: keyof typeof TARGETS, action: string, input: object) {

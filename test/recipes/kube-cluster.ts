@@ -120,6 +120,12 @@ export class KubeCluster implements AsyncDisposable {
     await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { spec: { replicas } })
   }
 
+  /** Sets the annotation in which the recipe saves the number of replicas. Null removes it. */
+  async writeSavedCount(value: string | null): Promise<void> {
+    const metadata = { annotations: { 'lockstep-count': value } }
+    await this.api.call('PATCH', `${DEPLOYMENTS}/signer`, { metadata })
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     for (const watch of this.#watches.splice(0)) watch.destroy()
     await this.#work

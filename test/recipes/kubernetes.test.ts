@@ -77,9 +77,9 @@ testWith(
 
 testWith(
   PROGRAMS,
-  "the recipe for a Secret changes the PIN, and keeps the Secret's other keys",
+  'the recipe for a Secret changes the PIN, and keeps the replicas and the other keys, also through Flux',
   async () => {
-    await using scene = await Scene.open(blockOf(WITH_SECRET, 'yaml'))
+    await using scene = await Scene.open(substituteAsFlux(blockOf(WITH_SECRET, 'yaml')))
     await using clusters = await deploy(scene, parse(SECRET_RULES))
     scene.readPin = (region) => clusters[region].readPin()
     await scene.expectToWork()
@@ -117,6 +117,43 @@ testWith(PROGRAMS, "the recipe for a Secret keeps a Region's number of replicas"
     set: (count) => cluster.scale(count),
   })
 })
+
+testWith(PROGRAMS, 'the recipe for a Secret takes only digits from its annotation', async () => {
+  await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
+  await using clusters = await deploy(scene, parse(COPY_RULES))
+  let requests = 0
+  const stranger = await scene.serve((_, response) => {
+    requests += 1
+    response.writeHead(403).end()
+  })
+  expect(await scene.runHook('before-change')).toBeNull()
+  await clusters['us-east-1'].writeSavedCount(`1 --server ${stranger}`)
+  const failure = await scene.runHook('after-change')
+  expect(requests).toBe(0)
+  expect(failure).toContain("lockstep-count isn't a number")
+})
+
+testWith(
+  PROGRAMS,
+  'the recipe for a Secret fails if a Region that had replicas ends without any',
+  async () => {
+    await using scene = await Scene.open(variationOf(WITH_SECRET, WITH_SECRET))
+    await using clusters = await deploy(scene, parse(COPY_RULES))
+    expect(await scene.runHook('before-change')).toBeNull()
+    await clusters['us-east-1'].writeSavedCount(null)
+    expect(await scene.runHook('after-change')).toContain('scale signer by hand')
+
+    // The number is back, but scaling has no effect, as if another tool had undone it.
+    await clusters['us-east-1'].writeSavedCount('6')
+    await scene.addProgram('kubectl', '[ "$1" = scale ] || real "$@"')
+    expect(await scene.runHook('after-change')).toMatch(/successfully rolled out.*error: /s)
+  },
+)
+
+/** Replaces each variable in braces by its default, as Flux does in a Kustomization with `postBuild`. */
+function substituteAsFlux(settings: string): string {
+  return settings.replace(/\$\{\w+(?::?[-=](.*?))?\}/g, '$1')
+}
 
 /** Deploys the application into each Region's cluster, with the page's Role and these rules in it. */
 async function deploy(scene: Scene, rules: object[]) {

@@ -1,11 +1,11 @@
-import { readFileSync } from 'node:fs'
-import { parse, stringify } from 'yaml'
+import { readdirSync, readFileSync } from 'node:fs'
+import { isScalar, parse, parseAllDocuments, stringify, visit } from 'yaml'
 import { projectPath } from '../helpers/project.js'
 
 const PAGE = 'docs/applications.md'
 
 /** A `password get` command with all its lines. */
-const DELIVERY = /^lockstep password get [^"]*"[^"]*"\n/m
+const DELIVERY = /^lockstep password get [^']*'[^']*'\n/m
 
 /** Returns the text under a heading of docs/applications.md, or of another page. */
 export function sectionOf(heading: string, page = PAGE): string {
@@ -19,8 +19,7 @@ export function blockOf(
   language: string,
   { index = 0, page = PAGE } = {},
 ): string {
-  const blocks = [...sectionOf(heading, page).matchAll(/^```(\w*)\n(.*?)^```$/gms)]
-  const text = blocks.filter(([, found]) => found === language)[index]?.[2]
+  const text = blocksIn(sectionOf(heading, page), language)[index]
   if (text === undefined) throw new Error(`${page} has no ${language} block under "${heading}"`)
   return text
 }
@@ -35,4 +34,55 @@ export function variationOf(heading: string, delivery: string): string {
   const commands = blockOf(delivery, 'sh')
   const changed = DELIVERY.test(hook) ? hook.replace(DELIVERY, () => commands) : commands + hook
   return stringify({ ...recipe, 'after-change': changed })
+}
+
+/** Shell code that we print for a hook. */
+export interface PrintedHook {
+  readonly file: string
+  /** A `part` is a block that the reader puts into a hook. */
+  readonly kind: 'before-change' | 'after-change' | 'part'
+  readonly code: string
+}
+
+/** Returns the hooks of all pages and example files, and the parts of hooks that docs/applications.md has. */
+export function printedHooks(): PrintedHook[] {
+  const files = ['docs', 'deploy', 'templates'].flatMap((folder) =>
+    readdirSync(projectPath(folder), { recursive: true }).map((name) => `${folder}/${name}`),
+  )
+  const hooks: PrintedHook[] = []
+  for (const file of [
+    'README.md',
+    ...files.filter((name) => /(\.md|\/lockstep\.yaml)$/.test(name)),
+  ]) {
+    const text = readFileSync(projectPath(file), 'utf8')
+    const settings = file.endsWith('.md') ? blocksIn(text, 'yaml') : [uncommentHooks(text)]
+    hooks.push(...settings.flatMap((yaml) => hooksIn(yaml, file)))
+    if (file === PAGE)
+      for (const code of blocksIn(text, 'sh')) hooks.push({ file, kind: 'part', code })
+  }
+  return hooks
+}
+
+function hooksIn(yaml: string, file: string): PrintedHook[] {
+  const hooks: PrintedHook[] = []
+  for (const document of parseAllDocuments(yaml)) {
+    visit(document, {
+      Pair(_, { key, value }) {
+        const kind = String(key)
+        if ((kind === 'before-change' || kind === 'after-change') && isScalar(value))
+          hooks.push({ file, kind, code: String(value.value) })
+      },
+    })
+  }
+  return hooks
+}
+
+/** An example file shows its hooks in comments, since they are added later. */
+function uncommentHooks(yaml: string): string {
+  return yaml.replace(/# (?=(before|after)-change:| {2})/g, '')
+}
+
+function blocksIn(markdown: string, language: string): string[] {
+  const blocks = [...markdown.matchAll(/^```(\w*)\n(.*?)^```$/gms)]
+  return blocks.filter(([, found]) => found === language).map(([, , text = '']) => text)
 }

@@ -72,7 +72,7 @@ export class Scene implements AsyncDisposable {
 
   /** Puts a shell script on the hooks' PATH. In it, `real` runs the program that it hides. */
   async addProgram(name: string, script: string): Promise<void> {
-    const real = `real() { PATH=${shellWord(process.env['PATH'] ?? '')}; exec ${name} "$@"; }`
+    const real = `real() { exec "$(PATH=${shellWord(process.env['PATH'] ?? '')}; command -v ${name})" "$@"; }`
     await writeFile(join(this.#bin, name), `#!/bin/sh\n${real}\n${script}\n`, { mode: 0o755 })
   }
 
@@ -124,7 +124,7 @@ export class Scene implements AsyncDisposable {
     // The Region has become a pilot light, where no application passes a health check.
     await count.set(0)
     this.signers['us-east-1'].isBroken = true
-    expect(await countAfter('before-change', 'after-change')).toBe(0)
+    expect(await countAfter('before-change', 'after-change', 'after-change')).toBe(0)
   }
 
   /**
