@@ -32,7 +32,7 @@ export async function prepareCluster(api: KubeApi): Promise<void> {
       group: 'external-secrets.io',
       scope: 'Namespaced',
       names: { kind: 'ExternalSecret', plural: 'externalsecrets' },
-      versions: [{ name: 'v1', published: true, storage: true, schema }],
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
     },
   })
   while ((await api.call('GET', EXTERNAL_SECRETS)) === null) await sleep(100)
