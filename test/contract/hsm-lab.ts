@@ -125,11 +125,11 @@ export class HsmLab {
 /** Returns what AWS lists for a cluster now. */
 export async function findCluster(
   { aws }: Surroundings,
-  desired: Pick<Cluster, 'region' | 'clusterId'>,
+  ref: Pick<Cluster, 'region' | 'clusterId'>,
 ): Promise<Cluster> {
-  const listed = await describeClusters(aws, { region: desired.region })
-  const cluster = listed.find(({ clusterId }) => clusterId === desired.clusterId)
-  if (cluster === undefined) throw new Error(`AWS doesn't list ${desired.clusterId}.`)
+  const listed = await describeClusters(aws, { region: ref.region })
+  const cluster = listed.find(({ clusterId }) => clusterId === ref.clusterId)
+  if (cluster === undefined) throw new Error(`AWS doesn't list ${ref.clusterId}.`)
   return cluster
 }
 

@@ -35,7 +35,7 @@ const RULE_DEFINITION = {
     versions: [
       {
         name: 'v1',
-        published: true,
+        served: true,
         storage: true,
         schema: {
           openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },

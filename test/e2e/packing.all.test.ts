@@ -45,18 +45,18 @@ test.each(NAMES)('nothing is packed if the registry has other bytes for %s', asy
 
 /** Runs the real scripts in a tiny project, with a registry that may have swapped a package. */
 async function pack(swapped?: string): Promise<Ended & { out: string }> {
-  const published = new Map<string, Buffer>()
+  const served = new Map<string, Buffer>()
   const locked: Record<string, object> = {}
   for (const manifest of MANIFESTS) {
     const { name } = manifest
     const pinned = await tarball(manifest, 'pinned')
-    published.set(name, name === swapped ? await tarball(manifest, 'swapped') : pinned)
+    served.set(name, name === swapped ? await tarball(manifest, 'swapped') : pinned)
     const entry = { integrity: checksum(pinned), inBundle: true, optional: name !== PTY }
     locked[`node_modules/${name}`] = { ...manifest, ...entry }
   }
   const cwd = await createProject(locked)
   const out = await newFolder()
-  await using registry = await startRegistry(published)
+  await using registry = await startRegistry(served)
   const env = {
     HOME: await newFolder(),
     npm_config_registry: registry.url,
@@ -94,14 +94,14 @@ async function createProject(locked: Record<string, object>): Promise<string> {
   return folder
 }
 
-/** Starts a registry that vouches for whatever bytes it has published. */
+/** Starts a registry that vouches for whatever bytes it serves. */
 async function startRegistry(
-  published: ReadonlyMap<string, Buffer>,
+  served: ReadonlyMap<string, Buffer>,
 ): Promise<AsyncDisposable & { url: string }> {
   const server = createServer((request, response) => {
     const path = decodeURIComponent(request.url ?? '').slice(1)
     const [name = '', file] = path.split('/-/')
-    const bytes = published.get(name)
+    const bytes = served.get(name)
     if (bytes === undefined) return response.writeHead(404).end()
     if (file !== undefined) return response.end(bytes)
     const manifest = MANIFESTS.find((one) => one.name === name)

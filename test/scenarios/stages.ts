@@ -1,6 +1,6 @@
 import type { RunEvent } from '../../src/common/operator.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
-import { LATE_COMMANDS } from '../../src/rotation/phases/waits.js'
+import { IN_FLIGHT_WRITES } from '../../src/rotation/phases/waits.js'
 import { drawLines } from '../../src/ui/lines.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
@@ -62,7 +62,7 @@ export class Stages {
     const { settings, processes, calls, time } = this.world
     if (event.type === 'stage-started') this.#stages.set(run, { ...event, at: time.now() })
     if (command !== 'failover' || settings.secret === undefined) return
-    if (event.type !== 'wait-started' || event.what !== LATE_COMMANDS) return
+    if (event.type !== 'wait-started' || event.what !== IN_FLIGHT_WRITES) return
     if (process.events.some(({ type }) => type === 'undo-started')) return
     const troubled = processes.filter(
       ({ pid, state }) =>

@@ -7,7 +7,7 @@ import type { ChangeRules } from '../change-rules.js'
 import { safeFrom } from '../plan/in-flight-writes.js'
 
 /** The `what` of the wait for commands that got no answer, or that a killed run may have sent. */
-export const LATE_COMMANDS = 'earlier commands that may still arrive'
+export const IN_FLIGHT_WRITES = 'earlier commands that may still arrive'
 
 interface Wait {
   /** The words that complete "Waiting for …". */
@@ -54,7 +54,7 @@ export async function awaitInFlightWrites(
     safeFrom(run, region.state.document, credentials),
   )
   await waitFor(family, {
-    what: LATE_COMMANDS,
+    what: IN_FLIGHT_WRITES,
     limitMs: Math.max(0, ...times) - family.clock.now(),
   })
 }
