@@ -3,7 +3,7 @@
 
 import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { formatList } from '../common/text.js'
-import { mayBeLocked } from '../hsm/listed-users.js'
+import { isLockedEverywhere } from '../hsm/listed-users.js'
 import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
 import type { Region } from '../regions/region.js'
 import { credentialsSetByHand, publishedAnywhere, publishedCredentials } from '../regions/region.js'
@@ -113,7 +113,7 @@ function refusedUsers(
     .filter((one) => isRefusing(conditionOf(family.settings, region, { credentials: [one] })))
     .map(({ user }) => ({
       user,
-      isLocked: listings.length > 0 && listings.every((listing) => mayBeLocked(listing, user)),
+      isLocked: isLockedEverywhere(listings, user),
     }))
 }
 

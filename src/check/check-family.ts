@@ -32,7 +32,7 @@ import { formatDay, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import { lacksUser, rowsByUser } from '../hsm/listed-users.js'
+import { isLocked, lacksUser, rowsByUser } from '../hsm/listed-users.js'
 import { keysByCluster } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
 import { CONDITIONS, isStopped } from '../regions/condition.js'
@@ -303,7 +303,7 @@ function compareOtherUsers(
   const differing = rowsByUser(listings)
     .filter(
       (rows) =>
-        rows.length < listings.length || rows.some((row) => row.locked || lacksUser([row], row)),
+        rows.length < listings.length || rows.some((row) => isLocked(row) || lacksUser([row], row)),
     )
     .map(([user]) => user)
     .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))

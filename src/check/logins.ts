@@ -9,7 +9,13 @@ import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
-import { describeMissingOrLocked, requireAdmin, requireRotatable } from '../hsm/listed-users.js'
+import {
+  describeMissingOrLocked,
+  isLocked,
+  lockedAdminError,
+  requireAdmin,
+  requireRotatable,
+} from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { verifiedCredentials } from '../regions/keys.js'
 import { describeAdminRefusal } from '../regions/logins/admin-error.js'
@@ -202,6 +208,8 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
   const session = await sessions.get('user', cluster.targets)
   const quorum = await session.quorum(cluster.targets[0])
   const listings = health.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
+  const locked = listings.find(({ users }) => isLocked(findUser(users, cluster.admin)))
+  if (locked) throw lockedAdminError(locked.target, cluster.admin)
   for (const listing of listings)
     requireAdmin(listing, cluster.admin, quorum.change, health.family.settings.signers)
   const { family } = health

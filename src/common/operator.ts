@@ -23,6 +23,11 @@ export interface Operator {
    */
   askSecret(question: string, options?: SecretQuestion): Promise<Secret>
   /**
+   * Asks a question that `--yes` doesn't answer. If this method is missing, the answer is no.
+   * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+   */
+  askYesNo?(question: string): Promise<boolean>
+  /**
    * Shows what `before-change` or `after-change` prints, unchanged. If this method is missing, that
    * output is dropped.
    */

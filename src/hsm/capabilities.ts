@@ -30,15 +30,15 @@ interface Capabilities {
   /** Whether a quorum can approve a copy. */
   readonly copyTakesApproval: boolean
   /** The names of AWS's commands, for plans and remedies. */
-  readonly commands: Readonly<Record<'setPassword' | 'copyUser' | 'changeMfa', string>>
-  /** Completes "Run this …", for a command that must reach only one target. */
-  readonly manualMode: string
+  readonly commands: Readonly<Record<'setPassword' | 'copyUser', string>>
+  /** Begins a sentence that tells a person how to log in as an admin on one target. */
+  manualLogin(targetId: string): string
   /** Builds the utility's own command, for a change to one target that a person must make. */
   manualCommand(action: ManualAction, user: HsmUserRef, targetId: string): ExternalCommand
 }
 
 /** What a person may have to do to a user with AWS's utility. */
-type ManualAction = 'create' | 'change-password'
+export type ManualAction = 'create' | 'change-password'
 
 const CAPABILITIES: Record<UtilityName, Capabilities> = {
   cmu: {
@@ -52,9 +52,9 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     commands: {
       setPassword: 'changePswd',
       copyUser: 'syncUser',
-      changeMfa: 'changePswd -2fa or registerQuorumPubKey',
     },
-    manualMode: "in CMU's server mode",
+    manualLogin: () =>
+      'In CMU, enter "server" with the number of that HSM, "loginHSM CO NAME -hpswd"',
     manualCommand(action, { type, name }) {
       const who = `${normalizeUserType(type)} ${shellWord(name)}`
       return ExternalCommand.of(action === 'create' ? 'createUser' : 'changePswd', who, '-hpswd')
@@ -71,9 +71,9 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     commands: {
       setPassword: 'user change-password',
       copyUser: 'user replicate',
-      changeMfa: 'user change-mfa or user change-quorum',
     },
-    manualMode: 'in CloudHSM CLI',
+    manualLogin: (targetId) =>
+      `In CloudHSM CLI, enter "login --username NAME --role admin --cluster-id ${targetId}"`,
     manualCommand(action, { type, name }, targetId) {
       const who = `--username ${shellWord(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
       return ExternalCommand.of(`user ${action} ${who} --cluster-id ${targetId}`)

@@ -1,11 +1,10 @@
-// The rules for when `syncUser` and `user replicate` can copy a user. `users sync` and the advice
-// that suggests it share these rules.
-import { LockstepError, Message, tryOrNull } from '../common/errors.js'
+// The rules for when `syncUser` and `user replicate` can copy a user.
+import { LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser } from '../common/hsm-user.js'
 import type { UtilityName } from '../common/utility.js'
 import { capabilitiesOf } from './capabilities.js'
 import type { UserListing } from './hsm-client.js'
-import { lacksUser, mayBeLocked, requireRotatable } from './listed-users.js'
+import { lacksUser, requireRotatable } from './listed-users.js'
 import { formatTarget, type Target } from './target.js'
 
 /** What a sync would do to one target. */
@@ -37,15 +36,6 @@ export function planDestination(
 }
 
 /**
- * Tells whether `users sync` would fix a user on a target. It's false if the user may be locked
- * there, because AWS doesn't say that a copy unlocks a user.
- */
-export function wouldCopyFix(utility: UtilityName, listing: UserListing, row: HsmUser): boolean {
-  const planned = tryOrNull(() => planDestination(utility, listing, row))
-  return planned !== null && planned.action !== 'keep' && !mayBeLocked(listing, row)
-}
-
-/**
  * Tells whether `syncUser` can safely copy a user to an HSM. `syncUser` finds users by their IDs,
  * so it would overwrite another user who has the same ID there. The destination must have the user
  * under the same ID, or have neither the user nor the ID.
@@ -71,6 +61,6 @@ function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
     new Message(`syncUser can't copy ${formatUser(row)} to ${formatTarget(target)}`, reason),
-    'Name other HSMs with --to. Where the user exists, "users set-password" works by name.',
+    'Name other HSMs with --to. Where the user exists, "users set-password" works by name. Where it is missing, create it with CMU.',
   )
 }

@@ -18,7 +18,7 @@ import {
   type Signers,
 } from './approvals/signers.js'
 import type { UserListing } from './hsm-client.js'
-import { formatTarget, type TargetId } from './target.js'
+import { formatTarget, type Target, type TargetId } from './target.js'
 
 /**
  * Differences between a cluster's HSMs that lockstep's writes fix, by creating the user where it's
@@ -27,11 +27,42 @@ import { formatTarget, type TargetId } from './target.js'
 const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
 
 /**
- * The number of failed logins from which the next one may lock the user. CMU shows only this count,
- * and not whether a user is locked.
+ * The number of failed logins that locks a user. CMU shows only the count, and not the lock.
  * Source: AWS CloudHSM User Guide, `loginLogout`.
  */
-const NEARLY_LOCKED = 4
+const LOCKING_FAILURES = 5
+
+/** Tells whether a user is locked on any of the HSMs that its row stands for. */
+export function isLocked(row: HsmUser | undefined): boolean {
+  return row?.locked ?? (row?.loginFailureCount ?? 0) >= LOCKING_FAILURES
+}
+
+/** Tells whether one more failed login would lock a user. Only CMU shows that. */
+export function isOneLoginFromLock(row: HsmUser | undefined): boolean {
+  return row?.loginFailureCount === LOCKING_FAILURES - 1
+}
+
+/** Tells whether a listing has a user on each of its HSMs, and locked on none. */
+export function canLogIn({ users }: UserListing, user: HsmUserRef): boolean {
+  return !lacksUser(users, user) && !isLocked(findUser(users, user))
+}
+
+/**
+ * Tells whether a change may try to log in as this admin. CMU's count never keeps it from that: if an
+ * HSM allowed more failed logins than we believe, nothing could be repaired there.
+ */
+export function mayTryAdmin(listing: UserListing, admin: HsmUserRef): boolean {
+  return canLogIn(listing, admin) || findUser(listing.users, admin)?.locked === null
+}
+
+/** Returns the error for an admin who is locked on a target. */
+export function lockedAdminError(target: Target, admin: HsmUserRef): LockstepError {
+  return new LockstepError(
+    'ADMIN_REFUSED',
+    `${formatUser(admin)} is locked on ${formatTarget(target)}`,
+    'Another admin must unlock this admin, with "users unlock --admin". If you have set second-admin, "rotate admin" does that.',
+  )
+}
 
 /**
  * Checks that an admin exists, and can change users with its password and these signers.
@@ -58,13 +89,7 @@ export function requireAdmin(
       `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}.`,
     )
   }
-  if (isLocked(listing, admin)) {
-    throw new LockstepError(
-      'ADMIN_REFUSED',
-      `${formatUser(admin)} is locked on ${where}`,
-      'Another admin must unlock this admin, with "users unlock --admin". If you have set second-admin, "rotate admin" does that.',
-    )
-  }
+  if (isLocked(row) && !mayTryAdmin(listing, admin)) throw lockedAdminError(target, admin)
   const requiredSigners = [
     requireMfaSigner(listing, admin, signers),
     requireQuorumSigners(listing, quorum, signers),
@@ -73,19 +98,15 @@ export function requireAdmin(
 }
 
 /**
- * Returns the admin that will probably log in: `second` if the listing shows that `admin` is
- * missing or locked and `second` isn't, and otherwise `admin`.
+ * Returns the admin that will probably log in: `second` if a change may try only that one, and
+ * otherwise `admin`.
  */
 export function likelyAdmin(
   listing: UserListing,
   admin: HsmUserRef,
   second: HsmUserRef | undefined,
 ): HsmUserRef {
-  return second &&
-    describeMissingOrLocked([listing], admin) &&
-    !describeMissingOrLocked([listing], second)
-    ? second
-    : admin
+  return second && !mayTryAdmin(listing, admin) && mayTryAdmin(listing, second) ? second : admin
 }
 
 /**
@@ -143,39 +164,14 @@ export function describeMissingOrLocked(
   for (const listing of listings) {
     const where = formatTarget(listing.target)
     if (lacksUser(listing.users, user)) return `${formatUser(user)} is missing on ${where}`
-    if (isLocked(listing, user)) return `${formatUser(user)} is locked on ${where}`
+    if (isLocked(findUser(listing.users, user))) return `${formatUser(user)} is locked on ${where}`
   }
   return null
 }
 
-/** Tells whether a listing shows that a user is locked on any of its HSMs. */
-function isLocked({ users }: UserListing, user: HsmUserRef): boolean {
-  const row = findUser(users, user)
-  return row !== undefined && (row.locked === true || row.inconsistent.includes('locked'))
-}
-
-/**
- * Like `isLocked`, but also true after so many failed logins that the user may be locked. CMU
- * doesn't show locks.
- */
-export function mayBeLocked(listing: UserListing, user: HsmUserRef): boolean {
-  return isLocked(listing, user) || hasManyFailures(findUser(listing.users, user))
-}
-
-/** Tells whether a row counts so many failed logins that the user may be locked. */
-export function hasManyFailures(row: HsmUser | undefined): boolean {
-  return (row?.loginFailureCount ?? 0) >= NEARLY_LOCKED
-}
-
-/**
- * Returns a sentence that says so if a user may be locked on all of these targets, or else null.
- */
-export function describeTotalLock(
-  listings: readonly UserListing[],
-  user: HsmUserRef,
-): string | null {
-  if (!listings.every((listing) => mayBeLocked(listing, user))) return null
-  return `Failed logins have probably locked ${user.name} on every cluster, so its password can't be tested.`
+/** Tells whether a user is locked on all of these targets, so that no password can be tested. */
+export function isLockedEverywhere(listings: readonly UserListing[], user: HsmUserRef): boolean {
+  return listings.length > 0 && listings.every(({ users }) => isLocked(findUser(users, user)))
 }
 
 /** Tells whether a user is missing on at least one HSM of the target that listed `users`. */
@@ -202,9 +198,4 @@ export function rowsByUser(
 /** Returns the IDs of the HSMs or clusters that these listings are from. */
 export function targetIdsOf(listings: readonly UserListing[]): TargetId[] {
   return listings.map(({ target }) => target.id)
-}
-
-/** Tells whether a listing has a user, and shows no sign that it's locked. */
-export function canLogIn(listing: UserListing, user: HsmUserRef): boolean {
-  return !lacksUser(listing.users, user) && !mayBeLocked(listing, user)
 }

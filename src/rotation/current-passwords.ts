@@ -15,7 +15,7 @@ import {
   type UserPasswordFlag,
   type UserSource,
 } from '../family/given-passwords.js'
-import { describeTotalLock } from '../hsm/listed-users.js'
+import { isLockedEverywhere } from '../hsm/listed-users.js'
 import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
 import { credentialsSetByHand, publishedCredentials } from '../regions/region.js'
 import {
@@ -168,11 +168,11 @@ export function currentRefusedError(
     otherWay,
   }: { credential: Credential; message: Message; otherWay: Step | null },
 ): LockstepError {
-  const lock = describeTotalLock(
-    regions.flatMap(({ listings }) => listings),
-    credential.user,
-  )
-  if (lock) return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(otherWay)
+  const listings = regions.flatMap((region) => region.listings)
+  if (isLockedEverywhere(listings, credential.user)) {
+    const lock = `Failed logins have locked ${credential.user.name} on every cluster, so its password can't be tested.`
+    return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(otherWay)
+  }
   const isTyped = wasTyped(given, credential)
   const again = isTyped
     ? rerunStep(family.operator, 'To type the password again')

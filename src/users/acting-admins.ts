@@ -1,5 +1,5 @@
-import { actingAdminFor } from '../advice/set-password-step.js'
 import type { Step } from '../advice/step.js'
+import { actingAdminFor } from '../advice/user-steps.js'
 import { LockstepError, orError } from '../common/errors.js'
 import {
   findUser,
@@ -18,7 +18,12 @@ import { adminOf } from '../family/family.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
 import type { RequiredSigners } from '../hsm/approvals/signers.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
-import { describeMissingOrLocked, lacksUser, requireAdmin } from '../hsm/listed-users.js'
+import {
+  describeMissingOrLocked,
+  lacksUser,
+  mayTryAdmin,
+  requireAdmin,
+} from '../hsm/listed-users.js'
 import { formatTarget, type Target } from '../hsm/target.js'
 import {
   clearAdminRefusal,
@@ -115,7 +120,7 @@ export class ActingAdmins {
     all: readonly UserListing[],
   ): RequiredSigners[] {
     const { admin } = this.clusterOf(listing.target)
-    const fault = describeMissingOrLocked([listing], admin)
+    const fault = !mayTryAdmin(listing, admin) && describeMissingOrLocked([listing], admin)
     const step = fault && this.#otherAdminStep(user, all)
     if (fault && step) {
       const code = lacksUser(listing.users, admin) ? 'USER_NOT_FOUND' : 'ADMIN_REFUSED'

@@ -14,6 +14,7 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { locationOf, type Target, type TargetId } from '../hsm/target.js'
 import { ActingAdmins, type AdminOptions } from './acting-admins.js'
 import type { OpenClones } from './clones.js'
+import { askBeforeLastLogins } from './last-login.js'
 
 /** What the operator is shown and asked to confirm. */
 export interface UserPlan extends PlanContext {
@@ -116,6 +117,7 @@ export async function changeUser<Plan extends UserPlan>(
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const now = await change.plan(sessions, admins)
       requireSamePlan(clones, plan, now.plan)
+      askBeforeLastLogins(operator, now.session)
       await admins.logIn(now.session, targets)
       return now.session
     })
@@ -141,6 +143,15 @@ export async function changeUser<Plan extends UserPlan>(
 /** Returns the targets that get a write. */
 export function writtenTargets({ to }: Pick<UserPlan, 'to'>): Target[] {
   return to.filter(({ action }) => action !== 'keep').map(({ target }) => target)
+}
+
+/** Returns the IDs of the targets that were to get a write, and haven't reached one of these states. */
+export function targetsLeft(
+  { plan, sent }: Pick<UserResult, 'plan' | 'sent'>,
+  ...finished: Sent[TargetId][]
+): TargetId[] {
+  const ids = writtenTargets(plan).map(({ id }) => id)
+  return ids.filter((id) => !finished.some((state) => sent[id] === state))
 }
 
 /** Collects the facts that both plans show, and adds to the command's own notes. */

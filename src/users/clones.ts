@@ -1,7 +1,7 @@
 import pLimit from 'p-limit'
 import type { CommandName, FlagsOf } from '../advice/command.js'
 import { LockstepCommand } from '../advice/command.js'
-import type { CommandScope } from '../advice/set-password-step.js'
+import type { CommandScope } from '../advice/user-steps.js'
 import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
 import { chooseUtility } from '../client-config/installation.js'
 import { inactiveError, inactiveHsms } from '../clusters/active.js'

@@ -3,47 +3,29 @@
 
 import { nextStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
-import { joinSteps } from '../advice/step.js'
+import type { TriedListing } from '../advice/user-steps.js'
+import { stepsForUser } from '../advice/user-steps.js'
 import { LockstepError, orError } from '../common/errors.js'
-import { formatUser, type HsmUserRef, sameUser, summarizeUsers } from '../common/hsm-user.js'
+import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { asksForPassphrase } from '../family/settings.js'
 import type { SyncDestination } from '../hsm/copy-rules.js'
+import { canLogIn } from '../hsm/listed-users.js'
 import type { Target } from '../hsm/target.js'
 import {
   historyOf,
   publishedAnywhere,
-  publishedCredentials,
   type Region,
-  type RegionsByName,
   readableRegions,
   readRegions,
   readValidState,
 } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/published-secret.js'
 import { credentialsOf, includesCredential } from '../regions/slots.js'
-import { describeFamily } from '../regions/status.js'
 import { desiredGeneration, hasUser, isKnown } from '../state/history.js'
 import type { OpenClones } from './clones.js'
-
-/** What a `users` command has found out about one user. */
-interface UserFinding {
-  readonly user: HsmUserRef
-  /** The Regions in which the user is missing or locked, or a person wants to change it. */
-  readonly unusableIn: readonly RegionName[]
-  /** The login that `users verify` has tried, with the Regions that gave each answer. */
-  readonly tried?:
-    | {
-        readonly credential: Credential
-        readonly acceptedIn: readonly RegionName[]
-        readonly refusedIn: readonly RegionName[]
-      }
-    | undefined
-}
 
 /**
  * Checks that a write wouldn't replace a password that a family manages. It could undo a rotation,
@@ -58,106 +40,80 @@ export async function requireUnmanaged(
   to: readonly SyncDestination[],
   from?: Target,
 ): Promise<void> {
+  const regions = to.map(({ target }) => target.region)
   for (const family of families) {
     const holder = await findHolder(family, user, to, from)
     if (holder === null) continue
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${holder} has the password of ${formatUser(user)}`,
-      await stepOfFamily(family, skip, { user, unusableIn: to.map(({ target }) => target.region) }),
+      await stepOfFamily(family, skip, user, regions),
     )
   }
 }
 
 /**
- * Finds the family that manages a user on any of these targets. A family that lists the user, but
- * whose state or secret can't be read, counts as managing it.
+ * Returns the steps for what these targets have shown of a user: its family's, or else the fixed ones.
+ * A family that lists the user, but whose state or secret can't be read, counts as managing it.
+ * @param typed the login that `users verify` has tried
  */
-export async function findManager(
-  { families }: OpenClones,
+export async function nextSteps(
+  clones: OpenClones,
   user: HsmUserRef,
-  targets: readonly Target[],
-): Promise<OpenFamily | null> {
-  const to = targets.map((target) => ({ target, action: 'overwrite' as const }))
-  for (const family of families) if (await orError(findHolder(family, user, to))) return family
-  return null
+  listings: readonly TriedListing[],
+  typed?: Credential,
+): Promise<Step[]> {
+  const to = listings.map(({ target }) => ({ target, action: 'overwrite' as const }))
+  const unusableIn = listings
+    .filter((one) => !canLogIn(one, user))
+    .map(({ target }) => target.region)
+  const tried = typed && { credential: typed, outcomes: listings.map(({ outcome }) => outcome) }
+  for (const family of clones.families) {
+    if (!(await orError(findHolder(family, user, to)))) continue
+    const step = await stepOfFamily(family, clones.skip, user, unusableIn, tried)
+    return step ? [step] : []
+  }
+  return stepsForUser(clones, user, listings)
 }
 
-/** Returns the next step for a user that this family manages, or none if nothing is to be done. */
-export async function stepOfFamily(
+/**
+ * Returns the next step for a user that this family manages, or none if nothing is to be done.
+ * @param unusableIn the Regions in which the user is missing or locked, or a person wants to change it
+ */
+async function stepOfFamily(
   family: OpenFamily,
   skip: Skip,
-  { user, unusableIn, tried }: UserFinding,
+  user: HsmUserRef,
+  unusableIn: readonly RegionName[],
+  tried?: { credential: Credential; outcomes: readonly TriedListing['outcome'][] },
 ): Promise<Step | null> {
   const allRegions = await orError(readRegions(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.remedy
   const regions = readableRegions(allRegions)
-  const { credential, acceptedIn = [], refusedIn = [] } = tried ?? {}
-  const isUnknown =
-    credential && acceptedIn.length > 0 && isNewToFamily(family, regions, credential)
-  const isWrong = unusableIn.length + refusedIn.length > 0
   const published = publishedAnywhere(family.settings, regions)
   const isInactive = isInactiveUser(family, regions, user)
   if (isInactive && !published.some((one) => sameUser(one.user, user))) {
-    const remark = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
-    const lead = isWrong || isUnknown ? { instruction: remark } : null
-    return joinSteps(lead, pendingStep(family, allRegions, skip))
+    const instruction = `Applications don't use ${user.name} now, so only a rotation unlocks it, creates it or sets its password.`
+    return { instruction }
   }
   // A repair that is given the inactive user's password would switch the applications to that user.
-  if (isUnknown && !isInactive) {
-    const next = nextStep(family, allRegions, skip, { unknownPasswordOf: user })
-    return joinSteps({ instruction: "lockstep doesn't have this password." }, next)
-  }
+  const isProven = tried?.outcomes.includes('accepted') && !isInactive
+  if (tried && isProven && isNewToFamily(family, regions, tried.credential))
+    return nextStep(family, allRegions, skip, { unknownPasswordOf: user })
 
-  const lastPublished = regions
-    .filter(
-      (region) =>
-        credential && includesCredential(publishedCredentials(family.settings, region), credential),
-    )
-    .map(({ name }) => name)
-  const command = family.command('check', { skip: skip.names })
-  const unpublished = [...new Set(acceptedIn)].filter((name) => !lastPublished.includes(name))
-  if (unpublished.length > 0)
+  // What became of a typed password says little about those that applications use.
+  const isInDoubt =
+    tried &&
+    (tried.outcomes.includes('refused') || !includesCredential(published, tried.credential))
+  if (isInDoubt && unusableIn.length === 0) {
     return {
-      instruction: `This may not be the current password in ${formatList(unpublished)}. To try the one that applications use:`,
-      command,
+      instruction:
+        "To try the password that each Region's applications use, at one failed login where it's refused:",
+      command: family.command('check', { skip: skip.names }),
     }
-  if (!isWrong) return pendingStep(family, allRegions, skip)
-
-  // A Region may rightly refuse any other password than the one that its applications have.
-  const refusing = [...unusableIn, ...refusedIn.filter((name) => lastPublished.includes(name))]
-  if (refusing.length > 0 && (acceptedIn.length > 0 || refusedIn.length === 0))
-    return nextStep(family, allRegions, skip, {
-      seen: new Map(refusing.map((name) => [name, { contact: 'refused' }])),
-    })
-  return {
-    instruction:
-      'Your password may be mistyped or outdated. To try the current password in each Region:',
-    command,
   }
-}
-
-/**
- * Returns the family's step, for a screen that has none of its own. That isn't worth a question for
- * a passphrase, or an error.
- */
-export async function readPendingStep({ family, skip }: OpenClones): Promise<Step | null> {
-  if (family === null || asksForPassphrase(family.settings)) return null
-  const allRegions = await orError(readRegions(family, skip))
-  return allRegions instanceof LockstepError ? null : pendingStep(family, allRegions, skip)
-}
-
-/** Returns a family's step, unless that is only a rotation. */
-function pendingStep(family: OpenFamily, allRegions: RegionsByName, skip: Skip): Step | null {
-  const next = nextStep(family, allRegions, skip, { isAside: true })
-  if (next === null) return null
-  // An error's remedy makes no sense without that error, which a check shows.
-  const step = describeFamily(family, allRegions).regions.some(({ error }) => error)
-    ? { instruction: 'To see why:', command: family.command('check', { skip: skip.names }) }
-    : next
-  const users = summarizeUsers(family.settings.users.map(formatUser))
-  const instruction = `Apart from this, the family ${family.settings.name} (${users}) needs attention.`
-  return joinSteps({ instruction }, step)
+  const seen = new Map(unusableIn.map((name) => [name, { contact: 'refused' } as const]))
+  return nextStep(family, allRegions, skip, { seen, isAside: true })
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */

@@ -1,12 +1,12 @@
 // The `users set-password` command, also called `users unlock`: writes a password that a person
 // gives, and verifies it by a login.
 
-import { userFlagOf } from '../advice/set-password-step.js'
 import type { Step } from '../advice/step.js'
+import { stepAfterFailedWrite, stepsForUser, userFlagOf } from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
 import { hsmIdsOf } from '../clusters/cluster.js'
 import { LockstepError, Message, orError, Quotation } from '../common/errors.js'
-import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
@@ -19,13 +19,14 @@ import {
   isRefusedAsLoggedIn,
   readListings,
 } from '../hsm/hsm-client.js'
-import { lacksUser, requireRotatable } from '../hsm/listed-users.js'
+import { isLocked, lacksUser, requireRotatable } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target } from '../hsm/target.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
   planContext,
+  targetsLeft,
   type UserPlan,
   type UserRequest,
   type UserResult,
@@ -34,8 +35,7 @@ import {
 } from './change-user.js'
 import { listEachTarget, type OpenClones } from './clones.js'
 import { findTargets, requireUser } from './find-targets.js'
-import { readPendingStep, requireUnmanaged } from './managed-users.js'
-import { stepForUser, verifyStep } from './next-step.js'
+import { requireUnmanaged } from './managed-users.js'
 import { tryLogin } from './verify-user.js'
 
 /** What `users set-password` was asked to do. */
@@ -168,9 +168,9 @@ function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordReque
 }
 
 /**
- * Sends the write, and then logs in. An application that is logged in blocks even a write that
- * would change nothing, as when a user is locked on only some HSMs. So after that refusal too, one
- * login decides whether the target has the password.
+ * Sends the write, and then logs in. An application that is logged in blocks a write, but a cluster's
+ * other HSMs may have taken it, and unlocked the user. Only in that case does a login follow a refusal:
+ * a password that was never written would count toward a lock.
  */
 async function setAndVerify(
   clones: OpenClones,
@@ -180,6 +180,7 @@ async function setAndVerify(
   const { target, session, admins, options, sent } = write
   const where = formatTarget(target)
   const user = formatUser(credential.user)
+  const wasLocked = isLocked(findUser(await session.listUsers(target), credential.user))
   await session.prepareWrites?.(target)
   const answer = await session.setPassword(target, credential.user, credential.password, options)
   if (answer.kind === 'done') sent[target.id] = 'confirmed'
@@ -188,8 +189,9 @@ async function setAndVerify(
     throw new LockstepError('WRITE_FAILED', new Message(headline, new Quotation(answer.text)))
   }
 
-  const { outcome, refusal } = await tryLogin(clones, target, credential)
-  if (outcome === 'accepted') {
+  const login =
+    answer.kind === 'done' || wasLocked ? await tryLogin(clones, target, credential) : null
+  if (login?.outcome === 'accepted') {
     const type = answer.kind === 'done' ? 'verified' : 'accepted'
     sent[target.id] = type
     clones.operator.report({ type, user, ...locationOf(target) })
@@ -197,58 +199,38 @@ async function setAndVerify(
   }
   sent[target.id] = 'unknown'
   if (answer.kind === 'done')
-    throw refusal ?? new LockstepError('LOGIN_REFUSED', `${user} is ${outcome} on ${where}`)
-  const message = new Message(
-    `${user} is logged in on ${where}`,
-    new Quotation(answer.text),
-    refusal !== undefined &&
-      'A login with your password has failed there too, and about five failed logins lock a user.',
-  )
+    throw (
+      login?.refusal ??
+      new LockstepError('LOGIN_REFUSED', `${user} is ${login?.outcome} on ${where}`)
+    )
+  const message = new Message(`${user} is logged in on ${where}`, new Quotation(answer.text))
   throw new LockstepError('USER_LOGGED_IN', message)
 }
 
 async function stepAfterWrites(
   clones: OpenClones,
   { admin, to }: SetPasswordRequest,
-  { plan, sent, error }: Omit<UserResult, 'next'>,
+  result: Omit<UserResult, 'next'>,
 ): Promise<Step | null> {
+  const { plan, error } = result
   const { user } = plan
-  const written = writtenTargets(plan)
-  const left = written.filter(({ id }) => sent[id] !== 'verified' && sent[id] !== 'accepted')
-  const flags = { user: userFlagOf(user), admin: admin?.name }
-  const skipped = to === undefined ? clones.skip.names : []
-  if (left.length === 0 && skipped.length > 0) {
+  const skip = clones.skip.names
+  if (error)
+    return stepAfterFailedWrite(
+      clones.operator,
+      user,
+      error,
+      targetsLeft(result, 'verified', 'accepted'),
+    )
+  if (to === undefined && skip.length > 0) {
     return {
-      instruction: `When you can use ${formatList(skipped)} again, set the same password everywhere, which replaces the one there:`,
-      command: clones.command('users set-password', flags),
+      instruction: `When you can use ${formatList(skip)} again, set the same password everywhere:`,
+      command: clones.command('users set-password', { user: userFlagOf(user), admin: admin?.name }),
     }
   }
-  if (left.length === 0) return stepAfterAllWrites(clones, plan)
-
-  const remaining = left.length < clones.targets.length ? left.map(({ id }) => id) : []
-  const needsLogout = error?.code === 'USER_LOGGED_IN' || error?.code === 'LOGIN_REFUSED'
-  const start = needsLogout
-    ? `Stop whatever logs in as ${user.name}, and then set`
-    : 'To finish, set'
-  return {
-    instruction: `${start} the same password on the remaining HSMs, which replaces the one there:`,
-    command: clones.command('users set-password', {
-      ...flags,
-      to: remaining,
-      skip: clones.skip.names,
-    }),
-  }
-}
-
-/** Returns the step for the targets that were to get no write. */
-async function stepAfterAllWrites(clones: OpenClones, plan: UserPlan): Promise<Step | null> {
-  const { user } = plan
-  const written = writtenTargets(plan)
-  if (written.length === clones.targets.length) return readPendingStep(clones)
-  const listed = written.length < plan.to.length && (await orError(listEachTarget(clones)))
-  const listings = listed && 'listings' in listed ? listed.listings : []
-  const right = listings.filter(({ target }) => written.includes(target))
-  const wrong = listings.filter(({ users }) => lacksUser(users, user))
-  if (wrong.length > 0) return stepForUser(clones, { user, right, wrong })
-  return verifyStep(clones, user, 'To see whether the other HSMs accept this password too')
+  if (writtenTargets(plan).length === clones.targets.length) return null
+  // The user may be missing or locked on the targets that got no write.
+  const listed = await orError(listEachTarget(clones))
+  if (listed instanceof LockstepError) return null
+  return stepsForUser(clones, user, listed.listings)[0] ?? null
 }

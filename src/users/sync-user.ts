@@ -1,9 +1,9 @@
 // The `users sync` command: copies a user between clones with `syncUser` or `user replicate`.
 
-import { setPasswordStep } from '../advice/set-password-step.js'
+import { setPasswordStep, stepAfterFailedWrite, verifyStep } from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
 import { LockstepError, Message, Quotation } from '../common/errors.js'
-import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
@@ -15,13 +15,14 @@ import {
   readListings,
   type UserListing,
 } from '../hsm/hsm-client.js'
-import { lacksUser, mayBeLocked, targetIdsOf } from '../hsm/listed-users.js'
+import { isLocked, lacksUser, targetIdsOf } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, type Target } from '../hsm/target.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
   planContext,
+  targetsLeft,
   type UserPlan,
   type UserRequest,
   type UserResult,
@@ -31,7 +32,6 @@ import {
 import type { OpenClones } from './clones.js'
 import { findOrigin, findTargets } from './find-targets.js'
 import { requireUnmanaged } from './managed-users.js'
-import { verifyStep } from './next-step.js'
 
 /**
  * What `users sync` was asked to do. `from` and `to` name a Region or a cluster. With CMU, they can
@@ -63,14 +63,17 @@ export async function syncUser(
     plan: (sessions, admins) => planSync(clones, request, sessions, admins),
     prepare: async () => replicate,
   })
-  const purpose = 'Only a login shows that the password has arrived. To try it on every HSM'
-  const next = result.outcome === 'declined' ? null : verifyStep(clones, result.plan.user, purpose)
+  if (result.outcome === 'declined') return { ...result, next: null }
+  const { plan, error } = result
+  const next = error
+    ? stepAfterFailedWrite(clones.operator, plan.user, error, targetsLeft(result, 'confirmed'))
+    : verifyStep(clones, plan.user, 'Only a login shows that the password has arrived. Try it')
   return { ...result, next }
 }
 
 /**
  * Builds the plan from the user listings and the states, without logging in. It throws at the first
- * problem that would prevent the sync.
+ * blocker.
  */
 async function planSync(
   clones: OpenClones,
@@ -112,14 +115,12 @@ async function planSync(
   return { plan: { command, user: row, from, to, ...context }, session }
 }
 
-/** Returns a sentence that says where the user is probably locked, or an empty list if nowhere. */
+/** Returns a sentence that says where the user is locked, or an empty list if nowhere. */
 function describeLock(user: HsmUserRef, listings: readonly UserListing[]): string[] {
-  const locked = listings.filter((listing) => mayBeLocked(listing, user))
+  const locked = listings.filter(({ users }) => isLocked(findUser(users, user)))
   if (locked.length === 0) return []
   const where = formatList(targetIdsOf(locked))
-  return [
-    `Failed logins have probably locked ${user.name} on ${where}, and a sync doesn't unlock a user.`,
-  ]
+  return [`${user.name} is locked on ${where}, and a sync doesn't unlock a user.`]
 }
 
 /**
@@ -181,9 +182,10 @@ async function replicate({ plan, target, session, options, sent }: Write<SyncPla
   const failure = `${formatTarget(target)} didn't confirm ${formatUser(plan.user)}`
   if (answer.kind !== 'done') {
     const message = new Message(failure, new Quotation(answer.text))
-    if (!isRefusedAsLoggedIn(answer)) throw new LockstepError('WRITE_FAILED', message)
-    const reason = 'An application is logged in as this user, and must stop before a sync.'
-    throw new LockstepError('USER_LOGGED_IN', message.withDetails(reason))
+    throw new LockstepError(
+      isRefusedAsLoggedIn(answer) ? 'USER_LOGGED_IN' : 'WRITE_FAILED',
+      message,
+    )
   }
   if (lacksUser(await session.listUsers(target), plan.user)) {
     throw new LockstepError(

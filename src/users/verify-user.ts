@@ -1,30 +1,22 @@
 // The `users verify` command: tries a password that a person gives, once on each target.
 
 import type { Step } from '../advice/step.js'
+import type { TriedListing } from '../advice/user-steps.js'
 import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Credential } from '../common/password.js'
-import { formatList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
 import { speaksOfPassword, type UserListing } from '../hsm/hsm-client.js'
-import {
-  describeMissingOrLocked,
-  lacksUser,
-  mayBeLocked,
-  targetIdsOf,
-} from '../hsm/listed-users.js'
+import { canLogIn, lacksUser } from '../hsm/listed-users.js'
 import { formatTarget, type Target } from '../hsm/target.js'
 import { logIn, refusedError } from '../regions/logins/login.js'
 import { forEachTarget, listEachTarget, type OpenClones } from './clones.js'
 import { requireUser } from './find-targets.js'
-import { readPendingStep } from './managed-users.js'
-import { stepForUser, verifyStep } from './next-step.js'
+import { confirmLastLogin } from './last-login.js'
+import { nextSteps } from './managed-users.js'
 
-/**
- * What became of a login. With CMU, `locked` is a guess from the number of failed logins.
- * `no-answer` also covers a login that failed without a word about the password.
- */
-export type LoginOutcome = 'accepted' | 'refused' | 'locked' | 'missing' | 'no-answer'
+/** What became of a login. `no-answer` also covers one that failed without a word about the password. */
+export type LoginOutcome = TriedLogin['outcome'] | 'no-answer'
 
 /** The result of `users verify`. It contains no password. */
 export interface Verification {
@@ -40,8 +32,7 @@ export interface Verification {
 }
 
 /** A login on one target, with the users that the target listed just before it. */
-interface TriedLogin extends UserListing {
-  readonly outcome: LoginOutcome
+interface TriedLogin extends Required<TriedListing> {
   readonly refusal?: LockstepError
 }
 
@@ -63,7 +54,6 @@ export async function verifyUser(
   const { type, name } = row ?? requireUser(listings, request.user)
   const user = { type, name }
   requireNoMfa(listings, user)
-  warnOfLock(clones, listings, user)
   const label = `the password of ${formatUser(user)}`
   const credential = {
     user,
@@ -77,11 +67,7 @@ export async function verifyUser(
   )
   const answers = withoutErrors(results)
   const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
-  const right = answers.filter(({ outcome }) => outcome === 'accepted')
-  const wrong = answers.filter(isWrong)
-  let next = await stepForUser(clones, { user, tried: credential, right, wrong })
-  if (next === null && errors.length > 0)
-    next = verifyStep(clones, user, 'Once that is fixed, verify the password again')
+  const [next = null] = await nextSteps(clones, user, answers, credential)
   return {
     user: formatUser(user),
     logins: clones.targets.map((target) => ({
@@ -90,7 +76,7 @@ export async function verifyUser(
     })),
     refusals: answers.flatMap(({ refusal }) => refusal ?? []),
     errors,
-    next: next ?? (await readPendingStep(clones)),
+    next,
   }
 }
 
@@ -113,8 +99,9 @@ export async function tryLogin(
   const session = await client.open([target], operator.signal)
   try {
     const listing = { target, users: await session.listUsers(target) }
-    if (describeMissingOrLocked([listing], user))
+    if (!canLogIn(listing, user))
       return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
+    await confirmLastLogin(operator, listing, user)
     const failure = await logIn(operator, session, target, credential)
     if (failure === null) {
       await orError(session.logout())
@@ -123,7 +110,7 @@ export async function tryLogin(
     const refusal = refusedError(target, credential, failure)
     // A login that failed for another reason must not lead to a step that replaces a password.
     if (!speaksOfPassword(failure.words)) throw new LockstepError(refusal.code, refusal.text)
-    return { ...listing, outcome: mayBeLocked(listing, user) ? 'locked' : 'refused', refusal }
+    return { ...listing, outcome: 'refused', refusal }
   } finally {
     await session.close()
   }
@@ -138,13 +125,4 @@ function requireNoMfa(listings: readonly UserListing[], user: HsmUserRef): void 
     `${formatUser(user)} has MFA on ${formatTarget(withMfa.target)}`,
     "A password alone can't log in, so use AWS's utility for this user.",
   )
-}
-
-function warnOfLock({ operator }: OpenClones, listings: UserListing[], user: HsmUserRef): void {
-  const atRisk = listings.filter(
-    (listing) => mayBeLocked(listing, user) && !describeMissingOrLocked([listing], user),
-  )
-  if (atRisk.length === 0) return
-  const message = `${user.name} is locked on ${formatList(targetIdsOf(atRisk))}, or one more failed login may lock it there.`
-  operator.report({ type: 'warning', message })
 }

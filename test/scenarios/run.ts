@@ -1,7 +1,9 @@
 // Plays more scenarios than `npm test` does: npm run scenarios -- --count 20000 --seed 1
+// Each seed gives one scenario of a family, and one of the `users` commands.
 
 import { parseArgs } from 'node:util'
 import { playScenario } from './play.js'
+import { playUsersScenario } from './users.js'
 
 const { values } = parseArgs({
   options: {
@@ -28,10 +30,12 @@ while (played < scenarios && !(values.bail && failed.length > 0)) {
   const { violation, lines, excused } = await playScenario(seed)
   for (const name of excused) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
   played += 1
-  if (scenarios === 1) console.log(lines.join('\n'))
-  if (violation === null) continue
+  const users = await playUsersScenario(seed)
+  if (scenarios === 1) console.log([...lines, '', ...users.lines].join('\n'))
+  const broken = violation ?? users.violation
+  if (broken === null) continue
   failed.push(seed)
-  console.log(`Scenario ${seed} breaks promise ${violation.promise}: ${violation.reason}`)
+  console.log(`Scenario ${seed} breaks promise ${broken.promise}: ${broken.reason}`)
 }
 
 const counts = [...exceptions].map(([name, count]) => `${name} ${count}`).sort()

@@ -4,13 +4,23 @@ import { expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/project.js'
 import { TEST_ALL } from '../helpers/test-all.js'
 import { playScenario } from './play.js'
+import { playUsersScenario } from './users.js'
 
 const SCENARIOS = TEST_ALL ? 200 : 20
+const USERS_SCENARIOS = TEST_ALL ? 1000 : 60
 
 test(`${SCENARIOS} random scenarios keep the promises`, async () => {
   for (let seed = 1; seed <= SCENARIOS; seed++) {
     const { violation, lines } = await playScenario(seed)
     if (violation !== null) throw new Error([`Scenario ${seed}:`, ...lines].join('\n'))
+  }
+})
+
+test(`in ${USERS_SCENARIOS} random scenarios, the steps of the users commands end, and lock nobody`, async () => {
+  for (let seed = 1; seed <= USERS_SCENARIOS; seed++) {
+    const { violation, lines } = await playUsersScenario(seed)
+    if (violation !== null)
+      throw new Error([`Scenario ${seed}: ${violation.reason}`, ...lines].join('\n'))
   }
 })
 

@@ -13,10 +13,12 @@ import { skipping } from '../helpers/skip.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
+  ADMIN_SECRET,
   AP,
   EU,
   FIRST_PASSWORD,
   type Layout,
+  SECOND_ADMIN,
   STATE,
   US,
   USER,
@@ -38,14 +40,7 @@ describe('users verify', () => {
     world.hsms.deleteUser(BATCH.name, lacking)
     world.hsms.setReachable(unreachable, false)
     expectScreen('users-verify.txt', renderVerification(await verify(world, FIRST_PASSWORD)))
-    expect(world.calls.matching({ name: 'login' })).toHaveLength(3)
-  })
-
-  test("for a password that most HSMs refuse, the last command doesn't spread it", async () => {
-    const world = newWorld()
-    world.hsms.setPassword(BATCH.name, OTHER, EU)
-    const { next } = await verify(world, OTHER)
-    expect(commandsIn(next).at(-1)).toContain('users verify')
+    expect(world.calls.matching({ name: 'login' })).toHaveLength(2)
   })
 
   test("a cluster on which one HSM has locked the user isn't called accepting", async () => {
@@ -66,7 +61,7 @@ describe('users verify', () => {
 
   test.each([
     ['was changed by hand', OTHER, undefined, 'repair payments --current-password prompt'],
-    ['one Region refuses', FIRST_PASSWORD, EU, 'repair payments'],
+    ['one Region refuses', FIRST_PASSWORD, EU, 'check payments'],
     ['no HSM accepts', FIRST_PASSWORD, undefined, 'check payments'],
   ])("for a family's password that %s, the step is the family's", async (_, typed, place, step) => {
     const world = newWorld()
@@ -82,23 +77,6 @@ describe('users verify', () => {
     world.hsms.setPassword(USER, FIRST_PASSWORD)
     const { next } = await verify(world, FIRST_PASSWORD, OWN_USER)
     expect([world.works(US), ...commandsIn(next)]).toEqual([false, 'lockstep check payments'])
-  })
-
-  test("without a step of its own, it ends with the family's, but not with a first rotation", async () => {
-    const world = newWorld()
-    expect((await verify(world, FIRST_PASSWORD)).next).toEqual([])
-    await world.change('rotate', { skip: skipping(EU) })
-    const { next } = await verify(world, FIRST_PASSWORD)
-    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
-    expect(commandsIn(next).at(-1)).toBe('lockstep repair payments')
-  })
-
-  test("if the family has a Region that can't be read, the step is a check", async () => {
-    const world = newWorld()
-    world.cloud.write(EU, STATE, 'damaged')
-    expect(commandsIn((await verify(world, FIRST_PASSWORD)).next)).toEqual([
-      'lockstep check payments',
-    ])
   })
 
   test("the inactive user's password that was set by hand leads to no command", async () => {
@@ -132,7 +110,7 @@ describe('users verify', () => {
     world.hsms.setPassword(BATCH.name, OTHER, EU)
     const { errors, next } = await verify(world, FIRST_PASSWORD)
     expect(errors[0]?.message).toContain('Twas brillig')
-    expect(commandsIn(next)[0]).toContain('users verify')
+    expect(next).toBeNull()
   })
 
   test('a user who has MFA gets no login', async () => {
@@ -176,14 +154,35 @@ describe('users set-password', () => {
   test.each([
     'cmu',
     'cloudhsm-cli',
-  ] as const)('with %s, applications that are logged in elsewhere stop a new password, but not an unlock', async (utility) => {
+  ] as const)("with %s, writes that a logged-in application blocks don't lock the user", async (utility) => {
     const world = newWorld({ utility })
     world.applications.start(US, [{ user: BATCH, password: FIRST_PASSWORD }])
-    world.hsms.lock(BATCH.name, EU)
-    expect((await set(world)).error?.code).toBe('USER_LOGGED_IN')
-    expect(world.calls.hsmWrites).toHaveLength(1)
-    expect((await set(world, { password: world.sourceOf(FIRST_PASSWORD) })).outcome).toBe('done')
+    for (let tries = 0; tries < 5; tries++)
+      expect((await set(world)).error?.code).toBe('USER_LOGGED_IN')
+    expect(world.calls.matching({ name: 'login', user: BATCH.name })).toEqual([])
     expect(accepts(world, FIRST_PASSWORD)).toBe(true)
+  })
+
+  test("an application on one HSM doesn't stop an unlock of its cluster's other HSM", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.lock(BATCH.name, 'hsm-aaaaaaaaaab')
+    world.applications.startStray(US, [{ user: BATCH, password: FIRST_PASSWORD }])
+    const { outcome } = await set(world, { password: world.sourceOf(FIRST_PASSWORD), to: [US] })
+    expect([outcome, accepts(world, FIRST_PASSWORD)]).toEqual(['done', true])
+  })
+
+  test("for a family's admin, the plan names the source of admin-password", async () => {
+    const world = newWorld({
+      secondAdmin: 'existing',
+      settings: { users: [OWN_USER], adminState: undefined, secondAdmin: undefined },
+    })
+    const admin = { type: 'CO', name: SECOND_ADMIN } as const
+    const { plan } = await set(world, {
+      user: { type: 'CO', name: ADMIN },
+      admin,
+      confirm: async () => false,
+    })
+    expect(plan.notes.join()).toContain(`admin-password (secretsmanager:${ADMIN_SECRET}) must have`)
   })
 
   test.each([
@@ -196,7 +195,7 @@ describe('users set-password', () => {
     const { outcome, sent, next } = await set(world)
     expect([outcome, ...Object.values(sent)]).toEqual(['partial', 'verified', 'verified', known])
     expect(accepts(world, FIRST_PASSWORD, AP)).toBe(true)
-    expect(commandsIn(next)[0]).toMatch(/set-password .* --to hsm-b\w+,hsm-c\w+$/)
+    expect(stepText(next)).toMatch(/--to hsm-b\w+,hsm-c\w+\.$/)
   })
 
   test("a reported success doesn't count if the login is refused", async () => {
@@ -230,6 +229,41 @@ describe('users set-password', () => {
     expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
 })
+
+describe('the last login before a lock', () => {
+  test.each([
+    ['there is no terminal', undefined, 'no-answer'],
+    ['the answer is no', false, 'no-answer'],
+    ['the answer is yes', true, 'refused'],
+  ])('it is made only after a yes: %s', async (_, answer, outcome) => {
+    const world = newWorld()
+    setFailures(world, BATCH.name, EU, 4)
+    const { logins } = await world.run(async (family) => {
+      if (answer !== undefined) family.operator.askYesNo = async () => answer
+      return verifyUser(await openClones(family), { user: BATCH, password: world.sourceOf(OTHER) })
+    })
+    expect(logins.map((login) => login.outcome)).toEqual(['refused', 'refused', outcome, 'refused'])
+    expect(accepts(world, FIRST_PASSWORD, EU)).toBe(!answer)
+  })
+
+  test("an admin's second typo isn't sent if the first has left only one try", async () => {
+    const world = newWorld()
+    setFailures(world, ADMIN, US, 3)
+    world.typed.push(new Secret('TEST-mistyped-1'), new Secret('TEST-mistyped-2'))
+    const error = await errorOf(
+      set(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+    )
+    expect([error.code, world.hsms.accept(ADMIN, ADMIN_PASSWORD)]).toEqual([
+      'APPROVAL_NEEDED',
+      true,
+    ])
+  })
+})
+
+function setFailures(world: World, name: string, place: string, failures: number): void {
+  for (const { hsm } of world.hsms.in(place))
+    Object.assign(hsm.findByName(name) ?? {}, { failures })
+}
 
 /** The HSMs also have `BATCH`, which isn't the family's. */
 function newWorld(layout: Layout = {}): World {

@@ -8,7 +8,7 @@ import { listUsers, type UserReport } from '../../users/list-users.js'
 export default class UsersList extends UsersCommand {
   static override summary = 'List the users of cloned clusters, and mark what differs between HSMs.'
   static override description =
-    'It ends with the command that fixes the first difference. It needs no login and no lockstep.yaml, and changes nothing.'
+    'It ends with a command for each user who is missing or locked. It needs no login and no lockstep.yaml, and changes nothing.'
   static override examples = [
     'lockstep users list payments',
     'lockstep users list --cluster us-east-1/cluster-aaaaaaaaaaa',

@@ -1,15 +1,14 @@
 // The error with which an admin's login ends if no password is left to try.
-import { setPasswordStep, userFlagOf } from '../../advice/set-password-step.js'
+
 import type { Step } from '../../advice/step.js'
+import { stepForOutdatedAdmin, stepForRefusedAdmin } from '../../advice/user-steps.js'
 import { formatCluster } from '../../clusters/cluster.js'
 import { LockstepError, Message, orError } from '../../common/errors.js'
 import { formatUser } from '../../common/hsm-user.js'
 import { rerunStep } from '../../common/operator.js'
 import { MistypedPassword } from '../../common/second-try.js'
-import { formatList } from '../../common/text.js'
 import type { AdminRefusal } from '../../family/admin-passwords.js'
 import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
-import { targetIdsOf } from '../../hsm/listed-users.js'
 import { formatTarget, type Target } from '../../hsm/target.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesCredential } from '../slots.js'
@@ -86,13 +85,8 @@ function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepErro
   const message = describeRefusal(refusal).withDetails(
     'lockstep tries no password twice, and at most two that you type.',
   )
-  return new LockstepError('ADMIN_REFUSED', message, {
-    instruction: "To see whether other HSMs accept it, at one failed login on each that doesn't:",
-    command: scope.command('users verify', {
-      user: userFlagOf(refusal.user),
-      skip: scope.skip.names,
-    }),
-  })
+  const step = stepForRefusedAdmin(scope, refusal.user, refusal.target)
+  return new LockstepError('ADMIN_REFUSED', message, step)
 }
 
 /** With `admin-state`, only `rotate admin` may set an admin, so this asks for another password. */
@@ -124,8 +118,5 @@ async function outdatedAdminStep(
   // The cluster's remaining HSMs weren't tried, and may refuse too.
   const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
   const [first, ...others] = listed instanceof LockstepError ? [] : listed
-  if (first === undefined) return null
-  const where = formatList(targetIdsOf([first, ...others]))
-  const purpose = `Unless ${user.name} has another password there on purpose, replace it on ${where} with the one that was accepted`
-  return setPasswordStep(scope, user, [first, ...others], purpose)
+  return first ? stepForOutdatedAdmin(scope, user, [first, ...others]) : null
 }

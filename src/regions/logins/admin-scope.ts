@@ -1,5 +1,5 @@
 // What an admin's login needs to know about its command and its cluster.
-import type { CommandScope } from '../../advice/set-password-step.js'
+import type { CommandScope } from '../../advice/user-steps.js'
 import { chooseUtility } from '../../client-config/installation.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import type { Operator } from '../../common/operator.js'

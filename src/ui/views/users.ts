@@ -5,7 +5,7 @@ import type { LockstepError } from '../../common/errors.js'
 import { canonicalUser, findUser, formatUser, type HsmUser } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { counted, shortenList } from '../../common/text.js'
-import { hasManyFailures, rowsByUser } from '../../hsm/listed-users.js'
+import { isLocked, rowsByUser } from '../../hsm/listed-users.js'
 import { hasSeveralHsms, isCluster } from '../../hsm/target.js'
 import type { UserReport } from '../../users/list-users.js'
 import { isWrong, type LoginOutcome, type Verification } from '../../users/verify-user.js'
@@ -30,7 +30,7 @@ type Listings = UserReport['listings']
 /**
  * Renders a row for each user and a column for each cluster. HSMs that disagree are named below.
  */
-export function renderUsers({ listings, differing, errors, remarks, next }: UserReport): Line[] {
+export function renderUsers({ listings, differing, errors, steps }: UserReport): Line[] {
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
   const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
@@ -63,8 +63,11 @@ export function renderUsers({ listings, differing, errors, remarks, next }: User
     ...renderErrors(errors, 'Not listed'),
     verdictOn(differing, errors.length === 0),
     ...columns(details),
-    ...remarks,
-    ...stepLines(next),
+    ...steps.flatMap((one) => [
+      '',
+      paint('heading', one.user),
+      ...one.steps.flatMap((step) => stepLines(step)),
+    ]),
   ]
 }
 
@@ -76,14 +79,14 @@ export function renderVerification({ user, logins, refusals, errors, next }: Ver
   let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
   if (logins.some(isWrong)) tone = 'failed'
   const words = refusals.flatMap(({ text }) => text.details)
-  const caveat =
+  const wholeCluster =
     "CloudHSM CLI logs in to a whole cluster, so its answer may not speak for each of the cluster's HSMs."
   return [
     marked(tone, `${accepting.length} of ${total} accepted the password of ${user}`),
     ...columns(logins.map(({ target, outcome }) => [target.region, target.id, OUTCOMES[outcome]])),
     ...new Map(words.map((line) => [String(line), line])).values(),
     ...renderErrors(errors, 'Not verified'),
-    ...(clusters.some(({ target }) => hasSeveralHsms(target)) ? [caveat] : []),
+    ...(clusters.some(({ target }) => hasSeveralHsms(target)) ? [wholeCluster] : []),
     ...stepLines(next),
   ]
 }
@@ -104,7 +107,7 @@ function verdictOn({ length }: readonly string[], isComplete: boolean): Line {
   if (length === 0)
     return marked(
       'ok',
-      'These HSMs list the same users. Their passwords may still differ: only a login can tell.',
+      'These HSMs list the same users. Only "users verify" can tell whether their passwords differ.',
     )
   return marked('warning', `Found ${counted(length, 'missing, locked or differing user')}.`)
 }
@@ -150,10 +153,9 @@ export function describeUser(row: HsmUser | undefined): Text {
     ),
   )
   if (row.userId !== null) words.push(`ID ${row.userId}`)
-  if (!row.locked && hasManyFailures(row)) words.push(paint('failed', 'probably locked'))
+  if (isLocked(row) && !row.inconsistent.includes('locked')) words.push(paint('failed', 'locked'))
   else if (row.loginFailureCount)
     words.push(paint('warning', counted(row.loginFailureCount, 'failed login')))
-  if (row.locked && !row.inconsistent.includes('locked')) words.push(paint('failed', 'locked'))
   if (row.mfa) words.push('MFA')
   if (row.mofnPubKey) words.push('quorum key')
   return words.length > 0 ? joinText(words, ', ') : 'exists'

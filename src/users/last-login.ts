@@ -1,0 +1,42 @@
+// No `users` command makes the last login before a lock without asking. These commands remember no
+// refusal, so the utility's count of failed logins is all that they can go by.
+
+import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { Operator } from '../common/operator.js'
+import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
+import { isOneLoginFromLock } from '../hsm/listed-users.js'
+import { formatTarget } from '../hsm/target.js'
+
+/**
+ * Asks a person if one more failed login would lock the user on the target of this listing.
+ * @throws {LockstepError} `APPROVAL_NEEDED` if the answer is no, or there is no terminal
+ */
+export async function confirmLastLogin(
+  operator: Operator,
+  { target, users }: UserListing,
+  user: HsmUserRef,
+): Promise<void> {
+  if (!isOneLoginFromLock(findUser(users, user))) return
+  const risk = `more failed login locks ${formatUser(user)} on ${formatTarget(target)}`
+  const answer = operator.askYesNo && (await orError(operator.askYesNo(`One ${risk}. Log in?`)))
+  if (answer === true) return
+  if (hasCode(answer, 'INTERRUPTED')) throw answer
+  throw new LockstepError(
+    'APPROVAL_NEEDED',
+    `one ${risk}, so lockstep didn't log in`,
+    'If you are sure of the password, answer yes in a terminal. Otherwise set it again, with "users set-password".',
+  )
+}
+
+/**
+ * Makes a session ask before each last login. It looks at the count each time, since an admin may
+ * need several tries.
+ */
+export function askBeforeLastLogins(operator: Operator, session: HsmSession): void {
+  const login = session.login.bind(session)
+  session.login = async (target, user, password, options) => {
+    await confirmLastLogin(operator, { target, users: await session.listUsers(target) }, user)
+    return login(target, user, password, options)
+  }
+}

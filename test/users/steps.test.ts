@@ -1,0 +1,197 @@
+// Which of the five fixed steps follows what. The random scenarios follow them to their end.
+
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { Secret } from '../../src/common/secret.js'
+import { PROMPT } from '../../src/family/password-source.js'
+import { openClones } from '../../src/users/clones.js'
+import { listUsers } from '../../src/users/list-users.js'
+import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
+import { syncUser } from '../../src/users/sync-user.js'
+import { verifyUser } from '../../src/users/verify-user.js'
+import { errorOf } from '../helpers/errors.js'
+import { again, commandsIn, stepText } from '../helpers/screens.js'
+import {
+  ADMIN,
+  ADMIN_PASSWORD,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  type Layout,
+  SECOND_ADMIN,
+  US,
+  USER,
+} from '../world/layout.js'
+import { World } from '../world/world.js'
+
+const BATCH = { type: 'CU', name: 'app_batch' } as const
+const OTHER = new Secret('TEST-other-1')
+const [US_1, US_2, EU_1, AP_1] = [
+  'hsm-aaaaaaaaaaa',
+  'hsm-aaaaaaaaaab',
+  'hsm-bbbbbbbbbbc',
+  'hsm-ccccccccccd',
+] as const
+const SYNC = 'lockstep users sync payments --user app_batch'
+const SET = 'lockstep users set-password payments --user app_batch'
+
+describe('a user who is missing or locked', () => {
+  test("a list has both steps for each such user, and none for AWS's own", async () => {
+    const world = newWorld()
+    world.hsms.deleteUser(BATCH.name, EU)
+    world.hsms.lock(BATCH.name, US_1)
+    world.hsms.lock(SECOND_ADMIN, AP)
+    world.hsms.deleteUser('app_user', AP)
+    expect(await listedCommands(world)).toEqual([
+      `${SYNC} --from ${US_2} --to ${EU_1}`,
+      `${SET} --to ${US_1}`,
+      `lockstep users set-password payments --user CO:${SECOND_ADMIN} --to ${AP_1}`,
+    ])
+  })
+
+  test('it is copied from its own cluster, since a clone may have another password', async () => {
+    const world = newWorld({
+      clusters: [
+        { region: US, hsms: 1 },
+        { region: EU, hsms: 2 },
+      ],
+    })
+    world.hsms.deleteUser(BATCH.name, 'hsm-bbbbbbbbbbc')
+    expect(await listedCommands(world)).toEqual([
+      `${SYNC} --from hsm-bbbbbbbbbbb --to hsm-bbbbbbbbbbc`,
+    ])
+  })
+
+  test("it is created with AWS's utility if no cluster has it on every HSM", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli', clusters: [{ region: US, hsms: 2 }] })
+    world.hsms.deleteUser(BATCH.name, US_2)
+    expect(await listedCommands(world)).toEqual([
+      expect.stringMatching(/^user create --username app_batch/),
+    ])
+  })
+})
+
+describe('a typed password', () => {
+  test('that no target accepts gets no command', async () => {
+    const next = await stepAfterVerify(newWorld(), OTHER)
+    expect([commandsIn(next), stepText(next)]).toEqual([
+      [],
+      expect.stringContaining('mistyped or outdated'),
+    ])
+  })
+
+  test('that even a single HSM accepts is set on the others, or copied with CMU', async () => {
+    const world = newWorld()
+    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    const to = `--to ${US_1} --to ${US_2} --to ${AP_1}`
+    expect(commandsIn(await stepAfterVerify(world, OTHER))).toEqual([
+      `${SET} ${to}`,
+      `${SYNC} --from ${EU_1} ${to}`,
+    ])
+  })
+
+  test("isn't copied with CloudHSM CLI", async () => {
+    const world = newWorld({ utility: 'cloudhsm-cli' })
+    world.hsms.setPassword(BATCH.name, OTHER, EU)
+    expect(commandsIn(await stepAfterVerify(world, FIRST_PASSWORD))).toEqual([`${SET} --to ${B}`])
+  })
+})
+
+test('after a refused write, the step names the cause, and the same command for what is left', async () => {
+  const world = newWorld({ switches: { syncUserOntoLoggedIn: 'deny' } })
+  world.applications.start(EU, [{ user: BATCH, password: FIRST_PASSWORD }])
+  world.hsms.setPassword(BATCH.name, OTHER, US)
+  const { next } = await world.run(async (family) => {
+    family.operator.rerun = () => again({ to: [EU, AP, US] })
+    return syncUser(await openClones(family), { user: BATCH, from: US, confirm: async () => true })
+  })
+  expect(stepText(next)).toContain('Stop whatever logs in as app_batch')
+  expect(commandsIn(next)).toEqual([`lockstep again --to ${EU_1} --to ${AP_1}`])
+})
+
+describe("an admin's password that one HSM refuses", () => {
+  test('is set there by another admin, after which the stored one needs no --retry', async () => {
+    const world = newWorld()
+    world.hsms.setPassword(ADMIN, OTHER, EU)
+    expect(commandsIn((await errorOf(set(world))).remedy)).toEqual([
+      `lockstep users set-password payments --user CO:admin --to ${EU_1} --admin ${SECOND_ADMIN}`,
+    ])
+    world.typed.push(new Secret('password-of-second'))
+    const [user, admin] = [
+      { type: 'CO', name: ADMIN },
+      { type: 'CO', name: SECOND_ADMIN },
+    ] as const
+    await set(world, { user, admin, to: [EU_1], password: world.sourceOf(ADMIN_PASSWORD) })
+    expect((await set(world)).outcome).toBe('done')
+  })
+
+  test("gets AWS's dialog if the other admin has a failed login there", async () => {
+    const world = newWorld()
+    world.hsms.setPassword(ADMIN, OTHER, EU)
+    Object.assign(world.hsms.in(EU)[0]?.hsm.findByName(SECOND_ADMIN) ?? {}, { failures: 1 })
+    const { remedy } = await errorOf(set(world))
+    expect(stepText(remedy)).toMatch(/loginHSM.*changePswd CO admin -hpswd.*replace that HSM/s)
+  })
+
+  test("isn't tried twice on the first HSM, and is verified on the others", async () => {
+    const world = newWorld()
+    world.hsms.setPassword(ADMIN, OTHER, US_1)
+    world.typed.push(ADMIN_PASSWORD, ADMIN_PASSWORD)
+    const { remedy } = await errorOf(
+      set(world, { adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+    )
+    expect(commandsIn(remedy)).toEqual(['lockstep users verify payments --user CO:admin'])
+    expect(world.calls.matching({ name: 'login' })).toHaveLength(1)
+  })
+})
+
+describe('an admin for whom CMU counts five failed logins', () => {
+  test('makes the family not ready', async () => {
+    const world = newWorld()
+    await world.change('rotate')
+    world.hsms.lock(ADMIN, EU)
+    const report = await world.run((family) => checkFamily(family, {}))
+    expect(JSON.stringify(report)).toContain('CO:admin is locked on')
+    expect(report.state).toBe('not-ready')
+  })
+
+  test('is still tried by a change, in case the HSM allows more', async () => {
+    const world = newWorld()
+    Object.assign(world.hsms.in(EU)[0]?.hsm.findByName(ADMIN) ?? {}, { failures: 5 })
+    await world.change('rotate')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
+  })
+})
+
+/** The HSMs also have `BATCH` and a second admin, which aren't the family's. */
+function newWorld(layout: Layout = {}): World {
+  return new World({
+    utility: 'cmu',
+    users: [USER, BATCH.name],
+    secondAdmin: 'existing',
+    settings: {
+      users: [{ type: 'CU', name: USER }],
+      secondAdmin: undefined,
+      adminState: undefined,
+    },
+    ...layout,
+  })
+}
+
+async function listedCommands(world: World): Promise<string[]> {
+  const { steps } = await world.run(async (family) => listUsers(await openClones(family)))
+  return steps.flatMap((one) => one.steps).flatMap(commandsIn)
+}
+
+async function stepAfterVerify(world: World, password: Secret) {
+  const request = { user: BATCH, password: world.sourceOf(password) }
+  return (await world.run(async (family) => verifyUser(await openClones(family), request))).next
+}
+
+function set(world: World, request: Partial<SetPasswordRequest> = {}) {
+  const usual = { user: BATCH, password: world.sourceOf(OTHER), confirm: async () => true }
+  return world.run(async (family) =>
+    setPassword(await openClones(family), { ...usual, ...request }),
+  )
+}
