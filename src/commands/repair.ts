@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core'
+import type { ChangeResult } from '../rotation/change.js'
 import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
-import { ChangeCommand, type ChangeOutput } from '../ui/change-command.js'
+import { ChangeCommand } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
 export default class Repair extends ChangeCommand {
@@ -22,7 +23,7 @@ export default class Repair extends ChangeCommand {
     }),
   }
 
-  async run(): Promise<ChangeOutput> {
+  async run(): Promise<ChangeResult> {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
     const kind = restart ? rehearsalKind({ currentPasswords }) : repairKind({ currentPasswords })

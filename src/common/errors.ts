@@ -223,6 +223,16 @@ export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean
 }
 
 /**
+ * Returns the exit code for a thrown error. Most errors mean "nothing has changed", because only
+ * `IN_USE` and bugs are thrown after a change has begun.
+ */
+export function exitCodeOf(error: unknown): number {
+  if (hasCode(error, 'USAGE', 'SETTINGS_INVALID')) return EXIT.usage
+  if (hasCode(error, 'IN_USE')) return EXIT.inUse
+  return error instanceof LockstepError ? EXIT.nothingChanged : EXIT.bug
+}
+
+/**
  * Awaits `work`, and returns a `LockstepError` instead of throwing it. Any other error is a bug,
  * and is rethrown.
  */

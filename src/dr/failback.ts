@@ -1,21 +1,24 @@
 import { LockstepCommand } from '../advice/command.js'
-import { type Finding, Findings } from '../advice/findings.js'
+import { endingOf, Failure } from '../advice/ending.js'
+import type { Finding } from '../advice/findings.js'
+import { Findings } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import { checkFamily, type FamilyCheck } from '../check/check-family.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError, orError, withoutErrors } from '../common/errors.js'
+import { LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
-import type { Families, FamilyOutcome } from '../family/families.js'
+import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { type ChangeResult, hasEnded, hasRun } from '../rotation/change.js'
-import { type FamilyChange, JointChange, type JointRequest } from '../rotation/joint-change.js'
+import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
+import { applyInTurn, confirmJointly, planJointly } from '../rotation/joint-plan.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
+import { planChange } from '../rotation/run-change.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
 
 /** What `dr failback` was asked to do. */
-export interface FailbackRequest extends JointRequest {
+export interface FailbackRequest extends ChangeRequest {
   /** The Regions that have returned. */
   readonly to: readonly RegionName[]
 }
@@ -37,22 +40,19 @@ export interface Failback extends Recovery {
 export async function failBack(
   families: Families,
   request: FailbackRequest,
-): Promise<FamilyOutcome<Failback>[]> {
+): Promise<(Failback | Failure)[]> {
   families.requireIncluded(request.to)
-  function changeOf({ settings }: OpenFamily, skip: Skip): FamilyChange | null {
+  const joint = await planJointly(families, async (family, skip) => {
     // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
-    const returning = request.to.filter((region) => settings.regions.includes(region))
-    return returning.length > 0 ? { kind: failbackKind(returning), skip } : null
-  }
-
-  const joint = new JointChange(families, request)
-  if (families.names.length > 1) await joint.preview(changeOf)
-  await joint.confirm()
-  const ends = await families.changeEach(async (family, skip) => {
-    const change = changeOf(family, skip)
-    return checkAfter(family, skip, change && (await joint.run(family, change)))
+    const returning = request.to.filter((region) => family.settings.regions.includes(region))
+    if (returning.length === 0) return null
+    return planChange(family, failbackKind(returning), { ...request, skip })
   })
-  return withJointKeySync(ends)
+  const isConfirmed = await confirmJointly(joint, request)
+  const ends = await families.changeEach(async (family, skip) =>
+    checkAfter(family, skip, await applyInTurn(joint, family, isConfirmed)),
+  )
+  return withJointKeySync(ends.map(endingOf))
 }
 
 async function checkAfter(
@@ -63,15 +63,15 @@ async function checkAfter(
   const unchecked = {
     family: family.settings.name,
     error: change?.error ?? null,
-    changed: change !== null && hasRun(change),
+    changed: change?.changed ?? false,
     regions: [],
     findings: [],
-    caveats: [],
     change,
     next: change?.next ?? null,
+    delivery: change?.delivery,
     check: null,
   }
-  if (change !== null && !hasEnded(change)) return { ...unchecked, outcome: change.outcome }
+  if (change && (change.error || !change.changed)) return { ...unchecked, outcome: change.outcome }
   // Don't let the check throw: to the caller, a thrown error means that nothing was changed.
   const check = await orError(checkFamily(family, { skip, keys: 'if-possible' }))
   if (check instanceof LockstepError) return { ...unchecked, outcome: 'partial' }
@@ -81,53 +81,50 @@ async function checkAfter(
     ...unchecked,
     outcome: check.state === 'ready' && change?.outcome !== 'partial' ? 'done' : 'partial',
     regions: check.regions.map((one) => ({ ...one, workedAt: one.works ? checkedAt : null })),
-    findings: check.findings,
-    caveats: caveatsOf(family, check),
+    findings: [...check.findings, ...notesOn(family, check)],
     // A check says nothing about what was skipped.
     next: check.state === 'ready' ? unchecked.next : check.next,
     check,
   }
 }
 
-function caveatsOf({ settings }: OpenFamily, { state, regions, findings }: FamilyCheck): Finding[] {
-  const caveats = new Findings(null)
+function notesOn({ settings }: OpenFamily, { state, regions, findings }: FamilyCheck): Finding[] {
+  const notes = new Findings(null)
   const lacking = findings.flatMap(({ code, severity, region }) =>
     code === 'KEYS_MISSING' && severity === 'error' && region ? region : [],
   )
   if (lacking.length > 0) {
     const message = `don't move traffic to ${formatList([...new Set(lacking)], 'or')} before the keys are there`
-    caveats.note('KEYS_MISSING', message)
+    notes.note('KEYS_MISSING', message)
   }
   const unlisted = regions.filter(({ works, keys }) => works && keys === null)
   if (unlisted.length > 0) {
     const where = formatList(unlisted.map(({ region }) => region))
     const message = `keys weren't compared in ${where}, so those that were made during the outage may be missing`
-    caveats.note('NOT_CHECKED', message)
+    notes.note('NOT_CHECKED', message)
   }
   for (const { region, role } of settings.members) {
     const isStarted =
       role === 'cold' &&
       regions.some((one) => one.region === region && one.hsms && one.clusters.length === 1)
     if (isStarted && state === 'ready')
-      caveats.note(
+      notes.note(
         'STARTED',
         `AWS charges for the HSMs in ${region} until you delete them, as the runbook shows`,
       )
   }
-  if (regions.some(({ works }) => works)) noteUnseenCopy(settings, caveats)
-  return caveats.all
+  if (regions.some(({ works }) => works)) noteUnseenCopy(settings, notes)
+  return notes.all
 }
 
 /** Families may have their keys in different Regions. This lets one `keys sync --all` copy them all. */
-function withJointKeySync(ends: FamilyOutcome<Failback>[]): FamilyOutcome<Failback>[] {
-  const steps = withoutErrors(ends.map(({ result }) => result)).map(({ next }) => next)
-  const from = [...new Set(steps.flatMap((step) => keySyncOf(step)?.flags['from'] ?? []))].map(
-    String,
-  )
-  return ends.map(({ family, result }) => {
-    if (result instanceof LockstepError || result.next === null) return { family, result }
-    const command = keySyncOf(result.next)?.withFlags({ from }) ?? result.next.command
-    return { family, result: { ...result, next: { ...result.next, command } } }
+function withJointKeySync(endings: (Failback | Failure)[]): (Failback | Failure)[] {
+  const sources = endings.flatMap(({ next }) => keySyncOf(next)?.flags['from'] ?? [])
+  const from = [...new Set(sources)].map(String)
+  return endings.map((one) => {
+    const command = keySyncOf(one.next)?.withFlags({ from })
+    if (one instanceof Failure || one.next === null || command === undefined) return one
+    return { ...one, next: { ...one.next, command } }
   })
 }
 

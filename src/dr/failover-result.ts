@@ -11,10 +11,8 @@ import {
 import { nextStep } from '../advice/next-step.js'
 import { joinSteps } from '../advice/step.js'
 import { checkedCondition, evidenceOfChecks, regionsOf } from '../check/region-health.js'
-import { LockstepError, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList, formatMinute } from '../common/text.js'
-import { hasEnded, hasRun } from '../rotation/change.js'
 import type { FailoverFacts } from './family-failover.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
 import { needsRepair, type RemainingRegion } from './remaining-region.js'
@@ -43,27 +41,23 @@ export function findRegionToStart({ regions, toStart }: FailoverFacts): RegionNa
 /** @param suggested what `findRegionToStart` has returned for all families, so one step starts all */
 export function concludeFailover(facts: FailoverFacts, suggested: readonly RegionName[]): Failover {
   const { family, skip, request, checked, regions, toStart, started, repairs } = facts
-  const changes = withoutErrors(repairs)
-  const errors = [
-    ...repairs.map((one) => (one instanceof LockstepError ? one : one.error)),
-    ...started.map(({ error }) => error),
-  ]
   const lost = request.lost.filter((region) => skip.regions.includes(region))
   const desired = [...toStart, findRegionToStart(facts)]
   const needsCluster = regions.some((one) => desired.includes(one.region) && one.create.length > 0)
-  const changed = changes.some(hasRun) || started.some(({ hasSent }) => hasSent)
-  const caveats = regions.some(({ works }) => works) ? caveatsOf(facts, lost) : []
+  const changed = repairs.some((one) => one.changed) || started.some(({ hasSent }) => hasSent)
+  const notes = regions.some(({ works }) => works) ? notesOn(facts, lost) : []
+  const change = repairs.findLast((one) => 'status' in one) ?? null
   const failover = {
     family: family.settings.name,
     outcome: outcomeOf(facts, changed, needsCluster),
-    error: errors.find((error) => error !== null) ?? null,
+    error: [...repairs, ...started].find(({ error }) => error !== null)?.error ?? null,
     changed,
     lost,
     regions,
     needsCluster,
-    findings: worstFirst(regions.flatMap(({ findings }) => findings)),
-    caveats,
-    change: changes.at(-1) ?? null,
+    findings: [...worstFirst(regions.flatMap(({ findings }) => findings)), ...notes],
+    change,
+    delivery: change?.delivery,
   }
   const next = nextStep(family, regionsOf(checked), skip, stepFacts(facts, failover, suggested))
   return { ...failover, findings: withNextStep(failover.findings, next), next }
@@ -74,9 +68,7 @@ function outcomeOf(
   changed: boolean,
   needsCluster: boolean,
 ): Failover['outcome'] {
-  const unfinished = repairs
-    .map((one) => (one instanceof LockstepError ? ({ outcome: 'failed' } as const) : one))
-    .find((one) => one.outcome === 'failed' || !hasEnded(one))?.outcome
+  const unfinished = repairs.find((one) => one.error !== null || !one.changed)?.outcome
   const isInterrupted = started.some(({ error }) => error?.code === 'INTERRUPTED')
   if (unfinished === 'paused' || isInterrupted) return 'paused'
   if (unfinished !== undefined) return changed ? 'partial' : unfinished
@@ -88,18 +80,18 @@ function outcomeOf(
 }
 
 /** A login says nothing about keys, and the lost Region can't be asked which keys it had. */
-function caveatsOf({ family, regions }: FailoverFacts, lost: readonly RegionName[]): Finding[] {
-  const caveats = new Findings(null)
+function notesOn({ family, regions }: FailoverFacts, lost: readonly RegionName[]): Finding[] {
+  const notes = new Findings(null)
   const why = lost.length > 0 ? `, so any that only ${formatList(lost, 'or')} has are missing` : ''
-  caveats.note('NOT_CHECKED', `keys weren't compared${why}`)
+  notes.note('NOT_CHECKED', `keys weren't compared${why}`)
   for (const { region, started, backupAt } of regions) {
     if (!started || backupAt === null) continue
     const what = family.settings.alternate ? 'keys and shares' : 'keys'
     const message = `${region} has only the ${what} of its backup from ${formatMinute(backupAt)}`
-    caveats.note('NOT_CHECKED', message)
+    notes.note('NOT_CHECKED', message)
   }
-  noteUnseenCopy(family.settings, caveats)
-  return caveats.all
+  noteUnseenCopy(family.settings, notes)
+  return notes.all
 }
 
 /** Collects what the choice of the next step goes by. */

@@ -1,11 +1,12 @@
 // The `dr failover` command: checks the Regions that aren't lost, repairs them if needed, and starts
 // cold ones if a person asks for that.
 
-import { LockstepError, waitForAll, withoutErrors } from '../common/errors.js'
+import { endingOf, Failure } from '../advice/ending.js'
+import { waitForAll, withoutErrors } from '../common/errors.js'
 import { cached } from '../common/maps.js'
-import type { Families, FamilyOutcome } from '../family/families.js'
+import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { JointChange } from '../rotation/joint-change.js'
+import { planJointly } from '../rotation/joint-plan.js'
 import { type ClusterStart, startCluster } from './cold-start.js'
 import { concludeFailover, type Failover, findRegionToStart } from './failover-result.js'
 import { type FailoverRequest, FamilyFailover } from './family-failover.js'
@@ -21,7 +22,7 @@ import { requireStartable } from './start-plan.js'
 export async function failOver(
   families: Families,
   request: FailoverRequest,
-): Promise<FamilyOutcome<Failover>[]> {
+): Promise<(Failover | Failure)[]> {
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
   const checked = await families.readEach((family, skip) =>
@@ -32,14 +33,13 @@ export async function failOver(
     return runs.find((run) => run.family === family)
   }
 
-  const joint = new JointChange(families, request)
+  const joint = await planJointly(families, async (family) => runOf(family)?.planRepair() ?? null)
   const starts = runs.flatMap((run) => run.starts)
-  if (checked.length > 1 || starts.length > 0)
-    await joint.preview((family) => runOf(family)?.neededRepair() ?? null)
-  const isConfirmed = await joint.confirm(
-    starts.length > 0 ? (plans) => request.confirmAll(plans, starts) : undefined,
-  )
-  await families.changeEach(async (family) => runOf(family)?.repair(joint))
+  const isConfirmed =
+    joint.summaries.length + starts.length > 0 &&
+    (await request.confirm(joint.summaries, starts)) &&
+    !request.dryRun
+  await families.changeEach(async (family) => runOf(family)?.repair(joint, isConfirmed))
   if (isConfirmed) {
     // All clusters start at once, and each only once, however many families share it.
     const begun = new Map<string, Promise<ClusterStart>>()
@@ -54,8 +54,7 @@ export async function failOver(
   const ends = await waitForAll(runs.map((run) => run.end()))
   const toStart = [...new Set(ends.flatMap((end) => findRegionToStart(end) ?? []))]
   const results = ends.map((end) => concludeFailover(end, toStart))
-  return checked.map(({ family, result }) => ({
-    family,
-    result: result instanceof LockstepError ? result : (results[runs.indexOf(result)] as Failover),
-  }))
+  return checked
+    .map(endingOf)
+    .map((run) => (run instanceof Failure ? run : (results[runs.indexOf(run)] as Failover)))
 }

@@ -1,20 +1,24 @@
 // The steps of one family's failover. `failOver` runs each step for all families before the next.
 
+import type { Ending, Failure } from '../advice/ending.js'
+import { endingOf } from '../advice/ending.js'
 import { checkBackups, type RestorePoint } from '../check/backups.js'
 import { checkedCondition } from '../check/region-health.js'
 import { inactiveHsms } from '../clusters/active.js'
 import { activeHsms } from '../clusters/cluster.js'
-import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { type LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
-import type { ChangeResult, PlanSummary } from '../rotation/change.js'
-import type { FamilyChange, JointChange, JointRequest } from '../rotation/joint-change.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
+import type { JointPlan } from '../rotation/joint-plan.js'
+import { applyInTurn } from '../rotation/joint-plan.js'
 import { failoverKind } from '../rotation/kinds/failover.js'
-import { runChange } from '../rotation/run-change.js'
+import type { PlannedChange } from '../rotation/run-change.js'
+import { askAndApply, planChange } from '../rotation/run-change.js'
 import type { ClusterStart } from './cold-start.js'
 import {
   checkRemainingRegion,
@@ -26,7 +30,7 @@ import {
 import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js'
 
 /** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
-export interface FailoverRequest extends JointRequest {
+export interface FailoverRequest extends ChangeRequest {
   /** The Regions that the operator has declared lost. lockstep never calls them. */
   readonly lost: readonly RegionName[]
   /** The cold Regions to start. */
@@ -34,7 +38,7 @@ export interface FailoverRequest extends JointRequest {
   /** Whether `--all` was given, so that only families without another Region start a cold one. */
   readonly all?: boolean
   /** The answer also holds for setting the password on each cluster of `starts`. */
-  confirmAll(plans: readonly PlanSummary[], starts?: readonly StartPlan[]): Promise<boolean>
+  confirm(plans: readonly PlanSummary[], starts?: readonly StartPlan[]): Promise<boolean>
   /**
    * Called for each Region as soon as it has been checked, before anything is repaired. If the run
    * starts a cold Region, which takes long, it's called again for each Region that works after that.
@@ -56,14 +60,14 @@ export interface FailoverFacts {
   /** How each of `starts` has ended. Empty if they weren't confirmed. */
   readonly started: readonly ClusterStart[]
   /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
-  readonly repairs: readonly (ChangeResult | LockstepError)[]
+  readonly repairs: readonly (ChangeResult | Failure)[]
 }
 
 /** One family's failover. Only `check` throws. The other steps keep their errors for `end`. */
 export class FamilyFailover {
   readonly starts: StartPlan[] = []
   readonly #toStart: readonly RegionName[]
-  readonly #repairs: (ChangeResult | LockstepError)[] = []
+  readonly #repairs: (ChangeResult | Failure)[] = []
   #started: Promise<ClusterStart[]> = Promise.resolve([])
   /** Each Region's backups are listed once, since starting a cluster makes a new one. */
   readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
@@ -100,24 +104,23 @@ export class FamilyFailover {
     this.#toStart = chooseRegionsToStart(checked, request).map(({ name }) => name)
   }
 
-  /** Returns the change that the Regions need before any is started. Null if they need none. */
-  neededRepair(): FamilyChange | null {
+  /** Plans the change that the Regions need before any is started. Null if they need none. */
+  async planRepair(): Promise<PlannedChange | null> {
     // Don't repair a family that has lost no Region: it may be in the middle of a healthy rotation.
     if (!this.request.lost.some((region) => this.skip.regions.includes(region))) return null
     const broken = this.checked.filter(
       (health) => needsRepair(health) && !this.#isHalfStarted(health),
     )
-    return broken.length > 0 ? { kind: failoverKind(), skip: this.#allBut(broken) } : null
+    if (broken.length === 0) return null
+    return planChange(this.family, failoverKind(), { ...this.request, skip: this.#allBut(broken) })
   }
 
-  /** Carries out `neededRepair`, and checks again. */
-  async repair(joint: JointChange): Promise<void> {
-    const change = this.neededRepair()
-    if (change === null) return
-    const result = await orError(joint.run(this.family, change))
-    this.#repairs.push(result)
-    if (!(result instanceof LockstepError) && ['declined', 'planned'].includes(result.outcome))
-      return
+  /** Applies the plan of `planRepair`, and checks again. */
+  async repair(joint: JointPlan, isConfirmed: boolean): Promise<void> {
+    const result = await orError(applyInTurn(joint, this.family, isConfirmed))
+    if (result === null) return
+    const { changed, error } = this.#addRepair(result)
+    if (!changed && error === null) return
     // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
     // run would only wait for the same timeouts again.
     await this.#checkAgain(
@@ -157,12 +160,8 @@ export class FamilyFailover {
     if (ready.length > 0) {
       const kind = failoverKind(ready.map(({ name }) => name))
       const skip = Skip.combine([this.#allBut(ready), withoutLate])
-      // The plan of the start has said that it sets the password. Ask again if that takes more: creating
-      // a user, which a note says, taking over from a run, or stopping a Region whose other cluster works.
-      const confirm = async (plan: PlanSummary) =>
-        (plan.notes.length === 0 && plan.takesOver.length === 0 && !mayStopWorking) ||
-        request.confirm(plan)
-      this.#repairs.push(await orError(runChange(family, kind, { ...request, skip, confirm })))
+      const plan = planChange(family, kind, { ...request, skip })
+      this.#addRepair(await orError(plan.then((one) => applyAfterStart(one, mayStopWorking))))
     }
     await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]))
   }
@@ -187,6 +186,12 @@ export class FamilyFailover {
       started,
       repairs: this.#repairs,
     }
+  }
+
+  #addRepair(result: ChangeResult | LockstepError): Ending {
+    const ending = endingOf({ family: this.family.settings.name, result })
+    this.#repairs.push(ending)
+    return ending
   }
 
   async #checkAgain(outdated: readonly TimedHealth[], skip: Skip): Promise<void> {
@@ -228,4 +233,16 @@ export class FamilyFailover {
 
 function works(health: TimedHealth): boolean {
   return checkedCondition(health) === 'works'
+}
+
+/**
+ * The plan of a start has said that it sets the password. A person is asked again if that takes more:
+ * creating a user, which a note says, taking over from a run, or stopping a Region whose other cluster
+ * works.
+ */
+function applyAfterStart(plan: PlannedChange, mayStopWorking: boolean): Promise<ChangeResult> {
+  const { notes, takesOver } = plan.summary
+  return askAndApply(plan, {
+    isConfirmed: notes.length + takesOver.length === 0 && !mayStopWorking,
+  })
 }

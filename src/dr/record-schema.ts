@@ -13,7 +13,15 @@ export const RECORD_FORMAT = 1
 
 const time = z.iso.datetime()
 /** A run is `unfinished` while it's at work, and stays so if it's killed. */
-const outcome = z.enum(['unfinished', 'done', 'partial', 'paused', 'failed', 'declined', 'planned'])
+export const recordedOutcome = z.enum([
+  'unfinished',
+  'done',
+  'partial',
+  'paused',
+  'failed',
+  'declined',
+  'planned',
+])
 
 /** A `Step`, whose command is text. */
 const printedStepSchema = z.strictObject({
@@ -56,7 +64,7 @@ const regionSchema = z.strictObject({
 
 const familySchema = z.strictObject({
   family: z.string(),
-  outcome,
+  outcome: recordedOutcome,
   error: errorSchema.nullable(),
   /** Empty if the command ended before it knew anything about the Regions. */
   regions: z.array(regionSchema),
@@ -75,10 +83,10 @@ const timelineEntrySchema = z.strictObject({
 
 const runSchema = z.strictObject({
   /**
-   * `outcome` and `error` are those of the family that fared worst. But if one family is done or has
+   * `outcome` and `error` are those of the family that fared worst. But if one family has
    * changed, another's `failed` or `declined` makes the run `partial`.
    */
-  outcome,
+  outcome: recordedOutcome,
   error: errorSchema.nullable(),
   /** The ARNs of the caller, and then of the roles that it assumed. Empty if STS didn't answer. */
   by: z.array(z.string()),
@@ -103,8 +111,8 @@ const runSchema = z.strictObject({
 const summarySchema = z.strictObject({
   family: z.string(),
   /** The outcomes of the last failover and the last failback. Null if there was none. */
-  failover: outcome.nullable(),
-  failback: outcome.nullable(),
+  failover: recordedOutcome.nullable(),
+  failback: recordedOutcome.nullable(),
   /**
    * The Regions of the drill's failovers or, if there were none, of its failbacks. Durations are
    * measured from the start of the first of those runs.

@@ -1,9 +1,11 @@
 // Builds the record of a disaster recovery drill from the results of its runs.
 
+import type { Ending, EndingSummary } from '../advice/ending.js'
+import { overall } from '../advice/ending.js'
 import { printedStep } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
 import { findCaller, findCallerBehindRole } from '../aws/aws.js'
-import { LockstepError, withoutErrors } from '../common/errors.js'
+import { withoutErrors } from '../common/errors.js'
 import { isClusterId, isRegionName, type RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import type { RepeatedFlags } from '../common/repeated-flags.js'
@@ -20,13 +22,9 @@ import {
   type MeasuredRegion,
   RECORD_FORMAT,
   type RunRecord,
+  recordedOutcome,
 } from './record-schema.js'
 import type { RecoveredRegion, Recovery } from './recovery.js'
-
-/** What a record needs of a family's result. */
-export type RecordedResult = Pick<FamilyRecord, 'outcome'> &
-  Pick<Recovery, 'error'> &
-  Partial<Pick<Recovery, 'changed' | 'change' | 'regions' | 'findings' | 'caveats'>>
 
 /** What a command knows about its own run. */
 type RunFacts = Omit<
@@ -47,16 +45,6 @@ export interface Caller {
 /** The audit log's time window is this much wider than the drill, since clocks differ. */
 const MARGIN_MS = 60_000
 
-const BADNESS: Record<RunRecord['outcome'], number> = {
-  done: 0,
-  partial: 1,
-  planned: 2,
-  declined: 3,
-  failed: 4,
-  paused: 5,
-  unfinished: 6,
-}
-
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
 export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Caller> {
   const scopes = includedRegions(family.settings, skip).map((region) => family.scopeOf(region))
@@ -76,7 +64,7 @@ export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Ca
 export function recordRun(
   facts: RunFacts,
   callers: readonly FamilyOutcome<Caller>[],
-  ends: readonly FamilyOutcome<RecordedResult>[],
+  endings: readonly (Ending | ChangeResult | Recovery)[],
   repeated: RepeatedFlags,
 ): RunRecord {
   const known = withoutErrors(callers.map(({ result }) => result))
@@ -84,52 +72,50 @@ export function recordRun(
   const by = [...new Set([...known.flatMap(({ behindRoles }) => behindRoles), ...arns])].filter(
     accountOf,
   )
-  const families = ends.map((end) => recordFamily(end, facts.startedAt, repeated))
-  const [worst] = families.toSorted((a, b) => BADNESS[b.outcome] - BADNESS[a.outcome])
-  const outcome = worst?.outcome ?? 'failed'
-  const isBegun = withoutErrors(ends.map(({ result }) => result)).some(
-    (one) => one.changed || one.outcome === 'done',
-  )
   return {
-    outcome: isBegun && (outcome === 'failed' || outcome === 'declined') ? 'partial' : outcome,
-    error: worst?.error ?? null,
+    ...recordOutcome(overall(endings), repeated),
     by,
     accounts: [...new Set(arns.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
     ...facts,
     clusters: known.flatMap(({ clusters }) => clusters),
-    families,
+    families: endings.map((ending) => recordFamily(ending, facts.startedAt, repeated)),
   }
 }
 
-function recordFamily(
-  { family, result }: FamilyOutcome<RecordedResult>,
-  startedAt: string,
+/** Returns the record of a run that is still at work, which stays if the run is killed. */
+export function asUnfinished(run: RunRecord): RunRecord {
+  const outcome = 'unfinished'
+  return { ...run, outcome, families: run.families.map((family) => ({ ...family, outcome })) }
+}
+
+function recordOutcome(
+  { outcome, error }: EndingSummary,
   repeated: RepeatedFlags,
-): FamilyRecord {
-  const ending: RecordedResult =
-    result instanceof LockstepError ? { outcome: 'failed', error: result } : result
-  const {
-    outcome,
-    error,
-    change = null,
-    regions: checked = [],
-    findings = [],
-    caveats = [],
-  } = ending
-  const regions = checked.length === 0 && change !== null ? regionsAfter(change) : checked
+): Pick<RunRecord, 'outcome' | 'error'> {
   return {
-    family,
-    outcome,
+    // Only `rotate resume --all` has other outcomes than the record: `blocked` and `up-to-date`.
+    outcome: recordedOutcome.catch(outcome === 'blocked' ? 'partial' : 'done').parse(outcome),
     error: error && {
       code: error.code,
       message: error.message,
       remedy: printedStep(error.remedy, repeated),
     },
-    regions: regions.map((region) =>
+  }
+}
+
+function recordFamily(
+  ending: Ending | ChangeResult | Recovery,
+  startedAt: string,
+  repeated: RepeatedFlags,
+): FamilyRecord {
+  return {
+    family: ending.family,
+    ...recordOutcome(ending, repeated),
+    regions: regionsIn(ending).map((region) =>
       measure({ ...region, wasCold: region.hsms === 0 || region.started === true }, startedAt),
     ),
-    findings: [...findings, ...caveats].map(({ code, severity, region, message, remedy }) => ({
+    findings: ending.findings.map(({ code, severity, region, message, remedy }) => ({
       code,
       severity,
       region,
@@ -139,9 +125,12 @@ function recordFamily(
   }
 }
 
-/** Returns what a change knows about its Regions, for a run that hasn't checked them afterward. */
-function regionsAfter({ outcome, status }: ChangeResult): RecoveredRegion[] {
-  if (outcome === 'planned' || outcome === 'declined') return []
+/** Returns the Regions as a run has checked them, or else as its change has left them. */
+function regionsIn(ending: Ending | ChangeResult | Recovery): readonly RecoveredRegion[] {
+  if ('regions' in ending)
+    return ending.regions.length === 0 && ending.change ? regionsIn(ending.change) : ending.regions
+  if (!('status' in ending) || !ending.changed) return []
+  const { status } = ending
   return status.regions
     .filter(({ state }) => state !== 'skipped')
     .map(({ region, state, condition, clusters }) => ({
@@ -232,13 +221,13 @@ function lastRunOf(record: DrillRecord): RunRecord {
 }
 
 /** A family's result, with the command and the start of its run. */
-type FamilyResult = FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>
+type FamilyRun = FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>
 
 /**
  * Lists the results of all families, in the order of the runs. A plan that was declined before anything
  * was checked doesn't replace an earlier result of the same command.
  */
-export function resultsOf(runs: readonly RunRecord[]): FamilyResult[] {
+export function resultsOf(runs: readonly RunRecord[]): FamilyRun[] {
   const all = runs.flatMap(({ command, startedAt, families }) =>
     families.map((one) => ({ ...one, command, startedAt })),
   )
@@ -251,7 +240,7 @@ export function resultsOf(runs: readonly RunRecord[]): FamilyResult[] {
 }
 
 /** @param results the family's results in the runs of the drill, oldest first */
-function summarize(family: string, results: readonly FamilyResult[]): FamilySummary {
+function summarize(family: string, results: readonly FamilyRun[]): FamilySummary {
   const failovers = results.filter(({ command }) => command === 'failover')
   const failbacks = results.filter(({ command }) => command === 'failback')
   const measured = failovers.length > 0 ? failovers : failbacks

@@ -1,6 +1,7 @@
 // The `keys sync` command: finds the keys that a family's clusters lack, asks once, and copies them.
 
-import type { Finding } from '../advice/findings.js'
+import type { Ending, Outcome } from '../advice/ending.js'
+import { endingOf, Failure, unchanged } from '../advice/ending.js'
 import { Findings, findUncured, withNextStep } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
 import type { Need, Step } from '../advice/step.js'
@@ -44,25 +45,17 @@ export interface KeySyncRequest {
   confirm(plans: readonly KeySync[]): Promise<boolean>
 }
 
-/** A family's plan or result. It contains no password. */
-export interface KeySync {
-  readonly family: string
-  /**
-   * `done` if `check` would find no gap between these Regions now, and else `partial`. It's `failed`
-   * if `error` came before the first copy, or is another run's lease, and `paused` after a signal.
-   */
-  readonly outcome: 'done' | 'partial' | 'paused' | 'failed' | 'declined' | 'planned'
-  readonly error: LockstepError | null
+/**
+ * A family's plan or result. It's `done` if `check` would find no gap between these Regions now. The
+ * findings say what couldn't be compared, copied or shared, and which gaps are left.
+ */
+export interface KeySync extends Ending {
   readonly simulated: boolean
   /** The Regions whose keys were compared. Both are empty if the family has none to copy from or to. */
   readonly from: readonly RegionName[]
   readonly to: readonly RegionName[]
   /** Every key that was missing, once for each cluster that lacked it, and then those to share. */
   readonly keys: readonly SyncedKey[]
-  /** What couldn't be compared, copied or shared, and the gaps that `check` would still report. */
-  readonly findings: readonly Finding[]
-  /** The one next step, or null if nothing is left to do. */
-  readonly next: Step | null
 }
 
 /** A key that a cluster lacked, or that had to be shared there. Clusters are written as `REGION/CLUSTER`. */
@@ -100,7 +93,10 @@ interface Plan extends Comparison {
  * @throws {LockstepError} `USAGE` if no family has a Region of `from` or `to`, or if it's skipped, and
  *   `INTERRUPTED` before any copy
  */
-export async function syncKeys(families: Families, request: KeySyncRequest): Promise<KeySync[]> {
+export async function syncKeys(
+  families: Families,
+  request: KeySyncRequest,
+): Promise<(KeySync | Failure)[]> {
   families.requireIncluded([...request.from, ...request.to])
   const planned = await families.readEach((family, skip) => planSync(family, skip, request))
   throwIfInterrupted((families.opened[0] as OpenFamily).operator.signal)
@@ -127,14 +123,9 @@ export async function syncKeys(families: Families, request: KeySyncRequest): Pro
       const plan = toCopy.find((one) => one.family === family)
       if (plan) results.set(plan, await carryOut(plan))
     })
-  return planned.map(({ family, result }) =>
-    result instanceof LockstepError ? unplanned(family, result) : (results.get(result) as KeySync),
-  )
-}
-
-/** Tells whether a sync may have changed a cluster. */
-export function hasSentKeys({ keys }: KeySync): boolean {
-  return keys.some(({ result }) => result !== 'planned' && result !== 'held-back')
+  return planned
+    .map(endingOf)
+    .map((plan) => (plan instanceof Failure ? plan : (results.get(plan) as KeySync)))
 }
 
 /** Tells whether a listing has confirmed a copy or a share. */
@@ -260,9 +251,9 @@ function reportUnfinished(
   return new Set(open.map(({ gap }) => subjectOf(gap)))
 }
 
-function outcomeOf(result: KeySync): KeySync['outcome'] {
+function outcomeOf(result: KeySync): Outcome {
   const { error, findings } = result
-  if (error !== null && (error.code === 'IN_USE' || !hasSentKeys(result))) return 'failed'
+  if (error !== null && (error.code === 'IN_USE' || !result.changed)) return 'failed'
   if (error?.code === 'INTERRUPTED') return 'paused'
   return error === null && findings.length === 0 ? 'done' : 'partial'
 }
@@ -293,7 +284,7 @@ function describeRerun(error: LockstepError | null): string {
 
 function summarize(
   { family, simulated, from, to, missing, unshared, unlisted, skipped }: Plan,
-  outcome: KeySync['outcome'],
+  outcome: Outcome,
   outcomes?: KeyCopier['outcomes'],
 ): KeySync {
   const keys = [...missing, ...unshared].map((one): SyncedKey => {
@@ -320,10 +311,6 @@ function summarize(
     unseen.add('unknown', 'NOT_CHECKED', message, 'Sync again when you no longer need --skip.')
   }
   const findings = [...unlisted.all, ...unseen.all]
-  return { family: name, outcome, error: null, simulated, from, to, keys, findings, next: null }
-}
-
-function unplanned(family: string, error: LockstepError): KeySync {
-  const nothing = { simulated: false, from: [], to: [], keys: [], findings: [] }
-  return { family, outcome: 'failed', error, ...nothing, next: error.remedy }
+  const changed = keys.some(({ result }) => result !== 'planned' && result !== 'held-back')
+  return { ...unchanged(name, outcome), changed, simulated, from, to, keys, findings }
 }

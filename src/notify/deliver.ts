@@ -1,5 +1,6 @@
 // Sends a notification to an SNS topic, a webhook or a command.
 
+import type { Outcome } from '../advice/ending.js'
 import { parseArn } from '../aws/arn.js'
 import type { AwsScope } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
@@ -15,8 +16,8 @@ export interface Notification {
   readonly family: string
   /** For example `rotate start`. */
   readonly command: string
-  readonly outcome: 'done' | 'partial' | 'paused' | 'blocked' | 'failed' | 'signatures-needed'
-  /** The error's code, if there is one. */
+  readonly outcome: Outcome | 'signatures-needed'
+  /** The code of the error, or else of the worst finding, if there is one. */
   readonly code: string | null
   /** `critical` if a person must act, so that a pager can take only those messages. */
   readonly severity: 'critical' | 'info'

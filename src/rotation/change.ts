@@ -1,7 +1,7 @@
 // What commands and screens see of a password change: the request, the summary of its plan, and the
 // result.
 
-import type { Step } from '../advice/step.js'
+import type { Ending } from '../advice/ending.js'
 import type { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
@@ -47,10 +47,10 @@ export interface ChangeRequest {
    */
   blockerElsewhere?(): string | null
   /**
-   * Shows the plan, and returns whether to carry it out. The answer is ignored in a dry run, and if
-   * the plan has a blocker, which is thrown.
+   * Shows plans, and asks one question about those that have no blocker. In a dry run, the answer is
+   * ignored.
    */
-  confirm(plan: PlanSummary): Promise<boolean>
+  confirm(plans: readonly PlanSummary[]): Promise<boolean>
 }
 
 /** What a person is shown before a change. It contains no password. Times are UTC, ISO 8601. */
@@ -139,22 +139,14 @@ export interface StageRegion {
   readonly publishes: readonly string[]
 }
 
-/** How a change has ended. An error before anything has changed is thrown instead. */
-export interface ChangeResult {
-  /**
-   * A change is `partial` if it skipped a Region or an HSM, left a Region pending or changing, or
-   * has `issues`. It's `declined` if `confirm` said no, and `planned` after a dry run.
-   */
-  readonly outcome: 'done' | 'partial' | 'paused' | 'declined' | 'planned'
+/**
+ * How a change of passwords has ended. An error before anything has changed is thrown instead. It's
+ * `partial` if it has skipped a Region or an HSM, has left a Region pending or changing, or has
+ * findings: one for each cluster on which an alternating user sees no key.
+ */
+export interface ChangeResult extends Ending {
   /** The plan of a dry run. Missing for any other outcome. */
   readonly plan?: PlanSummary | undefined
-  /** The error that paused the change. Null for any other outcome. */
-  readonly error: LockstepError | null
-  /**
-   * One error for each cluster on which an alternating user sees no key. Applications can't work
-   * there, although their password was set.
-   */
-  readonly issues: readonly LockstepError[]
   /** The Regions whose condition is `works` at the end of the run. */
   readonly working: readonly RegionName[]
   /**
@@ -164,16 +156,4 @@ export interface ChangeResult {
   /** The Regions that have their old password again, because their stage failed. */
   readonly undone: readonly RegionName[]
   readonly status: Status
-  /** The one next step, or null if nothing is left to do. */
-  readonly next: Step | null
-}
-
-/** Tells whether a change has run to its end, with or without issues. */
-export function hasEnded({ outcome }: Pick<ChangeResult, 'outcome'>): boolean {
-  return outcome === 'done' || outcome === 'partial'
-}
-
-/** Tells whether a change has got past its plan, so that something may have changed. */
-export function hasRun({ outcome }: { readonly outcome: string }): boolean {
-  return outcome === 'done' || outcome === 'partial' || outcome === 'paused'
 }

@@ -43,7 +43,7 @@ import { conditionInChange, mustStop } from './situation.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
-  extends Pick<ChangeResult, 'error' | 'issues' | 'stopped' | 'undone'> {
+  extends Pick<ChangeResult, 'error' | 'findings' | 'stopped' | 'undone'> {
   readonly seen: EvidenceByRegion
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
@@ -64,7 +64,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
     const [notRecorded = null] = unreleased.values()
     return {
       error: pause ?? notRecorded,
-      issues: run.progress.issues.map(({ error }) => error),
+      findings: run.progress.findings,
       seen: evidenceOfRun(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
@@ -163,10 +163,10 @@ function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]):
   requireNoBlockerElsewhere(request, goals)
 }
 
-/** With `--all`, throws if another family is in trouble, unless this stage starts a stopped Region. */
+/** With `--all`, throws another family's blocker, unless this stage starts a stopped Region. */
 function requireNoBlockerElsewhere(request: ChangeRequest, goals: readonly RegionGoal[]): void {
-  const trouble = request.blockerElsewhere?.()
-  if (trouble && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', trouble)
+  const blocker = request.blockerElsewhere?.()
+  if (blocker && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', blocker)
 }
 
 /**

@@ -1,3 +1,5 @@
+import type { Ending } from '../advice/ending.js'
+import { endingOf, unchanged } from '../advice/ending.js'
 import { hasCode, LockstepError, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
@@ -10,10 +12,11 @@ import type { RegionStatus, Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { JointChange, type JointRequest } from './joint-change.js'
+import { applyInTurn, confirmJointly, planJointly } from './joint-plan.js'
 import { resumeKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import { type IdleResult, objectionOf, rotateIfDue, runUnlessBlocked } from './schedule.js'
+import { planChange, runChange } from './run-change.js'
+import { rotateIfDue } from './schedule.js'
 
 /** What `rotate start --all` was asked to do. */
 export interface AllRequest
@@ -21,19 +24,8 @@ export interface AllRequest
   /** Whether to rotate only the families that are due, as with `--due`. */
   readonly due?: boolean | undefined
   /** Called with each family's result as soon as that family's run has ended. */
-  onEnd?(result: FamilyResult): void
+  onEnd?(result: Ending | ChangeResult): void
 }
-
-/**
- * How one family's rotation ended. It's `failed` if the run threw an error, `unscheduled` if
- * `--due` was given and the family has no `every`, and `up-to-date` if there was nothing to resume.
- */
-export type FamilyResult = { readonly family: string } & (
-  | ChangeResult
-  | IdleResult
-  | { readonly outcome: 'failed'; readonly error: LockstepError; readonly status: null }
-  | { readonly outcome: 'unscheduled' | 'up-to-date'; readonly error: null; readonly status: null }
-)
 
 /** The part of a request that differs between the families. */
 interface OwnRequest {
@@ -51,84 +43,68 @@ const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty']
  */
 export function rotateAll(
   families: Families,
-  { onEnd, ...request }: AllRequest,
-): Promise<FamilyResult[]> {
-  return changeAll(families, onEnd, (family, own) => rotateOne(family, { ...request, ...own }))
+  { onEnd, due, ...request }: AllRequest,
+): Promise<(Ending | ChangeResult)[]> {
+  return changeAll(families, onEnd, async (family, own) => {
+    const { name, everyMs } = family.settings
+    if (!due) return runChange(family, rotationKind(), { ...request, ...own })
+    if (everyMs) return rotateIfDue(family, { ...request, ...own })
+    return { ...unchanged(name, 'unscheduled'), reason: 'its settings have no "every"' }
+  })
 }
 
 /**
  * Resumes each family that has a Region that isn't up to date, after one question about all of them.
- * A family in trouble holds back the others, as in `rotateAll`.
+ * One family can block the others, as in `rotateAll`.
  */
 export async function resumeAll(
   families: Families,
-  { onEnd, ...request }: JointRequest & Pick<AllRequest, 'onEnd'>,
-): Promise<FamilyResult[]> {
-  const kind = resumeKind()
-  const joint = new JointChange(families, request)
-  const upToDate = new Set<OpenFamily>()
-  await joint.preview(async (family, skip) => {
+  { onEnd, ...request }: ChangeRequest & Pick<AllRequest, 'onEnd'>,
+): Promise<(Ending | ChangeResult)[]> {
+  const joint = await planJointly(families, async (family, skip) => {
     const { regions } = await readFamily(family, skip)
-    if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) upToDate.add(family)
-    return upToDate.has(family) ? null : { kind, skip }
+    if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
+    return planChange(family, resumeKind(), { ...request, skip })
   })
-  await joint.confirm()
+  const isConfirmed = await confirmJointly(joint, request)
   return changeAll(families, onEnd, async (family, own) => {
-    const { name } = family.settings
-    if (upToDate.has(family))
-      return { family: name, outcome: 'up-to-date', error: null, status: null }
-    const end = await orError(joint.run(family, { kind, ...own }))
-    return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
+    const result = await applyInTurn(joint, family, isConfirmed, own)
+    const reason = 'there is nothing to resume'
+    return result ?? { ...unchanged(family.settings.name, 'up-to-date'), reason }
   })
 }
 
 async function changeAll(
   families: Families,
   onEnd: AllRequest['onEnd'],
-  changeOne: (family: OpenFamily, own: OwnRequest) => Promise<FamilyResult>,
-): Promise<FamilyResult[]> {
+  changeOne: (family: OpenFamily, own: OwnRequest) => Promise<Ending | ChangeResult>,
+): Promise<(Ending | ChangeResult)[]> {
   // A family that an earlier run has left stopped holds back those before it in the file too.
-  const troubles = new Map<OpenFamily, string | null>()
+  const blockers = new Map<OpenFamily, string | null>()
   await families.readEach(async (family, skip) => {
-    troubles.set(family, describeStopped(family, await findStopped(family, skip, null)))
+    blockers.set(family, describeStopped(family, await findStopped(family, skip, null)))
   })
   const ends = await families.changeEach(async (family, skip) => {
     const blockerElsewhere = () =>
-      [...troubles].find(([other, trouble]) => other !== family && trouble)?.[1] ?? null
-    const result = await changeOne(family, { skip, blockerElsewhere })
-    troubles.set(family, await findBlockerForOthers(family, skip, result))
+      [...blockers].find(([other, blocker]) => other !== family && blocker)?.[1] ?? null
+    const end = await orError(changeOne(family, { skip, blockerElsewhere }))
+    const result = endingOf({ family: family.settings.name, result: end })
+    blockers.set(family, await findBlockerForOthers(family, skip, result))
     onEnd?.(result)
     return result
   })
-  return ends.map(({ family, result }) =>
-    result instanceof LockstepError ? failed(family, result) : result,
-  )
-}
-
-async function rotateOne(
-  family: OpenFamily,
-  { due, ...request }: AllRequest & OwnRequest,
-): Promise<FamilyResult> {
-  const { name, everyMs } = family.settings
-  if (due && !everyMs) return { family: name, outcome: 'unscheduled', error: null, status: null }
-  const end = await orError(
-    due
-      ? rotateIfDue(family, request)
-      : runUnlessBlocked(family, rotationKind(), request, () =>
-          objectionOf(request.blockerElsewhere()),
-        ),
-  )
-  return end instanceof LockstepError ? failed(name, end) : { family: name, ...end }
+  return ends.map(endingOf)
 }
 
 /** Returns why no other family may be stopped now that this one has ended, or null. */
 async function findBlockerForOthers(
   family: OpenFamily,
   skip: Skip,
-  result: FamilyResult,
+  result: Ending | ChangeResult,
 ): Promise<string | null> {
   const { name } = family.settings
   if (result.error instanceof TakenOver) return `another run has taken over ${name}`
+  if (!('status' in result)) return describeStopped(family, await findStopped(family, skip, null))
   if (result.outcome !== 'paused')
     return describeStopped(family, await findStopped(family, skip, result.status))
   const isLocked = hasCode(result.error, 'LOGIN_REFUSED') && result.undone.length === 0
@@ -161,8 +137,4 @@ async function findStopped(
 
 async function readFamily(family: OpenFamily, skip: Skip): Promise<Status> {
   return describeFamily(family, await readRegions(family, skip))
-}
-
-function failed(family: string, error: LockstepError): FamilyResult {
-  return { family, outcome: 'failed', error, status: null }
 }

@@ -1,3 +1,8 @@
+// Planning a change of passwords returns a value, and applying takes it. In between, a person is asked.
+
+import { deliveryStep } from '../advice/delivery.js'
+import type { Outcome } from '../advice/ending.js'
+import { unchanged } from '../advice/ending.js'
 import { nextStep } from '../advice/next-step.js'
 import { LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import { withSecondTry } from '../common/second-try.js'
@@ -7,18 +12,20 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
 import { describeFamily, regionsWhere } from '../regions/status.js'
 import { MAX_REASON_LENGTH } from '../state/document.js'
-import type { ChangeRequest, ChangeResult } from './change.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
 import type { ChangeKind } from './change-kind.js'
 import { type ConvergeResult, converge } from './converge.js'
-import { expectedStages, outdatedSecrets, type Plan, planChange } from './plan/plan.js'
+import { buildPlan, expectedStages, outdatedSecrets, type Plan } from './plan/plan.js'
 import { summarizePlan } from './plan/plan-summary.js'
 import { askAgain, readPasswords } from './read-passwords.js'
-import type { GivenPasswords } from './situation.js'
+
+/** A plan, with what a person is shown of it. */
+export interface PlannedChange extends Plan {
+  readonly summary: PlanSummary
+}
 
 /**
- * Plans a change of passwords, asks for confirmation, and carries it out.
- * @param alreadyRead the Regions, if the caller has read them to decide on this change. If a state
- * has been written since, the run stops before it changes any HSM.
+ * Plans a change of passwords, asks for confirmation, and applies it.
  * @throws {LockstepError} if it stops before anything has changed, or `IN_USE` if another run takes
  * over
  */
@@ -26,8 +33,22 @@ export async function runChange(
   family: OpenFamily,
   kind: ChangeKind,
   request: ChangeRequest,
-  alreadyRead?: RegionsByName,
 ): Promise<ChangeResult> {
+  return askAndApply(await planChange(family, kind, request))
+}
+
+/**
+ * Plans a change. The plan's `sessions` stay open, because starting a utility is slow. So pass it to
+ * `askAndApply`, or close them.
+ * @param alreadyRead the Regions, if the caller has read them to decide on this change. If a state
+ * has been written since, the run stops before it changes any HSM.
+ */
+export async function planChange(
+  family: OpenFamily,
+  kind: ChangeKind,
+  request: ChangeRequest,
+  alreadyRead?: RegionsByName,
+): Promise<PlannedChange> {
   const { skip = Skip.NOTHING, reason = '' } = request
   if (reason.length > MAX_REASON_LENGTH)
     throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
@@ -38,7 +59,7 @@ export async function runChange(
   )
   const sessions = new SessionPool(client, family.operator)
   try {
-    const plan = await planChange({
+    const plan = await buildPlan({
       family,
       kind,
       request: { ...request, skip },
@@ -46,34 +67,74 @@ export async function runChange(
       sessions,
     })
     throwIfInterrupted(family.operator.signal)
-    const summary = await summarizePlan(plan)
-    const isConfirmed = await request.confirm(summary)
-    if (plan.blocker) throw plan.blocker
-    if (request.dryRun) return { outcome: 'planned', plan: summary, ...unchanged(plan) }
-    if (!isConfirmed) return { outcome: 'declined', ...unchanged(plan) }
-
-    // Testing that a secret is writable sends a real put, and some deployments react to every put.
-    // So the test comes only after the plan was confirmed.
-    const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
-    const first = readPasswords(plan)
-    await waitForAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
-    const ending = await convergeWithSecondTry(plan, await first)
-    if (ending !== null) return resultOf(plan, ending)
-  } finally {
+    return { ...plan, summary: await summarizePlan(plan) }
+  } catch (error) {
     await sessions.close()
+    throw error
+  }
+}
+
+/**
+ * Shows a plan, asks, and applies it. Whatever happens, it closes the plan's sessions.
+ * @param isConfirmed whether an earlier answer covers this plan, so that nobody is asked again
+ * @throws {LockstepError} as `runChange` does
+ */
+export async function askAndApply(
+  plan: PlannedChange,
+  { isConfirmed } = { isConfirmed: false },
+): Promise<ChangeResult> {
+  const { family, kind, request, allRegions } = plan
+  try {
+    const reason = plan.blocker ? null : request.blockerElsewhere?.()
+    if (reason) {
+      const blocked = untouched(family, allRegions, 'blocked')
+      // Applications that are stopped don't wait for another family. All else does, so there is no step.
+      if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
+    }
+    const isYes = isConfirmed || (await request.confirm([plan.summary]))
+    if (!isYes || request.dryRun || plan.blocker) return unapplied(plan)
+    const result = await applyPlan(plan)
+    if (result !== null) return result
+  } finally {
+    await plan.sessions.close()
   }
   return runChange(family, kind, { ...request, asksForCurrent: false })
 }
 
+/** Returns the result of a plan that was only shown, or throws its blocker. */
+export function unapplied(plan: PlannedChange): ChangeResult {
+  const { family, allRegions, request, summary, blocker } = plan
+  if (blocker) throw blocker
+  const next = nextStep(family, allRegions, request.skip)
+  if (request.dryRun) return { ...untouched(family, allRegions, 'planned'), plan: summary, next }
+  return { ...untouched(family, allRegions, 'declined'), next }
+}
+
+/** Returns the result of a run that has only read the Regions. */
+export function untouched(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  outcome: Outcome,
+): ChangeResult {
+  const status = describeFamily(family, allRegions)
+  return { ...unchanged(status.family, outcome), working: [], stopped: [], undone: [], status }
+}
+
 /**
- * Carries out a plan, and asks again for a password that was mistyped.
+ * Carries out a confirmed plan, and asks again for a password that was mistyped.
  * @returns null if, with `alternate`, a person left the prompt for the current password empty. The
  * rotation is then for the other user, so the caller must plan again.
  */
-function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<ConvergeResult | null> {
+async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
   const { family } = plan
-  let given = first
-  return withSecondTry(family.operator, async (typo) => {
+  // Testing that a secret is writable sends a real put, and some deployments react to every put.
+  // So the test comes only after the plan was confirmed.
+  const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
+  const first = readPasswords(plan)
+  await waitForAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
+
+  let given = await first
+  const ending = await withSecondTry(family.operator, async (typo) => {
     if (typo !== null) given = await askAgain(plan, given, typo)
     if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
@@ -81,18 +142,12 @@ function convergeWithSecondTry(plan: Plan, first: GivenPasswords): Promise<Conve
     const retry = plan.request.retry && typo?.code !== 'ADMIN_REFUSED'
     return converge({ ...plan, request: { ...plan.request, retry } }, given)
   })
-}
-
-function unchanged(plan: Plan): Omit<ChangeResult, 'outcome'> {
-  const { family, allRegions, request } = plan
-  const status = describeFamily(family, allRegions)
-  const next = nextStep(family, allRegions, request.skip)
-  return { error: null, issues: [], working: [], stopped: [], undone: [], status, next }
+  return ending && resultOf(plan, ending)
 }
 
 function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, issues, stopped, undone, unreleased, seen } = ending
+  const { error, findings, stopped, undone, unreleased, seen } = ending
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
@@ -108,21 +163,24 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   const status = describeFamily(family, regions, request.skip, seen)
   const next = nextStep(family, regions, request.skip, {
     seen,
-    remedy: issues[0]?.remedy ?? null,
+    remedy: findings[0]?.remedy ?? null,
     ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
-  const isPartial = request.skip.names.length > 0 || issues.length > 0 || isUnfinished
+  const isPartial = request.skip.names.length > 0 || findings.length > 0 || isUnfinished
   const outcome = isPartial ? 'partial' : 'done'
   return {
+    family: status.family,
     outcome: error ? 'paused' : outcome,
     error,
-    issues,
+    changed: true,
+    findings,
     working: regionsWhere(status, (condition) => condition === 'works'),
     stopped,
     undone,
     status,
     next,
+    delivery: plan.kind.rules.hasApplications ? deliveryStep(family, status) : undefined,
   }
 }

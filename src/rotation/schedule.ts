@@ -6,39 +6,19 @@ import { LockstepError, Message } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
+import { readableRegions, readRegions } from '../regions/region.js'
 import type { Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import type { RegionState } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
-import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
-import type { ChangeKind } from './change-kind.js'
+import type { ChangeRequest, ChangeResult } from './change.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import { runChange } from './run-change.js'
+import { askAndApply, planChange, untouched } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
 export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'blockerElsewhere'>
-
-/**
- * The result of a job that has written nothing. If it's `blocked`, `next` says what a person
- * can do.
- */
-export interface IdleResult {
-  readonly outcome: 'not-due' | 'blocked'
-  /** Why the job has done nothing, as a fragment without a full stop. */
-  readonly reason: string
-  readonly error: null
-  readonly status: Status
-  readonly next: Step | null
-}
-
-/** Why a plan must not be carried out. `next` replaces the family's next step. */
-interface Objection {
-  readonly reason: string
-  readonly next?: null
-}
 
 /**
  * How many jobs in a row may fail before a person must step in. A job may be killed before it has
@@ -63,7 +43,7 @@ const MAX_EARLY_MS = 60 * 60_000
 export async function rotateIfDue(
   family: OpenFamily,
   { reason, dryRun, confirm, blockerElsewhere = () => null }: JobRequest,
-): Promise<ChangeResult | IdleResult> {
+): Promise<ChangeResult> {
   const { name, everyMs } = family.settings
   if (everyMs === undefined) {
     throw new LockstepError(
@@ -80,8 +60,8 @@ export async function rotateIfDue(
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
 
-  function blocked(why: string): IdleResult {
-    return { outcome: 'blocked', reason: why, error: null, status, next }
+  function blocked(why: string): ChangeResult {
+    return { ...untouched(family, allRegions, 'blocked'), reason: why, next }
   }
 
   const blocker = findBlocker(status, states)
@@ -89,57 +69,20 @@ export async function rotateIfDue(
   const earlyMs = Math.min(everyMs * EARLY_FRACTION, MAX_EARLY_MS)
   if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
-    return { outcome: 'not-due', reason: due, error: null, status, next: null }
+    return { ...untouched(family, allRegions, 'not-due'), reason: due }
   }
   if (attempts >= MAX_ATTEMPTS)
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
-  const isAnyStopped = status.regions.some(({ stopped }) => stopped)
   const request = { attempt: attempts + 1, reason, dryRun, confirm, blockerElsewhere }
-  function objectTo({ risk }: PlanSummary): Objection | null {
-    if (risk === null) return isAnyStopped ? null : objectionOf(blockerElsewhere())
-    const { stops, down } = risk
-    return {
-      reason: `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
-    }
-  }
-  return runUnlessBlocked(
-    family,
-    isResuming ? repairKind() : rotationKind(),
-    request,
-    objectTo,
-    allRegions,
+  const kind = isResuming ? repairKind() : rotationKind()
+  const plan = await planChange(family, kind, request, allRegions)
+  if (plan.summary.risk === null) return askAndApply(plan)
+  await plan.sessions.close()
+  const { stops, down } = plan.summary.risk
+  return blocked(
+    `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
   )
-}
-
-/**
- * Turns another family's trouble into an objection. It has no advice, since this family's own next
- * step would stop a Region, which must wait for the other family too.
- */
-export function objectionOf(blockerElsewhere: string | null): Objection | null {
-  return blockerElsewhere === null ? null : { reason: blockerElsewhere, next: null }
-}
-
-/**
- * Works like `runChange`, but ends as `blocked`, without showing the plan, if `objectTo` has an
- * objection.
- */
-export async function runUnlessBlocked(
-  family: OpenFamily,
-  kind: ChangeKind,
-  request: ChangeRequest,
-  objectTo: (plan: PlanSummary) => Objection | null,
-  alreadyRead?: RegionsByName,
-): Promise<ChangeResult | IdleResult> {
-  let objection = null as Objection | null
-  async function confirm(plan: PlanSummary): Promise<boolean> {
-    objection = plan.blocker ? null : objectTo(plan)
-    return objection === null && request.confirm(plan)
-  }
-  const result = await runChange(family, kind, { ...request, confirm }, alreadyRead)
-  if (objection === null) return result
-  const { reason, next = result.next } = objection
-  return { outcome: 'blocked', reason, error: null, status: result.status, next }
 }
 
 /**

@@ -1,8 +1,10 @@
 import { Command, type Interfaces } from '@oclif/core'
 import type { CommandName, FlagValues } from '../advice/command.js'
 import { commandsAsText, LockstepCommand } from '../advice/command.js'
+import type { EndingSummary } from '../advice/ending.js'
+import { exitCodeFor, overall } from '../advice/ending.js'
 import { openAws } from '../aws/open-aws.js'
-import { EXIT, hasCode } from '../common/errors.js'
+import { EXIT, exitCodeOf, hasCode } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
@@ -13,7 +15,7 @@ import { Families } from '../family/families.js'
 import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.js'
 import { readSettingsFile, type SettingsFile } from '../family/yaml/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
-import { exitCodeOf, renderError, reportOf, usageError } from './errors.js'
+import { renderError, reportOf, usageError } from './errors.js'
 import { formatFor, type Line } from './lines.js'
 import {
   type Format,
@@ -32,6 +34,8 @@ type Values = Record<string, unknown>
 
 /** The flags that `BaseCommand` handles itself. A command only has to declare them. */
 interface SharedFlags {
+  readonly yes?: boolean
+  readonly 'dry-run'?: boolean
   readonly verbose?: boolean
   readonly transcript?: string
   readonly events?: string
@@ -192,6 +196,37 @@ export abstract class BaseCommand extends Command {
     delete flags['yes']
     for (const [name, value] of Object.entries(added)) if (value) add(name, value)
     return new LockstepCommand(this.commandName as CommandName, flags, args)
+  }
+
+  /**
+   * Shows a plan, and returns whether to carry it out. In a dry run, the plan is the result.
+   * @param question null if the plan has a blocker
+   */
+  protected async confirm(plan: readonly Line[], question: string | null): Promise<boolean> {
+    this.operator.endParagraph()
+    if (this.#flags['dry-run']) {
+      this.print(...plan, '')
+      return false
+    }
+    this.operator.note(...plan, '')
+    return question !== null && (this.#flags.yes || this.operator.askYesNo(question))
+  }
+
+  /** Shows the last screen of a change, and sets the exit code by the worst of its endings. */
+  protected async showEnd(
+    endings: readonly EndingSummary[],
+    screen: readonly Line[],
+  ): Promise<void> {
+    await this.operator.endProgress()
+    const whole = overall(endings)
+    if (!whole.changed && endings.some(({ outcome }) => outcome === 'declined')) this.cancel()
+    process.exitCode = exitCodeFor(whole)
+    if (screen.length > 0) this.operator.endParagraph()
+    // If there is nothing but errors, the screen goes where errors go, also with `--json`.
+    if (endings.every(({ error }) => error !== null)) this.operator.note(...screen)
+    else this.print(...screen)
+    if (this.#flags['dry-run'] && !process.exitCode)
+      this.operator.note('This was a dry run. No HSM has changed.')
   }
 
   /**

@@ -5,7 +5,7 @@ import type { Command, Config } from '@oclif/core'
 import { ExternalCommand, LockstepCommand } from '../advice/command.js'
 import type { Step } from '../advice/step.js'
 import { stepLines } from '../advice/step.js'
-import { EXIT, hasCode, LockstepError, Message } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { formatList, nearest } from '../common/text.js'
 import { type Line, labeled, paragraphs } from './lines.js'
 import { paint } from './style.js'
@@ -15,16 +15,6 @@ interface ErrorReport {
   readonly code: string
   readonly message: Message
   readonly remedy: Step | null
-}
-
-/**
- * Returns the exit code for a thrown error. Most errors mean "nothing has changed", because only
- * `IN_USE` and bugs are thrown after a change has begun.
- */
-export function exitCodeOf(error: unknown): number {
-  if (hasCode(error, 'USAGE', 'SETTINGS_INVALID')) return EXIT.usage
-  if (hasCode(error, 'IN_USE')) return EXIT.inUse
-  return error instanceof LockstepError ? EXIT.nothingChanged : EXIT.bug
 }
 
 /**

@@ -3,10 +3,10 @@ import { setImmediate } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
 import { commandsAsText } from '../advice/command.js'
-import { EXIT, LockstepError } from '../common/errors.js'
+import { EXIT, exitCodeOf, LockstepError } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
 import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
-import { exitCodeOf, renderError, reportOf, unknownCommand } from './errors.js'
+import { renderError, reportOf, unknownCommand } from './errors.js'
 import { formatFor } from './lines.js'
 
 /**

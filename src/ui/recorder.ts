@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
+import type { Ending } from '../advice/ending.js'
+import { Failure, unchanged } from '../advice/ending.js'
 import { isoTime } from '../common/clock.js'
 import { EXIT, LockstepError, Message, orError } from '../common/errors.js'
 import { readText, writeFileAtomically } from '../common/files.js'
@@ -9,13 +11,14 @@ import { formatJson } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
 import {
   addRun,
+  asUnfinished,
   type Caller,
   identifyCaller,
-  type RecordedResult,
   recordRun,
   regionsToFailBack,
   runsOfDrill,
 } from '../dr/record.js'
+import type { RunRecord } from '../dr/record-schema.js'
 import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
 import { renderError } from './errors.js'
@@ -23,7 +26,6 @@ import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
 import { Progress } from './progress.js'
 import type { TerminalOperator } from './terminal-operator.js'
 import { renderDrillPage } from './views/drill-page.js'
-import { planHeadline } from './views/plan-wording.js'
 
 /** The flags of a recorded command. It has `recordFlags`, and may lack the others. */
 export interface RecordedFlags {
@@ -80,20 +82,21 @@ export class Recorder {
     private readonly earlier: DrillRecord | null,
   ) {}
 
-  /** Starts to record who works on these families, their plans and their events. */
+  /** Starts to record who works on these families, and their events. */
   follow(families: Families): void {
     const { out, json } = this.command.flags
     this.#families = families.names
     // Finding out who ran the command needs a call to STS. A private network may have no route to
     // STS, so make that call only if the record will be written or printed.
     if (out || json) this.#callers = families.readEach(identifyCaller)
-    this.#followPlans()
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
   }
 
   /** The Regions that the drill in `--out` has lost, unless its failback is complete. */
   get regionsToFailBack(): RegionName[] {
     const isSameDrill = this.earlier?.reason === (this.command.flags.reason ?? null)
+    // A failover and a failback choose their own steps.
+    if (['failover', 'failback'].includes(this.command.name)) return []
     return this.earlier && isSameDrill ? regionsToFailBack(runsOfDrill(this.earlier)) : []
   }
 
@@ -108,20 +111,34 @@ export class Recorder {
     if (isDue) this.#saveUnfinished()
   }
 
-  /** Adds a plan and its answer to the timeline. The recorder hears of a change's plan by itself. */
-  addPlan(family: string, headline: string, isConfirmed: boolean): void {
+  /**
+   * Adds a plan and its answer to the timeline.
+   * @param takesOver the other runs whose leases the plan takes
+   */
+  addPlan(
+    family: string,
+    headline: string,
+    isConfirmed: boolean,
+    takesOver: readonly string[] = [],
+  ): void {
     const answer = isConfirmed ? 'confirmed' : 'shown'
     this.addToTimeline({ family, type: `plan-${answer}`, text: `Plan ${answer}: ${headline}` })
+    for (const holder of isConfirmed ? takesOver : [])
+      this.addToTimeline({
+        family,
+        type: 'take-over',
+        text: `Taking over from another run (${holder})`,
+      })
   }
 
   /**
    * Returns the record with this run, and writes it to `--out`, even if some families have failed.
    * Call it once the command has set its exit code.
    */
-  async finish(ends: readonly FamilyOutcome<RecordedResult>[]): Promise<DrillRecord> {
+  async finish(endings: readonly Ending[]): Promise<DrillRecord> {
     this.#hasEnded = true
     await this.#saving
-    const record = await this.#recordWith(ends)
+    const record = await this.#recordWith(await this.#runWith(endings))
     const { out } = this.command.flags
     if (out === undefined) return record
     const error = await orError(writeRecord(out, record))
@@ -135,10 +152,10 @@ export class Recorder {
   /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
   async fail(error: LockstepError): Promise<void> {
     if (this.#families.length > 0 && error.code !== 'USAGE')
-      await this.finish(this.#families.map((family) => ({ family, result: error })))
+      await this.finish(this.#families.map((family) => new Failure(family, error)))
   }
 
-  async #recordWith(ends: readonly FamilyOutcome<RecordedResult>[]): Promise<DrillRecord> {
+  async #runWith(endings: readonly Ending[]): Promise<RunRecord> {
     const { name, flags, skip } = this.command
     const facts = {
       command: name,
@@ -151,10 +168,14 @@ export class Recorder {
       endedAt: isoTime(Date.now()),
       timeline: this.#timeline,
     }
-    const run = recordRun(facts, await this.#callers, ends, this.operator.repeated)
-    if (flags.out === undefined) return addRun(null, run)
+    return recordRun(facts, await this.#callers, endings, this.operator.repeated)
+  }
+
+  async #recordWith(run: RunRecord): Promise<DrillRecord> {
+    const { out } = this.command.flags
+    if (out === undefined) return addRun(null, run)
     // Read the file again, because another command may have added its run in the meantime.
-    return addRun(await readRecord(flags.out).catch(() => this.earlier), run)
+    return addRun(await readRecord(out).catch(() => this.earlier), run)
   }
 
   /** Writes in the background, and only once for all entries that come during a write. */
@@ -163,30 +184,11 @@ export class Recorder {
     if (out === undefined || this.#isSaveDue || this.#hasEnded) return
     this.#isSaveDue = true
     this.#savedAt = Date.now()
-    const result = { outcome: 'unfinished', error: null } as const
     this.#saving = this.#saving.then(async () => {
       this.#isSaveDue = false
+      const run = await this.#runWith(this.#families.map((family) => unchanged(family, 'paused')))
       // If the file can't be written, `finish` says so.
-      await orError(
-        writeRecord(
-          out,
-          await this.#recordWith(this.#families.map((family) => ({ family, result }))),
-        ),
-      )
-    })
-  }
-
-  #followPlans(): void {
-    this.operator.on('plan', (plan, isConfirmed) => {
-      const { family } = plan
-      this.addPlan(family, planHeadline(plan), isConfirmed)
-      if (!isConfirmed) return
-      for (const holder of plan.takesOver)
-        this.addToTimeline({
-          family,
-          type: 'take-over',
-          text: `Taking over from another run (${holder})`,
-        })
+      await orError(writeRecord(out, await this.#recordWith(asUnfinished(run))))
     })
   }
 

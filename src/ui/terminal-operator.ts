@@ -4,7 +4,6 @@ import { Message } from '../common/errors.js'
 import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
 import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import type { Secret } from '../common/secret.js'
-import type { PlanSummary } from '../rotation/change.js'
 import { formatFor, type Line, labeled } from './lines.js'
 import { Progress, quotedIn } from './progress.js'
 import { askSecret, askYesNo } from './prompts.js'
@@ -17,8 +16,6 @@ const PLEASE_WAIT = "Working... If a Region doesn't answer, this takes half a mi
 /** What others, such as the `Outbox` and a `Recorder`, can listen to. */
 interface Heard {
   event: [event: RunEvent & { family?: string }]
-  /** A plan was shown, and has been answered. */
-  plan: [plan: PlanSummary, isConfirmed: boolean]
 }
 
 /**
@@ -36,6 +33,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   /** The timer that prints `PLEASE_WAIT`. The first output cancels it. */
   #pleaseWaitTimer: NodeJS.Timeout | undefined
   #mustEraseLine = false
+  #isInParagraph = false
 
   constructor(
     readonly signal: AbortSignal,
@@ -129,10 +127,16 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     this.write(process.stderr, formatFor(process.stderr, lines, this.repeated))
   }
 
+  /** Prints an empty line, unless nothing or an empty line was printed last. */
+  endParagraph(): void {
+    if (this.#isInParagraph) this.note('')
+  }
+
   /** Queues text for a stream. The caller must have escaped the text. */
   write(stream: NodeJS.WriteStream, text: string): void {
     // Empty text only redraws the task list. If there is no list to draw, "Working..." stays.
     if (text !== '' || this.progress.isBusy) this.#endPleaseWait()
+    if (text !== '') this.#isInParagraph = text !== '\n' && !text.endsWith('\n\n')
     void this.#inTurn(async () => stream.write(text))
   }
 

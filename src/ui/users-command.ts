@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core'
 import { stepLines } from '../advice/step.js'
-import { EXIT, LockstepError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
 import {
   type AdminPasswordFlag,
@@ -14,6 +14,7 @@ import { type ClusterFlags, ClustersCommand } from './clusters-command.js'
 import { renderError } from './errors.js'
 import { adminPasswordFlag, dryRunFlag, verboseFlag, yesFlag } from './flags.js'
 import type { Line } from './lines.js'
+import { paragraphs } from './lines.js'
 
 /** Makes `--user`. */
 export const userFlag = Flags.custom<HsmUserRef>({
@@ -81,28 +82,16 @@ export abstract class UsersCommand extends ClustersCommand {
 
   /** Runs a change, and shows its plan, its result, its error and last its next step. */
   protected async changeUser<Plan extends UserPlan>(
-    flags: { readonly yes: boolean; readonly 'dry-run': boolean },
     views: ChangeViews<Plan>,
     change: (confirm: (plan: Plan) => Promise<boolean>) => Promise<UserResult<Plan>>,
-  ): Promise<UserResult<Plan> | { plan: Plan }> {
-    const result = await change(async (plan) => {
-      if (flags['dry-run']) return false
-      this.operator.note(...views.plan(plan), '')
-      return flags.yes || this.operator.askYesNo(views.question)
-    }).finally(() => {
+  ): Promise<UserResult<Plan>> {
+    const result = await change((plan) => this.confirm(views.plan(plan), views.question)).finally(
       // The result or the error takes the place of the progress lines.
-      this.operator.progress.stop()
-      return this.operator.endProgress()
-    })
-    if (flags['dry-run']) {
-      this.print(...views.plan(result.plan))
-      return { plan: result.plan }
-    }
-    if (result.outcome === 'declined') this.cancel()
-    else this.print(...views.result(result))
-    if (result.error !== null) this.operator.note(...renderError(result.error))
-    if (result.outcome === 'partial') process.exitCode = EXIT.doneWithIssues
-    this.print(...stepLines(result.next))
+      () => this.operator.progress.stop(),
+    )
+    const { changed, error, next } = result
+    const screen = [changed ? views.result(result) : [], error ? renderError(error) : []]
+    await this.showEnd([result], paragraphs([...screen, stepLines(next)]))
     return result
   }
 }

@@ -1,7 +1,7 @@
 // What `users sync` and `users set-password` share: a plan, a question, the admin's login, and then
 // one write after another.
 import { isDeepStrictEqual } from 'node:util'
-import type { Step } from '../advice/step.js'
+import type { Ending, EndingSummary } from '../advice/ending.js'
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
 import { serverIdOf } from '../client-config/host-config.js'
@@ -55,18 +55,17 @@ interface PlanContext {
 type Sent = Record<TargetId, 'unknown' | 'confirmed' | 'verified' | 'accepted'>
 
 /** The result of a change. If an error occurs before the first write, it's thrown instead. */
-export interface UserResult<Plan extends UserPlan = UserPlan> {
-  readonly outcome: 'done' | 'partial' | 'declined'
+export interface UserResult<Plan extends UserPlan = UserPlan>
+  extends EndingSummary,
+    Pick<Ending, 'next'> {
   readonly plan: Plan
   readonly sent: Sent
-  readonly error: LockstepError | null
-  /** The next step, if there is anything to do. */
-  readonly next: Step | null
 }
 
 /** What every command that changes a user is given. */
 export interface UserRequest<Plan extends UserPlan = UserPlan> extends AdminOptions {
-  /** Shows the plan, and returns whether to carry it out. */
+  readonly dryRun?: boolean
+  /** Shows the plan, and returns whether to carry it out. In a dry run, the answer is ignored. */
   confirm(plan: Plan): Promise<boolean>
 }
 
@@ -104,7 +103,10 @@ export async function changeUser<Plan extends UserPlan>(
   try {
     const { plan } = await change.plan(sessions, admins)
     await sessions.close()
-    if (!(await request.confirm(plan))) return { outcome: 'declined', plan, sent: {}, error: null }
+    if (!(await request.confirm(plan)) || request.dryRun) {
+      const outcome = request.dryRun ? 'planned' : 'declined'
+      return { outcome, error: null, changed: false, plan, sent: {} }
+    }
     const write = await change.prepare(plan)
 
     const session = await withSecondTry(operator, async (typo) => {
@@ -128,9 +130,9 @@ export async function changeUser<Plan extends UserPlan>(
       const options = writeOptions(clones, plan.user, target, sent)
       const error = await orError(write({ plan, target, session, admins, options, sent }))
       if (error && Object.keys(sent).length === 0) throw error
-      if (error) return { outcome: 'partial', plan, sent, error }
+      if (error) return { outcome: 'partial', error, changed: true, plan, sent }
     }
-    return { outcome: 'done', plan, sent, error: null }
+    return { outcome: 'done', error: null, changed: true, plan, sent }
   } catch (error) {
     if (!(error instanceof LockstepError) || error.code !== 'ADMIN_REFUSED') throw error
     const again = 'Nothing has changed. Once the admin can log in, run your command again.'

@@ -65,7 +65,7 @@ export async function setPassword(
   }).catch((error) => {
     throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, request, error)) : error
   })
-  if (result.outcome === 'declined') return { ...result, next: null }
+  if (!result.changed) return { ...result, next: null }
   const hasSkipped = request.to === undefined && clones.skip.names.length > 0
   const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome

@@ -63,7 +63,7 @@ export async function syncUser(
     plan: (sessions, admins) => planSync(clones, request, sessions, admins),
     prepare: async () => replicate,
   })
-  if (result.outcome === 'declined') return { ...result, next: null }
+  if (!result.changed) return { ...result, next: null }
   const { plan, error } = result
   const next = error
     ? stepAfterFailedWrite(clones.operator, plan.user, error, targetsLeft(result, 'confirmed'))

@@ -8,6 +8,7 @@ import { Secret } from '../../src/common/secret.js'
 import { VERSION } from '../../src/common/version.js'
 import type { Failback } from '../../src/dr/failback.js'
 import type { Failover } from '../../src/dr/failover-result.js'
+import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import { addRun, identifyCaller, recordRun } from '../../src/dr/record.js'
 import { type DrillRecord, parseRecord } from '../../src/dr/record-schema.js'
 import type { Recovery } from '../../src/dr/recovery.js'
@@ -16,7 +17,8 @@ import type { OpenFamily } from '../../src/family/family.js'
 import type { Line } from '../../src/ui/lines.js'
 import { recordIn } from '../../src/ui/output-files.js'
 import { renderDrillPage } from '../../src/ui/views/drill-page.js'
-import { failbackView, failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
+import { failbackView, failoverView } from '../../src/ui/views/failover.js'
 import { renderRunbookPage } from '../../src/ui/views/runbook-page.js'
 import { errorOf } from '../helpers/errors.js'
 import { lockstep } from '../helpers/lockstep.js'
@@ -39,7 +41,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { type FailoverFlags, failBackOne, failOverOne } from '../world/recovery.js'
+import { failBackOne, failOverOne } from '../world/recovery.js'
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
@@ -54,7 +56,7 @@ const COLD: Layout = {
 }
 
 /** Loses the source's Region, and fails over. No call may go there. */
-async function loseSource(world: World, request: Partial<FailoverFlags> = {}): Promise<Failover> {
+async function loseSource(world: World, request: Partial<FailoverRequest> = {}): Promise<Failover> {
   world.setLost(US)
   world.calls.all.length = 0
   const failover = await world.run((family) =>
@@ -79,11 +81,11 @@ async function killInStage(world: World, region: string): Promise<void> {
 }
 
 function screenOfFailover(result: Failover, verbose = false): Line[] {
-  return renderRecoveries([{ family: result.family, result }], failoverView(verbose))
+  return renderEndings([result], failoverView(verbose))
 }
 
 function screenOfFailback(result: Failback): Line[] {
-  return renderRecoveries([{ family: result.family, result }], failbackView())
+  return renderEndings([result], failbackView())
 }
 
 function runbookOf(family: OpenFamily): Promise<string> {
@@ -395,12 +397,7 @@ test("a drill's record has the time until a cold Region worked, and the backup t
     const lost = command === 'failover' ? [US] : []
     return {
       result,
-      run: recordRun(
-        { ...facts, ...times, lost, timeline },
-        callers,
-        [{ family: 'payments', result }],
-        NO_REPEATED_FLAGS,
-      ),
+      run: recordRun({ ...facts, ...times, lost, timeline }, callers, [result], NO_REPEATED_FLAGS),
     }
   }
 

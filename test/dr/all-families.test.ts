@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { withoutErrors } from '../../src/common/errors.js'
 import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
 import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import type { PlanSummary } from '../../src/rotation/change.js'
 import { resumeAll } from '../../src/rotation/rotate-all.js'
-import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
+import { failoverView } from '../../src/ui/views/failover.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { AP, EU, US } from '../world/layout.js'
@@ -23,9 +23,8 @@ async function rotatedFamilies(clusters = CLUSTERS) {
   function ask(plans: readonly Pick<PlanSummary, 'family'>[]): boolean {
     return questions.push(plans.map(({ family }) => family)) > 0
   }
-  const request: Pick<FailoverRequest, 'confirm' | 'confirmAll'> = {
-    confirm: async (plan) => ask([plan]),
-    confirmAll: async (plans, starts = []) => ask([...plans, ...starts]),
+  const request: Pick<FailoverRequest, 'confirm'> = {
+    confirm: async (plans, starts = []) => ask([...plans, ...starts]),
   }
   function failOverAll(flags: Partial<FailoverRequest> = {}) {
     return world.run(async (whole) =>
@@ -55,30 +54,41 @@ test('a no changes no family, and the table still says where each works', async 
   const { world, failOverAll } = await rotatedFamilies()
   world.hsms.lock('b', EU)
   world.calls.all.length = 0
-  const ends = await failOverAll({ confirmAll: async () => false })
+  const ends = await failOverAll({ confirm: async () => false })
   expect(world.calls.hsmWrites).toEqual([])
-  expectScreen('failover-all.txt', renderRecoveries(ends, failoverView()))
+  expectScreen('failover-all.txt', renderEndings(ends, failoverView()))
+})
+
+test('no session is open while a person reads the plans of several families', async () => {
+  const { world, failOverAll } = await rotatedFamilies()
+  for (const name of NAMES) world.hsms.lock(name)
+  const open: unknown[] = []
+  await failOverAll({ confirm: async () => open.push(world.processes.at(-1)?.sessions.size) > 0 })
+  expect(open).toEqual([0])
 })
 
 test('a family whose plan has changed since the question is asked about again', async () => {
-  const { world, questions, failOverAll } = await rotatedFamilies()
+  const { world, request, questions, failOverAll } = await rotatedFamilies()
   world.hsms.lock('a', EU)
   world.hsms.lock('c', AP)
   await failOverAll({
-    confirmAll: async () => Boolean(world.hsms.add(world.settings.members[2]?.clusterId ?? '')),
+    confirm(plans) {
+      if (questions.length === 0) world.hsms.add(world.settings.members[2]?.clusterId ?? '')
+      return request.confirm(plans)
+    },
   })
-  expect(questions).toEqual([['c']])
+  expect(questions).toEqual([['a', 'c'], ['c']])
 })
 
 test('families that share a cold cluster start it once, and one step names every Region to start', async () => {
   const cold = CLUSTERS.map((cluster, at) => ({ ...cluster, hsms: at === 0 ? 1 : 0 }))
   const { world, questions, failOverAll } = await rotatedFamilies(cold)
-  const [first] = withoutErrors((await failOverAll()).map(({ result }) => result))
+  const [first] = await failOverAll()
   expect(commandsIn(first?.next ?? [])).toEqual([
     expect.stringContaining(`--start ${EU} --start ${AP}`),
   ])
   const ends = await failOverAll({ start: [EU, AP] })
-  expect(ends).toMatchObject(NAMES.map(() => ({ result: { outcome: 'done' } })))
+  expect(ends).toMatchObject(NAMES.map(() => ({ outcome: 'done' })))
   expect([questions, world.hsms.in(EU).length, world.hsms.in(AP).length]).toEqual([[NAMES], 2, 2])
 })
 
@@ -90,7 +100,7 @@ test("a failback's next step copies the keys of every family, into the same reco
   const ends = await world.run(async (whole) =>
     failBack(await open(whole, NAMES, undefined, { recorded }), { ...request, to: [US] }),
   )
-  const steps = withoutErrors(ends.map(({ result }) => result)).map(({ next }) => commandsIn(next))
+  const steps = ends.map(({ next }) => commandsIn(next))
   const sync = `lockstep keys sync --all --from ${EU} --from ${AP} --reason 'DR 1' --out dr.html`
   expect([steps[0], steps[2]]).toEqual([[sync], [sync]])
 })
@@ -109,7 +119,16 @@ test("a resume of all families doesn't call a skipped Region up to date", async 
     resumeAll(await open(whole, NAMES, skipping(EU)), request),
   )
   expect(ends.map(({ outcome }) => outcome)).toEqual(['partial', 'partial', 'up-to-date'])
-  expect(ends.flatMap((end) => ('next' in end ? commandsIn(end.next) : [])).slice(0, 1)).toEqual([
-    'lockstep repair a',
-  ])
+  expect(ends.flatMap(({ next }) => commandsIn(next)).slice(0, 1)).toEqual(['lockstep repair a'])
+})
+
+test('a resume of all families is blocked for the others while one is left stopped', async () => {
+  const { world, run, open } = manyFamilies({ a: [0, 4], b: [0, 4] }, { hooks: true })
+  await run()
+  await run({ skip: skipping(EU) })
+  world.calls.at({ name: 'after-change' }, 'deny', 'always')
+  const ends = await world.run(async (whole) =>
+    resumeAll(await open(whole, ['a', 'b']), { confirm: world.confirm }),
+  )
+  expect(ends.map(({ outcome }) => outcome)).toEqual(['paused', 'blocked'])
 })

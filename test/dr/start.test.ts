@@ -1,15 +1,17 @@
 import { describe, expect, test } from '@jest/globals'
 import { stepLines } from '../../src/advice/step.js'
 import { Secret } from '../../src/common/secret.js'
+import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import type { StartPlan } from '../../src/dr/start-plan.js'
-import { failoverView, renderRecoveries } from '../../src/ui/views/failover.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
+import { failoverView } from '../../src/ui/views/failover.js'
 import { renderStartPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers } from '../world/each-call.js'
 import { AP, B, EU, type Layout, US, USER } from '../world/layout.js'
-import { type FailoverFlags, failOverOne } from '../world/recovery.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
@@ -20,10 +22,15 @@ const COLD: Layout = {
   ],
 }
 
-function begin(world: World, flags: Partial<FailoverFlags> = {}) {
+function begin(world: World, flags: Partial<FailoverRequest> = {}) {
   world.setLost(US)
   const request = { lost: [US], start: [EU], confirm: world.confirm, ...flags }
   return world.start((family) => failOverOne(family, request))
+}
+
+/** Says yes to the start of a cluster, and no to any later question. */
+async function onlyStarts(_: unknown, starts: readonly StartPlan[] = []): Promise<boolean> {
+  return starts.length > 0
 }
 
 describe('dr failover --start', () => {
@@ -31,8 +38,8 @@ describe('dr failover --start', () => {
     const world = await rotated({ ...COLD, hooks: true })
     const plans: StartPlan[] = []
     const result = await begin(world, {
-      confirmAll: async (_, starts = []) => plans.push(...starts) > 0,
-      confirm: () => Promise.reject(new Error('a second question')),
+      // A second question would be about no start, and get a no.
+      confirm: async (_, starts = []) => starts.length > 0 && plans.push(...starts) > 0,
     }).result()
     const [first, second] = world.calls.matching({ name: 'CreateHsm' })
     expect((second?.sentAt ?? 0) - (first?.sentAt ?? 0)).toBeGreaterThan(world.cloud.provisionMs)
@@ -41,14 +48,14 @@ describe('dr failover --start', () => {
     expectScreen('failover-start.txt', [
       ...plans.flatMap((plan) => renderStartPlan(plan, world.settings)),
       '',
-      ...renderRecoveries([{ family: 'payments', result }], failoverView()),
+      ...renderEndings([result], failoverView()),
     ])
   })
 
   test('asks nothing and changes nothing once the cluster has started', async () => {
     const world = await rotated(COLD)
     await begin(world).result()
-    const again = begin(world, { confirmAll: () => Promise.reject(new Error('a question')) })
+    const again = begin(world, { confirm: () => Promise.reject(new Error('a question')) })
     expect(await again.result()).toMatchObject({ outcome: 'done', changed: false })
   })
 
@@ -78,7 +85,7 @@ describe('dr failover --start', () => {
 
   test.each([
     ['planned', { dryRun: true }],
-    ['declined', { confirmAll: async () => false }],
+    ['declined', { confirm: async () => false }],
   ])('creates nothing if it is only %s', async (outcome, flags) => {
     const world = await rotated(COLD)
     expect([(await begin(world, flags).result()).outcome, world.hsms.in(B)]).toEqual([outcome, []])
@@ -117,10 +124,7 @@ describe('dr failover --start', () => {
   test('asks again before it creates a user that the backup lacks', async () => {
     const world = await rotated(COLD)
     world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, B)
-    const { outcome } = await begin(world, {
-      confirmAll: async () => true,
-      confirm: async () => false,
-    }).result()
+    const { outcome } = await begin(world, { confirm: onlyStarts }).result()
     expect([outcome, world.calls.hsmWrites]).toEqual(['partial', []])
   })
 
@@ -129,7 +133,7 @@ describe('dr failover --start', () => {
       clusters: [...(COLD.clusters ?? []), { region: EU, hsms: 1 }],
       hooks: true,
     })
-    await begin(world, { confirmAll: async () => true, confirm: async () => false }).result()
+    await begin(world, { confirm: onlyStarts }).result()
     expect([world.hsms.in(B).length, world.hooks]).toEqual([2, []])
   })
 
@@ -190,7 +194,7 @@ describe('dr failover --start', () => {
     const world = await rotated({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
     const result = await begin(world).result()
     expect(result.outcome).toBe('partial')
-    const screen = renderRecoveries([{ family: 'payments', result }], failoverView())
+    const screen = renderEndings([result], failoverView())
     expectScreen('failover-backups.txt', [...screen, '', ...stepLines(result.next)])
   })
 

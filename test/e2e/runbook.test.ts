@@ -43,9 +43,7 @@ test("the runbook's first page takes three families through an outage, and its r
   await fleet.fault('region-lost', '--region', US)
   const [failover = '', ...afterOutage] = commands
   const ends = [await paste(failover, host)]
-  expect(ends[0]?.stdout).toMatch(
-    /^payments +complete +eu-west-1\n^cards .*\n^ledger +complete +ap-s/m,
-  )
+  expect(ends[0]?.stdout).toMatch(/^payments +done +eu-west-1\n^cards .*\n^ledger +done +ap-s/m)
   for (const { name, clone, newKeys } of FAMILIES) {
     const make = (_: unknown, at: number) =>
       `key generate-symmetric aes --label new-${at} --key-length-bytes 32`

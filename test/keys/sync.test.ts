@@ -5,7 +5,8 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Skip } from '../../src/common/skip.js'
 import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/keys/sync-keys.js'
-import { renderKeyPlan, renderKeySyncs } from '../../src/ui/views/keys.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
+import { KEYS_VIEW, renderKeyPlan } from '../../src/ui/views/keys.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -155,7 +156,7 @@ describe('keys sync', () => {
     expectScreen('keys-sync.txt', [
       ...renderKeyPlan(plans),
       '',
-      ...renderKeySyncs([result]),
+      ...renderEndings([result], KEYS_VIEW),
       '',
       ...stepLines(result.next),
     ])

@@ -821,7 +821,7 @@ describe('with alternate', () => {
     expect(await world.change('repair')).toMatchObject({
       outcome: 'partial',
       working: [US, AP],
-      issues: [{ code: 'KEYS_MISSING', message: expect.stringContaining(B) }],
+      findings: [{ code: 'KEYS_MISSING', message: { headline: expect.stringContaining(B) } }],
     })
     const check = await world.run((family) => checkFamily(family, { keys: true }))
     expect(check.regions.map(({ works }) => works)).toEqual([true, false, true])

@@ -1,11 +1,13 @@
 import { describe, expect, test } from '@jest/globals'
+import type { Ending } from '../../src/advice/ending.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
-import { type FamilyResult, rotateAll } from '../../src/rotation/rotate-all.js'
+import { rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
-import { renderResults } from '../../src/ui/views/results.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
+import { changeView } from '../../src/ui/views/results.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -20,7 +22,7 @@ import {
   USER,
 } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
-import { failOverOne, withConfirmAll } from '../world/recovery.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
@@ -279,7 +281,7 @@ describe('--all', () => {
     await first.stopped()
     expect(outcomesOf(await run())).toEqual(['failed', 'done'])
 
-    const request = withConfirmAll({ lost: [US], confirm: world.confirm })
+    const request = { lost: [US], confirm: world.confirm }
     await world.run(async (whole) => failOver(await open(whole, ['a'], skipping(US)), request))
     await world.time.pass(MINUTE)
     expect(outcomesOf(await first.resume().result())[1]).toBe('blocked')
@@ -289,12 +291,9 @@ describe('--all', () => {
     const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
     await run()
     world.calls.all.length = 0
-    const request = withConfirmAll({ to: [EU], confirm: world.confirm })
+    const request = { to: [EU], confirm: world.confirm }
     const ends = await world.run(async (whole) => failBack(await open(whole, ['a', 'b']), request))
-    expect(ends).toMatchObject([
-      { result: { change: { outcome: 'done' } } },
-      { result: { change: null } },
-    ])
+    expect(ends).toMatchObject([{ change: { outcome: 'done' } }, { change: null }])
   })
 
   test('a skipped Region must belong to one family, but not to all', async () => {
@@ -314,7 +313,7 @@ describe('--all', () => {
       rotateAll(await open(whole, ['b']), { confirm: world.confirm }),
     )
     await rotation.stopped()
-    const request = withConfirmAll({ lost: [EU], confirm: world.confirm })
+    const request = { lost: [EU], confirm: world.confirm }
     await world.run(async (whole) => failOver(await open(whole, ['a', 'b'], skipping(EU)), request))
     expect(await rotation.resume().result()).toMatchObject([{ outcome: 'done' }])
   })
@@ -327,7 +326,7 @@ describe('--all', () => {
     await run({}, ['signing'])
     world.calls.at({ name: 'setPassword', user: 'billing' }, 'deny')
     const results = await run({ due: true }, ['broken', ...Object.keys(clusters)])
-    expectScreen('rotate-all.txt', renderResults(results))
+    expectScreen('rotate-all.txt', renderEndings(results, changeView()))
   })
 })
 
@@ -358,7 +357,7 @@ async function runJobs(world: World, count: number): Promise<string[]> {
   return outcomes
 }
 
-function outcomesOf(results: readonly FamilyResult[]): string[] {
+function outcomesOf(results: readonly Ending[]): string[] {
   return results.map(({ outcome }) => outcome)
 }
 

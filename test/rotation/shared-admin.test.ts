@@ -58,7 +58,7 @@ test('failovers of five families cost their common admin one failed login for ea
   const { hsms: after } = await fleet.state()
   expect(after.flatMap((hsm) => hsm.users).filter(({ locked }) => locked)).toEqual([])
   expect(
-    (await run(`dr:failback --all --to ${US} --yes`)).stdout.match(/^p\d +complete/gm),
+    (await run(`dr:failback --all --to ${US} --yes`)).stdout.match(/^p\d +done/gm),
   ).toHaveLength(5)
 
   // Exit code 3 would say that nothing has changed.

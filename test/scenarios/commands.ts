@@ -1,3 +1,4 @@
+import { Failure } from '../../src/advice/ending.js'
 import type { Step } from '../../src/advice/step.js'
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { LockstepError } from '../../src/common/errors.js'
@@ -10,8 +11,9 @@ import { PROMPT } from '../../src/family/password-source.js'
 import { type KeySync, syncKeys } from '../../src/keys/sync-keys.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
-import { type IdleResult, rotateIfDue } from '../../src/rotation/schedule.js'
-import { noticeOf } from '../../src/ui/views/results.js'
+import { rotateIfDue } from '../../src/rotation/schedule.js'
+import { noticeOf } from '../../src/ui/views/ending.js'
+import { changeView } from '../../src/ui/views/results.js'
 import { skipping } from '../helpers/skip.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import type { Process } from '../world/process.js'
@@ -98,10 +100,10 @@ export async function runCommand(
     ...line,
     skip,
     asksPerson: answersAfterMs !== undefined,
-    async confirm(plan: PlanSummary) {
-      plans.push(plan)
+    async confirm(shown: readonly PlanSummary[]) {
+      plans.push(...shown)
       await family.clock.wait(answersAfterMs ?? 0)
-      return world.confirm(plan)
+      return world.confirm(shown)
     },
     currentPasswords: current.map((credential) => ({
       ...flagOf(credential),
@@ -116,22 +118,24 @@ export async function runCommand(
       const { from = [], to = [] } = line
       const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
       const families = await alone(family, skip)
-      const [sync] = (await syncKeys(families, { from, to, dryRun: false, confirm })) as [KeySync]
-      const { outcome: summary, error, next } = sync
-      return { ...claimsOf(null, null), summary, error, next, sync, shown: sync }
+      const endings = await syncKeys(families, { from, to, dryRun: false, confirm })
+      const [ending] = endings as [KeySync | Failure]
+      const { outcome: summary, error, next } = ending
+      const sync = ending instanceof Failure ? {} : { sync: ending }
+      return { ...claimsOf(null, null), summary, error, next, ...sync, shown: ending }
     }
     case 'admin':
       return claimsOf(await rotateAdmins(family, request), null)
     case 'job': {
-      const result: ChangeResult | IdleResult = line.neighbor
+      const result = line.neighbor
         ? await rotateWithNeighbor(surroundings, family, request)
         : await rotateIfDue(family, request)
-      if (!('reason' in result)) return claimsOf(result, null)
+      if (result.reason === undefined) return claimsOf(result, null)
       return {
         ...claimsOf(null, null),
         summary: `${result.outcome}, ${result.reason}`,
         next: result.next,
-        shown: [result, noticeOf(result)],
+        shown: [result, noticeOf(result, changeView())],
       }
     }
     case 'failback': {
@@ -219,12 +223,12 @@ function claimsOf(
     summary: words.filter(Boolean).join(', '),
     error: change?.error ?? null,
     repaired,
-    withKeys: change?.issues.length === 0 ? repaired : [],
+    withKeys: change?.findings.length === 0 ? repaired : [],
     // If a check follows a change, the screen shows only what the check has found.
     working: check ? checked.filter(({ works }) => works).map(nameOf) : (change?.working ?? []),
     ready: checked.filter(({ state }) => state === 'ready').map(nameOf),
     next: (check ?? change)?.next ?? null,
-    shown: [check, change, change && noticeOf(change)],
+    shown: [check, change, change && noticeOf(change, changeView())],
   }
 }
 

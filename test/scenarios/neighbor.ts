@@ -1,10 +1,10 @@
+import type { Ending } from '../../src/advice/ending.js'
 import { LockstepError } from '../../src/common/errors.js'
 import type { Skip } from '../../src/common/skip.js'
 import { Families } from '../../src/family/families.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { ChangeResult } from '../../src/rotation/change.js'
-import { type AllRequest, type FamilyResult, rotateAll } from '../../src/rotation/rotate-all.js'
-import type { IdleResult } from '../../src/rotation/schedule.js'
+import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { isHook } from '../world/calls.js'
 import { US } from '../world/layout.js'
 import type { Process } from '../world/process.js'
@@ -27,16 +27,17 @@ export async function rotateWithNeighbor(
   { world, random, checker }: ScenarioContext,
   family: OpenFamily,
   request: AllRequest & { skip: Skip; neighbor?: 'before' | 'after' | undefined },
-): Promise<ChangeResult | IdleResult> {
+): Promise<ChangeResult> {
   const { pid } = family.clock as Process
   const [neighbor, other] = await openNeighbor(world)
   const isBroken = request.neighbor === 'before' && random.chance(0.5)
   if (isBroken) neighbor.calls.at({ name: 'after-change' }, 'partial', 'always')
   const wasStopped = stoppedRegions(world)
 
-  let isInTrouble = false
-  function onEnd(result: FamilyResult): void {
-    if (result.family === family.settings.name) isInTrouble = hasTrouble(world, pid, result)
+  let blocksOthers = false
+  function onEnd(result: Ending): void {
+    if (result.family === family.settings.name)
+      blocksOthers = isStoppedOrTakenOver(world, pid, result)
   }
   const names = [family.settings.name, 'neighbor']
   if (request.neighbor === 'before') names.reverse()
@@ -44,8 +45,8 @@ export async function rotateWithNeighbor(
   const families = await Families.open(names, open, request.skip)
   const results = await rotateAll(families, { due: true, confirm: request.confirm, onEnd })
 
-  if (request.neighbor === 'after' && isInTrouble && neighbor.hooks.length > 0)
-    checker.fail(9, `run ${pid} stops another family, although this one is in trouble`)
+  if (request.neighbor === 'after' && blocksOthers && neighbor.hooks.length > 0)
+    checker.fail(9, `run ${pid} stops another family, although this one is stopped or taken over`)
   const stops = world.calls.matching({ pid, name: 'before-change' })
   const working = stops.find(({ region = '' }) => !wasStopped.includes(region))
   const isAlone = world.processes.every((one) => one.pid === pid || one.state !== 'running')
@@ -53,7 +54,7 @@ export async function rotateWithNeighbor(
     checker.fail(9, `run ${pid} stops ${working.region}, although another family is stopped`)
 
   const result = results.find((one) => one.family === family.settings.name)
-  if (result?.status) return result
+  if (result && 'status' in result) return result
   throw result?.error ?? new LockstepError('SETTINGS_INVALID', 'the family has no "every"')
 }
 
@@ -70,7 +71,7 @@ async function openNeighbor(world: World): Promise<[World, OpenFamily]> {
 }
 
 /** Tells whether the run has seen that its family was taken over, or is left stopped. */
-function hasTrouble(world: World, pid: number, result: FamilyResult): boolean {
+function isStoppedOrTakenOver(world: World, pid: number, result: Ending): boolean {
   if (result.error?.message.includes('has taken over')) return true
   const calls = world.calls.matching({ pid })
   const hasReadAll = calls.every((call) => isHook(call) || (call.isAnswered && !call.fault))

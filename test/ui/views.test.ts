@@ -5,18 +5,18 @@ import { stepLines } from '../../src/advice/step.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import type { StatusWithStep } from '../../src/check/status-report.js'
 import { readStatus } from '../../src/check/status-report.js'
-import { ERROR_CODES, LockstepError } from '../../src/common/errors.js'
+import { ERROR_CODES, exitCodeOf, LockstepError } from '../../src/common/errors.js'
 import type { RunEvent } from '../../src/common/operator.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
-import { exitCodeOf, renderError } from '../../src/ui/errors.js'
+import { renderError } from '../../src/ui/errors.js'
 import { formatFor, paragraphs } from '../../src/ui/lines.js'
 import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
-import { planHeadline, planQuestion } from '../../src/ui/views/plan-wording.js'
+import { planHeadline, questionAbout } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { errorOf } from '../helpers/errors.js'
@@ -62,7 +62,9 @@ describe('screens', () => {
     for (const action of ['repair', 'rollback', 'failover'] as const)
       await world.change(action, { ...dryRun, asksPerson: true })
     await world.change('failback', { ...dryRun, asksPerson: true, to: [AP] })
-    const lines = world.plans.map((plan) => `${planHeadline(plan)}\n  ${planQuestion(plan)}`)
+    const lines = world.plans.map(
+      (plan) => `${planHeadline(plan)}\n  ${String(questionAbout([plan]))}`,
+    )
     expectScreen('plan-headlines.txt', lines.join('\n'))
   })
 

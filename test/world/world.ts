@@ -125,9 +125,9 @@ export class World {
     return this.startChange(name, request).result()
   }
 
-  /** Records a plan, and says yes. */
-  readonly confirm = async (plan: PlanSummary): Promise<boolean> => {
-    this.plans.push(plan)
+  /** Records plans, and says yes. */
+  readonly confirm = async (plans: readonly PlanSummary[]): Promise<boolean> => {
+    this.plans.push(...plans)
     return true
   }
 

@@ -24,12 +24,11 @@ export default class FailBack extends ChangeCommand {
     ...recordFlags,
   }
 
-  async run(): Promise<DrillRecord> {
+  async run(): Promise<DrillRecord | undefined> {
     const { args, flags } = await this.parse(FailBack)
-    const recorder = await this.startRecording('failback', flags)
+    await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
-    const ends = await failBack(families, { ...request, to: flags.to })
-    await this.finishRecoveries(ends, families, failbackView(flags.verbose))
-    return recorder.finish(ends)
+    const endings = await failBack(families, { ...request, to: flags.to })
+    return this.finish(endings, families, failbackView(flags.verbose))
   }
 }

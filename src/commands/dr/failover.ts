@@ -33,7 +33,7 @@ export default class FailOver extends ChangeCommand {
     ...recordFlags,
   }
 
-  async run(): Promise<DrillRecord> {
+  async run(): Promise<DrillRecord | undefined> {
     const { args, flags } = await this.parse(FailOver)
     const { lost, start = [], all, verbose } = flags
     const recorder = await this.startRecording('failover', flags)
@@ -43,8 +43,7 @@ export default class FailOver extends ChangeCommand {
       this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
       recorder.addToTimeline({ family, type: 'region-checked', text })
     }
-    const ends = await failOver(families, { ...request, lost, start, all, onRegion })
-    await this.finishRecoveries(ends, families, failoverView(verbose))
-    return recorder.finish(ends)
+    const endings = await failOver(families, { ...request, lost, start, all, onRegion })
+    return this.finish(endings, families, failoverView(verbose))
   }
 }

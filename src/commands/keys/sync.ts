@@ -1,10 +1,7 @@
-import type { Interfaces } from '@oclif/core'
 import { LockstepCommand } from '../../advice/command.js'
-import type { Step } from '../../advice/step.js'
-import { stepLines } from '../../advice/step.js'
-import type { Families } from '../../family/families.js'
-import { hasSentKeys, type KeySync, syncKeys } from '../../keys/sync-keys.js'
-import { byOutcome, ChangeCommand } from '../../ui/change-command.js'
+import type { Ending } from '../../advice/ending.js'
+import { type KeySync, syncKeys } from '../../keys/sync-keys.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import {
   allFlag,
   dryRunFlag,
@@ -17,12 +14,8 @@ import {
   verboseFlag,
   yesFlag,
 } from '../../ui/flags.js'
-import { paragraphs } from '../../ui/lines.js'
 import type { Recorder } from '../../ui/recorder.js'
-import { keyPlanHeadline, keyQuestion, renderKeyPlan, renderKeySyncs } from '../../ui/views/keys.js'
-import { lastStep } from '../../ui/views/step.js'
-
-type SyncFlags = Interfaces.InferredFlags<typeof Sync.flags>
+import { KEYS_VIEW, keyPlanHeadline, keyQuestion, renderKeyPlan } from '../../ui/views/keys.js'
 
 export default class Sync extends ChangeCommand {
   static override summary = "Copy the keys of a family's users to the clusters that lack them."
@@ -64,7 +57,7 @@ export default class Sync extends ChangeCommand {
     ],
   }
 
-  async run(): Promise<{ families: KeySync[] }> {
+  async run(): Promise<{ families: Ending[] }> {
     const { args, flags } = await this.parse(Sync)
     const recorder = flags.out ? await this.startRecording('keys sync', flags) : null
     const families = await this.openChosen(args.family, flags)
@@ -72,38 +65,15 @@ export default class Sync extends ChangeCommand {
       from: flags.from ?? [],
       to: flags.to ?? [],
       dryRun: flags['dry-run'],
-      confirm: (plans) => this.#confirm(plans, flags, recorder),
+      confirm: (plans) => this.#confirmKeys(plans, recorder),
     })
-    await this.operator.endProgress()
-    const endings = results.map((result) => ({ ...result, changed: hasSentKeys(result) }))
-    this.exitWithWorst(endings)
-    const step = lastStep(byOutcome(results))
-    if (this.operator.progress.hasBegun) this.operator.note('')
-    this.print(
-      ...paragraphs([
-        renderKeySyncs(results),
-        step.length > 0 ? step : stepLines(this.#finalStep(families, flags)),
-      ]),
-    )
-    await recorder?.finish(endings.map((result) => ({ family: result.family, result })))
+    await this.finish(results, families, KEYS_VIEW)
     return { families: results }
   }
 
-  async #confirm(
-    plans: readonly KeySync[],
-    flags: SyncFlags,
-    recorder: Recorder | null,
-  ): Promise<boolean> {
-    const screen = renderKeyPlan(plans)
-    if (flags['dry-run']) this.print(...screen, '')
-    else this.operator.note(...screen, '')
-    const isConfirmed =
-      !flags['dry-run'] && (flags.yes || (await this.operator.askYesNo(keyQuestion(plans))))
+  async #confirmKeys(plans: readonly KeySync[], recorder: Recorder | null): Promise<boolean> {
+    const isConfirmed = await this.confirm(renderKeyPlan(plans), keyQuestion(plans))
     for (const plan of plans) recorder?.addPlan(plan.family, keyPlanHeadline(plan), isConfirmed)
     return isConfirmed
-  }
-
-  #finalStep(families: Families, flags: SyncFlags): Step | null {
-    return process.exitCode || flags['dry-run'] ? null : this.failbackStep(families)
   }
 }

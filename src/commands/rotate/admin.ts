@@ -1,6 +1,8 @@
+import type { ChangeResult } from '../../rotation/change.js'
 import { rotateAdmins } from '../../rotation/kinds/admins.js'
-import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
+import { changeView } from '../../ui/views/results.js'
 
 const { skip: _skip, ...flagsWithoutSkip } = changeFlags
 
@@ -15,9 +17,11 @@ export default class Admin extends ChangeCommand {
   static override args = { family: familyArg }
   static override flags = { ...flagsWithoutSkip, reason: reasonFlag }
 
-  async run(): Promise<ChangeOutput> {
+  async run(): Promise<ChangeResult> {
     const { args, flags } = await this.parse(Admin)
     const { families, request } = await this.prepareChange(args.family, flags)
-    return this.finishChange(await families.single((family) => rotateAdmins(family, request)))
+    const result = await families.single((family) => rotateAdmins(family, request))
+    await this.finish([result], families, changeView(flags.verbose))
+    return result
   }
 }

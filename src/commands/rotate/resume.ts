@@ -1,9 +1,11 @@
 import { Flags } from '@oclif/core'
+import type { Ending } from '../../advice/ending.js'
+import type { ChangeResult } from '../../rotation/change.js'
 import { resumeKind } from '../../rotation/kinds/repair.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
-import { type AllOutput, ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, pauseBeforeFlag, recordFlags } from '../../ui/flags.js'
-import { noticeOf } from '../../ui/views/results.js'
+import { changeView } from '../../ui/views/results.js'
 
 export default class Resume extends ChangeCommand {
   static override summary = 'Finish a change that has paused or was killed.'
@@ -25,7 +27,7 @@ export default class Resume extends ChangeCommand {
     'pause-before': pauseBeforeFlag,
   }
 
-  async run(): Promise<ChangeOutput | AllOutput> {
+  async run(): Promise<ChangeResult | { families: Ending[] }> {
     const { args, flags } = await this.parse(Resume)
     if (flags.out !== undefined) await this.startRecording('resume', flags)
     if (!flags.all) return this.change(args.family, flags, resumeKind())
@@ -33,9 +35,9 @@ export default class Resume extends ChangeCommand {
     const { families: chosen, request } = await this.prepareChange(args.family, flags)
     const families = await resumeAll(chosen, {
       ...request,
-      onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
+      onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finishAll(families, chosen)
+    await this.finish(families, chosen, changeView(flags.verbose))
     return { families }
   }
 }

@@ -1,5 +1,6 @@
+import type { ChangeResult } from '../../rotation/change.js'
 import { rollbackKind } from '../../rotation/kinds/rollback.js'
-import { ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
 
 export default class Rollback extends ChangeCommand {
@@ -9,7 +10,7 @@ export default class Rollback extends ChangeCommand {
   static override args = { family: familyArg }
   static override flags = { ...changeFlags, reason: reasonFlag }
 
-  async run(): Promise<ChangeOutput> {
+  async run(): Promise<ChangeResult> {
     const { args, flags } = await this.parse(Rollback)
     return this.change(args.family, flags, rollbackKind())
   }

@@ -1,10 +1,12 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import type { FlagValues, LockstepCommand } from '../../advice/command.js'
+import type { Ending } from '../../advice/ending.js'
 import { LockstepError } from '../../common/errors.js'
+import type { ChangeResult } from '../../rotation/change.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
-import { type IdleResult, rotateIfDue } from '../../rotation/schedule.js'
-import { type AllOutput, ChangeCommand, type ChangeOutput } from '../../ui/change-command.js'
+import { rotateIfDue } from '../../rotation/schedule.js'
+import { ChangeCommand } from '../../ui/change-command.js'
 import {
   changeFlags,
   currentPasswordFlag,
@@ -14,7 +16,7 @@ import {
   userPasswordFlag,
 } from '../../ui/flags.js'
 import { hasTerminal } from '../../ui/prompts.js'
-import { noticeOf, renderIdle } from '../../ui/views/results.js'
+import { changeView } from '../../ui/views/results.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
 
@@ -60,7 +62,7 @@ export default class Start extends ChangeCommand {
 
   #flags: StartFlags | undefined
 
-  async run(): Promise<ChangeOutput | IdleResult | AllOutput> {
+  async run(): Promise<ChangeResult | { families: Ending[] }> {
     const { args, flags } = await this.parse(Start)
     this.#flags = flags
     if (flags.all) return this.#rotateAll(args.family, flags)
@@ -80,20 +82,14 @@ export default class Start extends ChangeCommand {
     return all ? undefined : super.rerun(added)
   }
 
-  async #rotateIfDue(
-    name: string | undefined,
-    flags: StartFlags,
-  ): Promise<ChangeOutput | IdleResult> {
+  async #rotateIfDue(name: string | undefined, flags: StartFlags): Promise<ChangeResult> {
     const { families, request } = await this.prepareChange(name, flags)
     const result = await families.single((family) => rotateIfDue(family, request))
-    if (!('reason' in result)) return this.finishChange(result, families)
-    this.print(...renderIdle(result))
-    this.outbox.send(noticeOf(result))
-    this.exitWithWorst([result])
+    await this.finish([result], families, changeView(flags.verbose))
     return result
   }
 
-  async #rotateAll(name: string | undefined, flags: StartFlags): Promise<AllOutput> {
+  async #rotateAll(name: string | undefined, flags: StartFlags): Promise<{ families: Ending[] }> {
     const { due, reason, yes, 'dry-run': dryRun } = flags
     if (!yes && !dryRun) throw new LockstepError('USAGE', '--all needs --yes or --dry-run')
     const { families: chosen, request } = await this.prepareChange(name, flags)
@@ -103,9 +99,9 @@ export default class Start extends ChangeCommand {
       dryRun,
       asksForCurrent: hasTerminal(),
       confirm: request.confirm,
-      onEnd: (result) => this.outbox.send(noticeOf(result), result.family),
+      onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finishAll(families, chosen)
+    await this.finish(families, chosen, changeView(flags.verbose))
     return { families }
   }
 }

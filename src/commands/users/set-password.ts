@@ -32,10 +32,17 @@ export default class UsersSetPassword extends UsersCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(UsersSetPassword)
-    const { user, password = PROMPT, to, admin, 'admin-password': adminPasswords } = flags
+    const {
+      user,
+      password = PROMPT,
+      to,
+      admin,
+      'admin-password': adminPasswords,
+      'dry-run': dryRun,
+    } = flags
     const clones = await this.openClones(args.family, flags, { changesUser: true })
-    return this.changeUser(flags, VIEWS, (confirm) =>
-      setPassword(clones, { user, password, to, admin, adminPasswords, confirm }),
+    return this.changeUser(VIEWS, (confirm) =>
+      setPassword(clones, { user, password, to, admin, adminPasswords, dryRun, confirm }),
     )
   }
 }

@@ -42,10 +42,10 @@ export default class UsersSync extends UsersCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(UsersSync)
-    const { user, from, to, admin, 'admin-password': adminPasswords } = flags
+    const { user, from, to, admin, 'admin-password': adminPasswords, 'dry-run': dryRun } = flags
     const clones = await this.openClones(args.family, flags, { changesUser: true })
-    return this.changeUser(flags, VIEWS, (confirm) =>
-      syncUser(clones, { user, from, to, admin, adminPasswords, confirm }),
+    return this.changeUser(VIEWS, (confirm) =>
+      syncUser(clones, { user, from, to, admin, adminPasswords, dryRun, confirm }),
     )
   }
 }

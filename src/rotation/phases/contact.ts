@@ -107,7 +107,7 @@ export function evidenceOfRun({ regions, progress }: Run): EvidenceByRegion {
 
   return new Map(
     regionNames(regions).map((name) => {
-      const lacksKeys = progress.issues.some(({ region }) => region === name)
+      const lacksKeys = progress.findings.some(({ region }) => region === name)
       return [name, { contact: contactWith(name), lacksKeys }]
     }),
   )

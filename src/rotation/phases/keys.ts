@@ -37,7 +37,7 @@ export async function shareKeys(stage: StageRun): Promise<void> {
 }
 
 /**
- * With `alternate`, adds an issue to the run's progress for each cluster on which the user sees no
+ * With `alternate`, adds a finding to the run's progress for each cluster on which the user sees no
  * key at all. The run goes on.
  */
 export async function noteKeyless(
@@ -48,8 +48,8 @@ export async function noteKeyless(
   for (const cluster of clusters.filter(({ clusterId }) => !progress.bothSeeKeys.has(clusterId))) {
     for (const credential of credentials) {
       if (!(await writer.listKeys(cluster, credential)).every(isPublic)) continue
-      const error = noKeysError(formatUser(credential.user), cluster)
-      progress.issues.push({ region: region.name, error })
+      const { code, text: message, remedy } = noKeysError(formatUser(credential.user), cluster)
+      progress.findings.push({ code, severity: 'error', region: region.name, message, remedy })
     }
   }
 }

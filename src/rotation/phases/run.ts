@@ -1,3 +1,4 @@
+import type { Finding } from '../../advice/findings.js'
 import { type LockstepError, orError, waitForAll } from '../../common/errors.js'
 import type { ClusterId, RegionName } from '../../common/ids.js'
 import type { PhaseScope } from '../../common/operator.js'
@@ -52,7 +53,7 @@ interface RunProgress {
   /** The clusters on which both alternating users see keys, so that no further listing is needed. */
   readonly bothSeeKeys: Set<ClusterId>
   /** The errors for clusters on which an alternating user sees no key. */
-  readonly issues: { readonly region: RegionName; readonly error: LockstepError }[]
+  readonly findings: Finding[]
 }
 
 /** A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own. */
@@ -78,7 +79,7 @@ export function newProgress(
     undone: [],
     lastContact: new Map(accepting.map((region) => [region, null])),
     bothSeeKeys: new Set(),
-    issues: [],
+    findings: [],
   }
 }
 

@@ -115,7 +115,7 @@ interface TargetPlan extends UserListing {
  * @throws {LockstepError} `USAGE`, or `CLUSTER_UNUSABLE` and `NOT_A_CLONE` for clusters that don't
  * fit together
  */
-export async function planChange(input: PlanInput): Promise<Plan> {
+export async function buildPlan(input: PlanInput): Promise<Plan> {
   const clusters = readableRegions(input.allRegions).flatMap((region) => region.clusters)
   requireHsmsLeft(clusters, input.request.skip)
   requireClones(clusters)

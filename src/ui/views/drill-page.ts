@@ -183,7 +183,7 @@ function failoverSection(families: readonly FamilySummary[], runs: readonly RunR
   const failovers = lastResults(runs, 'failover')
   return section('recovery', failovers.length > 0 ? 'Failover' : 'Recovery times', [
     table(['Family', 'Region', 'Result', 'Recovery time', 'Backup'], rows),
-    caveatsOf(failovers, 'At the failover'),
+    notesOn(failovers, 'At the failover'),
   ])
 }
 
@@ -200,7 +200,7 @@ function failbackSection(runs: readonly RunRecord[]): Content {
     'failback',
     'Failback',
     rows.length > 0
-      ? [table(['Family', 'Result', 'Works in'], rows), caveatsOf(failbacks, 'At the failback')]
+      ? [table(['Family', 'Result', 'Works in'], rows), notesOn(failbacks, 'At the failback')]
       : markup`<p>This record has no failback.</p>`,
   )
 }
@@ -212,7 +212,7 @@ function lastResults(runs: readonly RunRecord[], command: string): FamilyRecord[
 }
 
 /** Says what the verdicts don't rest on. */
-function caveatsOf(results: readonly FamilyRecord[], when: string): Content {
+function notesOn(results: readonly FamilyRecord[], when: string): Content {
   const notes = results.flatMap(({ family, findings }) =>
     findings
       .filter(({ code }) => code === 'NOT_CHECKED')

@@ -1,78 +1,41 @@
 // The final screens of `dr failover` and `dr failback`.
 
 import { stepLines } from '../../advice/step.js'
-import { LockstepError, withoutErrors } from '../../common/errors.js'
-import { distinctBy, groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
 import type { Failover } from '../../dr/failover-result.js'
 import type { Recovery } from '../../dr/recovery.js'
 import type { RemainingRegion } from '../../dr/remaining-region.js'
-import type { FamilyOutcome } from '../../family/families.js'
-import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
+import { type Line, labeled, marked, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
-import { type Row, renderTable } from '../table.js'
 import { listWorkingRegions, renderFamilyCheck, renderFindings, withOwnRemedies } from './check.js'
-import { renderPause } from './results.js'
+import type { EndingView } from './ending.js'
+import { qualifiesVerdict, wasCarriedOut } from './ending.js'
+import { detailsOfChange } from './results.js'
 
-/** The parts of the final screen that differ between a failover and a failback. */
-export interface RecoveryView<Result extends Recovery> {
-  /** Returns the paragraphs above the verdict. `isOneOfSeveral` asks for fewer, with the family's name. */
-  details(result: Result, isOneOfSeveral: boolean): Line[][]
-  /** Returns the verdict of a screen that is about one family. */
-  verdict(result: Result): Line[]
-}
-
-const RESULTS: Record<Recovery['outcome'], Verdict> = {
-  done: { tone: 'ok', text: 'complete' },
-  partial: { tone: 'warning', text: 'not complete' },
-  paused: { tone: 'failed', text: 'paused' },
-  failed: { tone: 'failed', text: 'failed' },
-  declined: { tone: 'warning', text: 'declined' },
-  planned: { tone: 'unknown', text: 'planned' },
-}
-
-/**
- * Renders the final screen, without the next step. The verdict comes last, so that it doesn't scroll
- * away, together with what it doesn't rest on. For several families, it's a table in the file's order.
- */
-export function renderRecoveries<Result extends Recovery>(
-  ends: readonly FamilyOutcome<Result>[],
-  view: RecoveryView<Result>,
-): Line[] {
-  const results = withoutErrors(ends.map(({ result }) => result))
-  const carriedOut = results.filter(
-    ({ outcome }) => outcome !== 'declined' && outcome !== 'planned',
-  )
-  const isSeveral = ends.length > 1
-  const rows = ends.map(rowOf)
-  const why = rows.some((row) => row.at(-1) !== '') ? 'WHY' : ''
-  const verdict = isSeveral
-    ? renderTable(['FAMILY', 'RESULT', 'LOGINS WORK IN', why], rows)
-    : carriedOut.flatMap(view.verdict)
-  const caveats = renderCaveats(isSeveral ? results : carriedOut)
-  const details = carriedOut.flatMap((result) => view.details(result, isSeveral))
-  // Families that share a cluster have the same commands to create it, which must run only once.
-  const distinct = distinctBy(details, (lines) => JSON.stringify(lines))
-  return paragraphs([...distinct, [...verdict, ...caveats]])
-}
+const COLUMNS = ['LOGINS WORK IN', 'DETAIL']
 
 /** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
-export function failoverView(verbose = false): RecoveryView<Failover> {
+export function failoverView(verbose = false): EndingView<Failover> {
   return {
-    details: (failover, isOneOfSeveral) => detailsOfFailover(failover, isOneOfSeveral, verbose),
+    details: (failover, isOneOfSeveral) =>
+      wasCarriedOut(failover) ? detailsOfFailover(failover, isOneOfSeveral, verbose) : [],
     verdict: verdictOnFailover,
+    columns: COLUMNS,
+    cells: cellsOf,
   }
 }
 
 /** @param verbose whether to show each finding's remedy */
-export function failbackView(verbose = false): RecoveryView<Failback> {
+export function failbackView(verbose = false): EndingView<Failback> {
   return {
     details: (failback, isOneOfSeveral) =>
-      isOneOfSeveral && failback.outcome === 'done'
+      !wasCarriedOut(failback) || (isOneOfSeveral && failback.outcome === 'done')
         ? []
         : [renderFailback(failback, isOneOfSeveral, verbose)],
     verdict: verdictOnFailback,
+    columns: COLUMNS,
+    cells: cellsOf,
   }
 }
 
@@ -105,20 +68,13 @@ export function verdictOnRemaining({ region, condition }: RemainingRegion): Verd
   }
 }
 
-function rowOf({ family, result }: FamilyOutcome<Recovery>): Row {
-  if (result instanceof LockstepError)
-    return [family, paint('failed', 'failed'), 'not known', result.text.headline]
-  const { tone, text } = RESULTS[result.outcome]
-  const regions = result.regions.length > 0 ? result.regions : null
-  const working = regions
-    ? listWorkingRegions({ regions })
-    : formatList(result.change?.working ?? [])
-  return [
-    family,
-    paint(tone, text),
-    working || (regions ? 'no Region' : 'not known'),
-    reasonOf(result),
-  ]
+function cellsOf(recovery: Recovery): string[] {
+  const { regions, change } = recovery
+  const working =
+    regions.length > 0
+      ? listWorkingRegions({ regions }) || 'no Region'
+      : formatList(change?.working ?? []) || 'not known'
+  return [working, reasonOf(recovery)]
 }
 
 function reasonOf({ outcome, error, findings, regions }: Recovery): string {
@@ -126,19 +82,6 @@ function reasonOf({ outcome, error, findings, regions }: Recovery): string {
   const cause = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
   const isCold = regions.length > 0 && regions.every(({ hsms }) => hsms === 0)
   return cause?.headline ?? (isCold ? 'only cold Regions are left' : '')
-}
-
-/** Prints each caveat once, with the names of its families unless it holds for all that work. */
-function renderCaveats(results: readonly Recovery[]): Line[] {
-  const concerned = results.filter(({ caveats }) => caveats.length > 0)
-  const all = concerned.flatMap(({ family, caveats }) =>
-    caveats.map(({ message }) => ({ family, text: message.headline })),
-  )
-  return [...groupBy(all, ({ text }) => text)].map(([text, alike]) => {
-    const names =
-      alike.length < concerned.length ? `${formatList(alike.map(({ family }) => family))}: ` : ''
-    return marked('warning', names + text)
-  })
 }
 
 function detailsOfFailover(
@@ -149,7 +92,7 @@ function detailsOfFailover(
   const { family, regions, needsCluster, findings, error, change, next } = failover
   const prefix = isOneOfSeveral ? `${family}: ` : ''
   const shown = withOwnRemedies(findings, next, verbose)
-    .filter(({ code }) => code !== error?.code)
+    .filter((finding) => finding.code !== error?.code && !qualifiesVerdict(finding))
     .map((finding) => ({ ...finding, message: finding.message.withPrefix(prefix) }))
   const label = change?.error ? paint('warning', 'Paused:') : paint('failed', 'Error:')
   const unused = regions
@@ -185,20 +128,21 @@ function verdictOnFailover(failover: Failover): Line[] {
 }
 
 function renderFailback(
-  { family, change, check, error, findings }: Failback,
+  { family, change, check, findings }: Failback,
   isOneOfSeveral: boolean,
   verbose: boolean,
 ): Line[] {
-  if (check !== null && (verbose || !isOneOfSeveral)) return renderFamilyCheck(check, '', verbose)
+  const above = findings.filter((finding) => !qualifiesVerdict(finding))
+  if (check !== null && (verbose || !isOneOfSeveral))
+    return renderFamilyCheck({ ...check, findings: above }, '', verbose)
   if (check !== null)
     return renderFindings(
       findings
         .filter(({ severity }) => severity !== 'note')
         .map((one) => ({ ...one, message: one.message.withPrefix(`${family}: `), remedy: null })),
     )
-  const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
-  if (change && error) return [...heading, ...renderPause(change, error)]
-  return [...heading, 'The repair is done, but the check was interrupted.']
+  if (change?.error) return detailsOfChange(change, isOneOfSeveral)
+  return [`The repair of ${family} is done, but the check was interrupted.`]
 }
 
 function verdictOnFailback(failback: Failback): Line[] {

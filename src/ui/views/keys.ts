@@ -5,10 +5,12 @@ import { foreignText } from '../../common/printable.js'
 import { counted, formatList } from '../../common/text.js'
 import { hasArrived, type KeySync, type SyncedKey } from '../../keys/sync-keys.js'
 import { renderErrorMessage } from '../errors.js'
-import { type Line, paragraphs, withMark } from '../lines.js'
+import { type Line, marked, paragraphs } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
-import { columns, renderTable } from '../table.js'
+import { columns } from '../table.js'
 import { renderFindings, withOwnRemedies } from './check.js'
+import type { EndingView } from './ending.js'
+import { wasCarriedOut } from './ending.js'
 
 /** Renders the plans of all families, with every key. The sums come last, next to the question. */
 export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
@@ -65,33 +67,25 @@ export function keyQuestion(plans: readonly KeySync[]): string {
   return `Copy ${counted(copies, 'key')}${copies < planned.length ? `, and share ${planned.length - copies}` : ''}?`
 }
 
-/** Renders the final screen, without the next step. For several families, it ends with a table. */
-export function renderKeySyncs(results: readonly KeySync[]): Line[] {
-  const isSeveral = results.length > 1
-  const details = results.map((result) => {
-    const prefix = isSeveral ? `${result.family}: ` : ''
+export const KEYS_VIEW: EndingView<KeySync> = {
+  details(result, isOneOfSeveral) {
+    const prefix = isOneOfSeveral ? `${result.family}: ` : ''
     const findings = withOwnRemedies(result.findings, result.next, false).map((one) => ({
       ...one,
       message: one.message.withPrefix(prefix),
     }))
-    return [
-      ...renderFindings(findings),
-      ...(result.error ? renderErrorMessage(result.error, prefix) : []),
-    ]
-  })
-  const verdicts = results.map((result) => ({ family: result.family, ...verdictOnSync(result) }))
-  const rows = verdicts.map(({ family, tone, text }) => [family, paint(tone, text)])
-  const lines = verdicts.map(({ family, tone, text }) =>
-    withMark({ tone, text: `${family}: ${text}` }),
-  )
-  return paragraphs([...details, isSeveral ? renderTable(['FAMILY', 'RESULT'], rows) : lines])
+    return [renderFindings(findings), result.error ? renderErrorMessage(result.error, prefix) : []]
+  },
+  verdict(result) {
+    const { tone, text } = verdictOnSync(result)
+    return [marked(tone, `${result.family}: ${text}`)]
+  },
+  columns: ['DETAIL'],
+  cells: (result) => [wasCarriedOut(result) ? verdictOnSync(result).text : 'nothing has changed'],
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
   const copied = keys.filter(hasArrived)
-  if (outcome === 'planned')
-    return { tone: 'unknown', text: 'this was a dry run, and copied nothing' }
-  if (outcome === 'declined') return { tone: 'warning', text: 'canceled, and copied nothing' }
   const arrived = `${describeSums(copied, 'copied', 'shared')}, as a listing confirms`
   if (outcome !== 'done')
     return {

@@ -73,13 +73,6 @@ export function planHeadline(plan: PlanSummary): string {
   return plan.blocker === null ? wordingOf(plan).headline : "Can't change anything yet"
 }
 
-/** Returns the question that follows a plan. */
-export function planQuestion(plan: PlanSummary): string {
-  if (plan.takesOver.length > 0)
-    return 'Another run was interrupted, or is still going. Take over from it?'
-  return plan.stages.length === 0 ? 'Continue?' : wordingOf(plan).question
-}
-
 /** Says in one line what `--start` would do for a cluster. */
 export function startHeadline({ cluster, creates, restores, backupAt }: StartPlan): string {
   const work = creates > 0 ? `create ${counted(creates, 'HSM')}, and set` : 'set'
@@ -87,12 +80,26 @@ export function startHeadline({ cluster, creates, restores, backupAt }: StartPla
   return `Start ${formatCluster(cluster)}${backup}: ${work} the current password`
 }
 
-/** Returns the one question about several plans, none of which has a blocker. */
-export function jointQuestion(plans: readonly PlanSummary[], starts: readonly StartPlan[]): string {
-  const families = formatList([...new Set([...plans, ...starts].map(({ family }) => family))])
-  const takesOver = plans.some((plan) => plan.takesOver.length > 0)
+/**
+ * Returns the one question that follows plans, or null if each of them has a blocker.
+ * @param isForAll whether `--all` was given, so that even a single plan's question names its family
+ */
+export function questionAbout(
+  plans: readonly PlanSummary[],
+  starts: readonly StartPlan[] = [],
+  isForAll = false,
+): string | null {
+  const possible = [...plans.filter(({ blocker }) => blocker === null), ...starts]
+  if (possible.length === 0) return null
+  const takesOver = plans.some((plan) => plan.blocker === null && plan.takesOver.length > 0)
+  const [plan] = plans
+  if (plan && !isForAll && plans.length + starts.length === 1) {
+    if (takesOver) return 'Another run was interrupted, or is still going. Take over from it?'
+    return plan.stages.length === 0 ? 'Continue?' : wordingOf(plan).question
+  }
+  const families = formatList([...new Set(possible.map(({ family }) => family))])
   const work = takesOver ? 'Take over from the other run, and carry' : 'Carry'
-  return `${work} out ${plans.length + starts.length > 1 ? 'these plans' : 'this plan'} for ${families}?`
+  return `${work} out ${possible.length > 1 ? 'these plans' : 'this plan'} for ${families}?`
 }
 
 function wordingOf(plan: PlanSummary): Wording {

@@ -49,15 +49,16 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
   ]
 }
 
-/** Renders several plans as paragraphs. Those that expect to change nothing get only their headline. */
+/** Renders plans as paragraphs. Of several, those that expect to change nothing get only their headline. */
 export function renderPlans(
   plans: readonly PlanSummary[],
   settingsOf: (family: string) => Settings,
   verbose = false,
 ): Line[][] {
+  const isBrief = !verbose && plans.length > 1
   const quiet = plans.filter(
     ({ stages, notes, wait, takesOver, blocker }) =>
-      !verbose && !wait && !blocker && stages.length + notes.length + takesOver.length === 0,
+      isBrief && !wait && !blocker && stages.length + notes.length + takesOver.length === 0,
   )
   const headlines = quiet.map((plan) => paint('heading', `${plan.family}: ${planHeadline(plan)}`))
   const others = plans.filter((plan) => !quiet.includes(plan))

@@ -1,26 +1,53 @@
-// How a change ended, worded for the final screen and for notifications.
+// How a change of passwords has ended, worded for the final screen and for notifications.
 
+import type { Ending } from '../../advice/ending.js'
 import { stepLines } from '../../advice/step.js'
 import type { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatList } from '../../common/text.js'
 import { isRefusing } from '../../regions/condition.js'
-import type { RegionStatus, Status } from '../../regions/status.js'
+import type { RegionStatus } from '../../regions/status.js'
 import type { ChangeResult } from '../../rotation/change.js'
-import type { FamilyResult } from '../../rotation/rotate-all.js'
-import type { IdleResult } from '../../rotation/schedule.js'
-import { TakenOver } from '../../state/stored-state.js'
-import { reportOf } from '../errors.js'
-import { type Line, labeled, marked, paragraphs, withMark } from '../lines.js'
-import type { NoticeView } from '../outbox.js'
-import { joinText, marks, paint, type Verdict } from '../style.js'
-import { renderTable } from '../table.js'
+import { type Line, labeled, marked, withMark } from '../lines.js'
+import { paint, type Verdict } from '../style.js'
+import type { EndingView } from './ending.js'
 import { nameOf, renderStatus, verdictOn } from './status.js'
-import type { FamilyStep } from './step.js'
 
-/** Renders the status with which a change has ended, without the next step. */
-export function renderChange(result: ChangeResult, verbose = false): Line[] {
-  return renderStatus(result.status, { verbose, verdict: verdictOnChange(result) })
+/** With `--all`, a family that was left alone may have nothing but an `Ending`. */
+export function changeView(verbose = false): EndingView<Ending | ChangeResult> {
+  return {
+    details: (result, isOneOfSeveral) =>
+      'status' in result ? [detailsOfChange(result, isOneOfSeveral)] : [],
+    verdict(result) {
+      const verdict = verdictOnChange(result)
+      if (verdict === null) return []
+      if (!('status' in result) || !result.changed) return [withMark(verdict)]
+      return renderStatus(result.status, { verbose, verdict })
+    },
+    briefVerdict: (result) => [verdictOnChange(result)?.text ?? []].flat(),
+    columns: ['DETAIL'],
+    cells: (result) => [
+      result.reason ??
+        result.error?.text.headline ??
+        verdictOnChange(result)?.text ??
+        'nothing has changed',
+    ],
+  }
+}
+
+/** Renders why a change has paused or is blocked. Empty for any other outcome. */
+export function detailsOfChange(result: ChangeResult, isOneOfSeveral: boolean): Line[] {
+  const { family, outcome, error, reason, status } = result
+  const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
+  if (error !== null) return [...heading, ...renderPause(result, error)]
+  if (outcome !== 'blocked') return []
+  const stopped = formatList(
+    status.regions.filter((one) => one.stopped).map(({ region }) => region),
+  )
+  return [
+    marked('warning', `${family} wasn't changed, and needs your help: ${reason}`),
+    ...(stopped ? [`Applications in ${stopped} may be down until the change is finished.`] : []),
+  ]
 }
 
 /**
@@ -80,109 +107,18 @@ function verdictAfterPause(
 }
 
 /**
- * Returns the headline of the status after a change. It reports a failure if a user sees no keys,
- * because applications can't work then, even though the login succeeded.
+ * Returns the headline of a change that has ended or wasn't needed, and null for any other. It reports a
+ * failure if a user sees no keys, because applications can't work then, even though the login succeeded.
  */
-function verdictOnChange({ issues, status }: ChangeResult): Verdict {
-  if (issues.length === 0) return verdictOn(status)
+function verdictOnChange(result: Ending | ChangeResult): Verdict | null {
+  const { family, outcome, reason, error, changed, findings } = result
+  if (outcome === 'not-due') return { tone: 'ok', text: `${family} isn't due: ${reason}` }
+  if (reason && outcome !== 'blocked')
+    return { tone: 'ok', text: `${family} was left alone: ${reason}` }
+  if (!('status' in result) || !changed || error !== null) return null
+  if (findings.length === 0) return verdictOn(result.status)
   return {
     tone: 'failed',
-    text: `The password of ${status.family} is set, but ${formatList(issues.map(({ text }) => text.headline))}`,
+    text: `The password of ${family} is set, but ${formatList(findings.map(({ message }) => message.headline))}`,
   }
-}
-
-/**
- * Renders why `rotate start --due` didn't rotate and, if it's blocked, what the operator can do.
- */
-export function renderIdle(result: IdleResult): Line[] {
-  const { outcome, reason, status } = result
-  if (outcome === 'not-due') return [marked('ok', `${status.family} isn't due: ${reason}`)]
-  const headline = marked(
-    'warning',
-    `${status.family} wasn't rotated, and needs your help: ${reason}`,
-  )
-  return [headline, ...describeStopped(status), ...stepLines(result.next)]
-}
-
-/**
- * Renders the end of `rotate start --all` or `rotate resume --all`, without the next step: details for each family that needs
- * attention, and then a table of all families.
- */
-export function renderResults(results: readonly FamilyResult[]): Line[] {
-  const details: Line[][] = []
-  const rows = results.map((result) => {
-    const { family, outcome } = result
-    const notice = noticeWithoutStep(result)
-    if (notice === null) return [family, ...describeIdle(result)]
-    const [first = '', ...rest] = notice.lines
-    const tone = outcome === 'done' ? 'ok' : 'warning'
-    if (tone !== 'ok') details.push([joinText([marks()[tone], `${family}: ${first}`]), ...rest])
-    return [family, paint(tone, outcome), result.error?.text.headline ?? String(first)]
-  })
-  return paragraphs([...details, renderTable(['FAMILY', 'RESULT', 'DETAIL'], rows)])
-}
-
-/** Returns the next step of one family of `renderResults`. */
-export function familyStepOf(result: FamilyResult): FamilyStep {
-  const { family } = result
-  if (result.outcome === 'failed') return { family, next: result.error.remedy }
-  return { family, next: 'next' in result && noticeWithoutStep(result) ? result.next : null }
-}
-
-/**
- * Builds the notification for a run's result. Returns null if there was nothing to do, or the plan
- * was declined.
- */
-export function noticeOf(result: ChangeResult | IdleResult | FamilyResult): NoticeView | null {
-  if (result.outcome === 'failed') return failureNotice(result.error)
-  const notice = noticeWithoutStep(result)
-  const step = stepLines('next' in result ? result.next : null)
-  return notice && { ...notice, lines: [...notice.lines, ...step] }
-}
-
-function noticeWithoutStep(result: ChangeResult | IdleResult | FamilyResult): NoticeView | null {
-  switch (result.outcome) {
-    case 'failed':
-      return { outcome: 'failed', code: result.error.code, lines: result.error.text.lines }
-    case 'blocked':
-      return {
-        outcome: 'blocked',
-        code: null,
-        lines: [result.reason, ...describeStopped(result.status)],
-      }
-    case 'done':
-    case 'partial':
-    case 'paused': {
-      const { outcome, error } = result
-      const lines = error
-        ? [...describeRegions(result).map(({ text }) => text), ...failureNotice(error).lines]
-        : [verdictOnChange(result).text]
-      return { outcome, code: (error ?? result.issues[0])?.code ?? null, lines }
-    }
-    case 'not-due':
-    case 'unscheduled':
-    case 'up-to-date':
-    case 'planned':
-    case 'declined':
-      return null
-  }
-}
-
-/** Builds the notification for an error that a run has thrown. */
-export function failureNotice(error: unknown): NoticeView {
-  const { code, message, remedy } = reportOf(error)
-  const wasTakenOver = error instanceof TakenOver
-  return { outcome: 'failed', code, lines: [...message.lines, ...stepLines(remedy)], wasTakenOver }
-}
-
-function describeStopped({ regions }: Status): string[] {
-  const stopped = formatList(regions.filter((one) => one.stopped).map(({ region }) => region))
-  return stopped ? [`Applications in ${stopped} may be down until the change is finished.`] : []
-}
-
-function describeIdle(result: FamilyResult): string[] {
-  if (result.outcome === 'not-due') return ['not due', result.reason]
-  if (result.outcome === 'unscheduled') return ['unscheduled', 'its settings have no "every"']
-  if (result.outcome === 'up-to-date') return ['up to date', 'there is nothing to resume']
-  return [result.outcome, 'nothing has changed']
 }
