@@ -136,10 +136,8 @@ async function findHolder(
     if (hasUser(state.document, user)) return `the state of ${name}`
     // Before the first rotation, only a secret says which password applications use.
     const secrets = actions.includes('overwrite') ? await readSecrets(family, region) : []
-    const lastPublished = secrets.find(
-      ({ credential }) => credential && sameUser(credential.user, user),
-    )
-    if (lastPublished) return lastPublished.secret.name
+    const holder = secrets.find(({ credential }) => credential && sameUser(credential.user, user))
+    if (holder) return holder.secret.name
   }
   return null
 }

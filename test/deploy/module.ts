@@ -14,7 +14,7 @@ export const TOFU = ['tofu', PROVIDER]
 /** The attributes of a resource in Terraform's state or plan. */
 export type Attributes = ReturnType<typeof JSON.parse>
 
-/** Resources under keys such as `aws_sns_topic lockstep`, as `keyOf` makes them. */
+/** Resources under keys such as `aws_sns_topic lockstep`, as `addressOf` makes them. */
 export type Resources = Record<string, Attributes>
 
 /** The statements of what each job may do, and of who may assume the account's role for that job. */
@@ -62,13 +62,13 @@ export async function planJobs(
     Object.fromEntries(
       changes
         .filter(({ module_address }) => module_address === `module.${name}`)
-        .map(({ type, change }) => [keyOf(type, change.after), change.after]),
+        .map(({ type, change }) => [addressOf(type, change.after), change.after]),
     ),
   )
 }
 
 /** Names a resource by its type and its name in AWS, or else its ID. */
-export function keyOf(type: string, { name, alarm_name, family, id }: Attributes): string {
+export function addressOf(type: string, { name, alarm_name, family, id }: Attributes): string {
   return `${type} ${name ?? alarm_name ?? family ?? id}`
 }
 

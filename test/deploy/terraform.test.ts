@@ -20,10 +20,10 @@ import { tempFolders } from '../helpers/temp-folder.js'
 import { readDeployFile, runJob, runTool } from './job.js'
 import {
   type Attributes,
+  addressOf,
   containerOf,
   copyDeployFolder,
   initialize,
-  keyOf,
   type Resources,
   TOFU,
 } from './module.js'
@@ -181,7 +181,7 @@ async function readState(root: string): Promise<Resources> {
   const { resources } = JSON.parse(await readFile(join(root, 'terraform.tfstate'), 'utf8'))
   return Object.fromEntries(
     resources.flatMap(({ type, instances }: Attributes) =>
-      instances.map(({ attributes }: Attributes) => [keyOf(type, attributes), attributes]),
+      instances.map(({ attributes }: Attributes) => [addressOf(type, attributes), attributes]),
     ),
   )
 }

@@ -6,7 +6,7 @@ import { PASSWORDS, ROTATE } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
 import { EcsTasks } from './ecs-tasks.js'
 import { blockOf, sectionOf, variationOf } from './page.js'
-import { OLD_PIN, REGIONS, type Region, Scene } from './scene.js'
+import { OLD_PIN, REGIONS, Scene, type SceneRegion } from './scene.js'
 
 const PROGRAMS = ['aws', 'moto_server', 'curl', 'xargs']
 const TARGETS = {
@@ -150,7 +150,7 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
   const denied = new Set<string>()
 
   async function answer(
-    region: Region,
+    region: SceneRegion,
     service: keyof typeof TARGETS,
     action: string,
     body: string,
@@ -173,7 +173,12 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
     const action = String(request.headers['x-amz-target']).split('.')[1] ?? ''
     const body = await text(request)
     try {
-      const output = await answer(region as Region, service as keyof typeof TARGETS, action, body)
+      const output = await answer(
+        region as SceneRegion,
+        service as keyof typeof TARGETS,
+        action,
+        body,
+      )
       response.end(JSON.stringify(output))
     } catch (error) {
       response
@@ -185,16 +190,21 @@ async function addEcs(scene: Scene, counts = { 'us-east-1': 2, 'eu-west-1': 2 })
   return { tasks, called, denied }
 }
 
-async function readCount(region: Region): Promise<number> {
+async function readCount(region: SceneRegion): Promise<number> {
   return (await readService(region)).desiredCount
 }
 
-async function readService(region: Region) {
+async function readService(region: SceneRegion) {
   const input = { cluster: 'apps', services: ['signer'] }
   return (await call(region, 'ecs', 'DescribeServices', input)).services[0]
 }
 
-async function call(region: Region, service: keyof typeof TARGETS, action: string, input: object) {
+async function call(
+  region: SceneRegion,
+  service: keyof typeof TARGETS,
+  action: string,
+  input: object,
+) {
   const to = { region, service, target: `${TARGETS[service]}.${action}` }
   return JSON.parse(await callMoto((await moto) as Moto, to, JSON.stringify(input)))
 }

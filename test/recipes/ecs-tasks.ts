@@ -1,4 +1,4 @@
-import type { Region, Scene } from './scene.js'
+import type { Scene, SceneRegion } from './scene.js'
 
 /** The most tasks that ListTasks returns, and that DescribeTasks takes. */
 const LIMIT = 100
@@ -15,7 +15,7 @@ export class EcsTasks {
 
   constructor(
     private readonly scene: Scene,
-    private readonly region: Region,
+    private readonly region: SceneRegion,
     count: number,
   ) {
     this.#replaceTasks(count)

@@ -6,14 +6,14 @@ import { PASSWORDS } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
 import { claimAddress, startServer } from '../helpers/servers.js'
 import { blockOf, variationOf } from './page.js'
-import { OLD_PIN, REGIONS, type Region, Scene } from './scene.js'
+import { OLD_PIN, REGIONS, Scene, type SceneRegion } from './scene.js'
 
 const ROOT_TOKEN = 'TEST-root-token'
 const ENTRY = 'secret/data/hsm/payments'
 
 testWith('curl', 'the recipe for a file delivers the PIN, and the file stays private', async () => {
   await using scene = await Scene.open(blockOf('systemd with a file', 'yaml'))
-  function fileIn(region: Region): string {
+  function fileIn(region: SceneRegion): string {
     return join(scene.site.folder, `signer.${region}.example.com/pin`)
   }
   for (const region of REGIONS) {

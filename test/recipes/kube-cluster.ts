@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parse } from 'yaml'
 import type { KubeApi } from './kube-api.js'
 import { blockOf } from './page.js'
-import { OLD_PIN, type Region, type Scene } from './scene.js'
+import { OLD_PIN, type Scene, type SceneRegion } from './scene.js'
 
 const PODS = '/api/v1/namespaces/signer/pods'
 const SECRETS = '/api/v1/namespaces/signer/secrets'
@@ -50,7 +50,7 @@ export class KubeCluster implements AsyncDisposable {
   constructor(
     readonly api: KubeApi,
     private readonly scene: Scene,
-    private readonly region: Region,
+    private readonly region: SceneRegion,
   ) {}
 
   /** Replaces what an earlier test has left, and starts the stand-ins. */

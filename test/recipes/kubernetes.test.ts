@@ -10,7 +10,7 @@ import { tempFolders } from '../helpers/temp-folder.js'
 import { KubeApi, USER_TOKEN } from './kube-api.js'
 import { KubeCluster, prepareCluster } from './kube-cluster.js'
 import { blockOf, variationOf } from './page.js'
-import { OLD_PIN, REGIONS, type Region, Scene, SECRET } from './scene.js'
+import { OLD_PIN, REGIONS, Scene, type SceneRegion, SECRET } from './scene.js'
 
 const PROGRAMS = ['aws', 'kubectl', 'kube-apiserver', 'etcd']
 const NO_DOWNTIME = 'Kubernetes without downtime'
@@ -181,7 +181,9 @@ async function startCluster(api: KubeApi): Promise<void> {
 /** Answers the AWS CLI's DescribeCluster, and replaces `aws eks get-token`, whose tokens only EKS accepts. */
 async function addEks(scene: Scene): Promise<void> {
   const url = await scene.serve(({ headers }, response) => {
-    const region = REGIONS.find((name) => headers.authorization?.includes(`/${name}/`)) as Region
+    const region = REGIONS.find((name) =>
+      headers.authorization?.includes(`/${name}/`),
+    ) as SceneRegion
     const cluster = {
       name: 'apps',
       arn: `arn:aws:eks:${region}:111122223333:cluster/apps`,

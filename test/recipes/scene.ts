@@ -13,10 +13,10 @@ import { secretFinder } from '../e2e/secret-search.js'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
 import { readSecretValue } from '../helpers/read-secret.js'
 import { accessTo } from '../helpers/simulator.js'
-import { Signer } from './signer.js'
+import { SignerApp } from './signer.js'
 
 export const REGIONS = ['us-east-1', 'eu-west-1'] as const
-export type Region = (typeof REGIONS)[number]
+export type SceneRegion = (typeof REGIONS)[number]
 export const OLD_PIN = `app_crypto:${PASSWORDS.old}`
 
 export const SECRET = 'hsm/payments/app_crypto'
@@ -32,9 +32,9 @@ export interface Count {
  * `ssh`, `sudo`, `systemctl` and `curl` are stand-ins that reach those applications.
  */
 export class Scene implements AsyncDisposable {
-  readonly signers: Record<Region, Signer>
+  readonly signers: Record<SceneRegion, SignerApp>
   /** How an application gets its PIN. By default it's from the secret that lockstep publishes to. */
-  readPin = async (region: Region): Promise<string> =>
+  readPin = async (region: SceneRegion): Promise<string> =>
     String((await readSecretValue(this.site.fleet, region, SECRET))['pin'])
   readonly #servers: Server[] = []
 
@@ -43,8 +43,8 @@ export class Scene implements AsyncDisposable {
     private readonly hooks: Record<HookName, string>,
   ) {
     this.signers = {
-      'us-east-1': new Signer(site.fleet, 'cluster-aaaaaaaaaaa'),
-      'eu-west-1': new Signer(site.fleet, 'cluster-bbbbbbbbbbb'),
+      'us-east-1': new SignerApp(site.fleet, 'cluster-aaaaaaaaaaa'),
+      'eu-west-1': new SignerApp(site.fleet, 'cluster-bbbbbbbbbbb'),
     }
   }
 
@@ -66,7 +66,7 @@ export class Scene implements AsyncDisposable {
   }
 
   /** Restarts a Region's application with the PIN that it would read now. */
-  async restart(region: Region): Promise<void> {
+  async restart(region: SceneRegion): Promise<void> {
     await this.signers[region].restart(await this.readPin(region))
   }
 
@@ -165,7 +165,7 @@ export class Scene implements AsyncDisposable {
 
   async #addStandIns(): Promise<void> {
     const url = await this.serve(async ({ url = '' }, response) => {
-      const region = REGIONS.find((name) => url.includes(name)) as Region
+      const region = REGIONS.find((name) => url.includes(name)) as SceneRegion
       if (url.endsWith('/stop')) await this.signers[region].stop()
       if (url.endsWith('/restart')) await this.restart(region)
       const isFailure = url.endsWith('/health') && !this.signers[region].isHealthy

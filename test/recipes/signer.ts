@@ -5,7 +5,7 @@ import { startBin } from '../helpers/lockstep.js'
 import type { RunningFleet } from '../helpers/simulator.js'
 
 /** The recipes' application in one Region: a process that logs in to the simulated HSMs, and stays logged in. */
-export class Signer {
+export class SignerApp {
   /** Whether the HSMs have accepted the login of the running process. */
   isLoggedIn = false
   /** A broken one fails its health check although it's running. */
@@ -25,8 +25,8 @@ export class Signer {
   }
 
   /** Returns another instance of this application, which hasn't started yet. */
-  sibling(): Signer {
-    return new Signer(this.fleet, this.clusterId)
+  sibling(): SignerApp {
+    return new SignerApp(this.fleet, this.clusterId)
   }
 
   /** Starts a new process with `USER:PASSWORD`, and waits for the answer to its login. */

@@ -69,7 +69,10 @@ export class Refusals {
         ({ knownAt, recordedBy, call: { pid } }) =>
           knownAt < run.startedAt || (pid === call.pid && recordedBy === pid),
       )
-    const repeated = known.find((one) => this.#isSameCredential(one.call, call))
+    // A login that arrives late was sent before the refusal that has overtaken it, so it repeats nothing.
+    const repeated = known.find(
+      (one) => one.call.sentAt < call.sentAt && this.#isSameCredential(one.call, call),
+    )
     if (repeated)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
