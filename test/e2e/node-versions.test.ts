@@ -13,9 +13,9 @@ const RANGES: string[] = JSON.parse(read('package.json')).engines.node.split(' |
 const FIRST_VERSIONS = RANGES.map((range) => range.replace(/^\D+/, ''))
 
 describe.each([
-  ['bin/run.js', 'dist/src/ui/main.js'],
-  ['bin/lockstep-sim.js', 'dist/src/simulator/cli/main.js'],
-])('%s', (program, built) => {
+  ['bin/run.js', 'dist/src/ui/main.js', 'main'],
+  ['bin/lockstep-sim.js', 'dist/src/simulator/cli/main.js', 'runSimulatorCli'],
+])('%s', (program, built, entry) => {
   test.each([
     '18.20.5',
     '20.18.3',
@@ -29,12 +29,12 @@ describe.each([
   })
 
   test.each([...FIRST_VERSIONS, '20.100.0', '100.0.0'])('starts on Node %s', async (version) => {
-    const ended = await runAs(version, 'export function main() { process.exit(42) }')
+    const ended = await runAs(version, `export function ${entry}() { process.exit(42) }`)
     expect(ended).toMatchObject({ exitCode: 42, stderr: '' })
   })
 
   test('fails if the program waits for something that can never happen', async () => {
-    const source = 'export function main() { return new Promise(() => {}) }'
+    const source = `export function ${entry}() { return new Promise(() => {}) }`
     expect(await runAs(process.versions.node, source)).toMatchObject({ exitCode: 1 })
   })
 
