@@ -338,6 +338,17 @@ describe('a signal', () => {
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'pending'])
   })
 
+  test('after-change also runs once more if the signal has reached it before lockstep', async () => {
+    const world = new World({ hooks: true })
+    world.calls.latencyMs = () => 0
+    world.calls.at({ name: 'after-change' }, (call) => {
+      call.fault = 'deny'
+      world.time.after(10, () => world.processes[0]?.interrupt())
+    })
+    const { error } = await world.change('rotate')
+    expect([error?.code, world.runs(US)]).toEqual(['INTERRUPTED', true])
+  })
+
   test('it ends the bake time, which the next run repeats', async () => {
     const world = new World({ hooks: true, settings: { bakeTimeMs: 600_000 } })
     const rotation = world.startChange('rotate')

@@ -12,6 +12,9 @@ import { publish } from './publish.js'
 import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
 
+/** How much later than its hook lockstep may get a signal that was sent to both. */
+const SIGNAL_LAG_MS = 250
+
 /**
  * Before a stage, makes sure that its hooks get AWS credentials that don't expire soon.
  * @throws {LockstepError} if the sign-in fails, unless applications are waiting for this stage. The
@@ -89,9 +92,12 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
     // Applications can lock their user as they start, so only a later login shows that they work.
     progress.lastContact.delete(region)
     let error = await orError(runHook(stage, 'after-change', goal))
-    // Ctrl-C reaches the hook too, and has probably ended it.
-    if (hasCode(error, 'HOOK_FAILED') && family.operator.wasInterrupted)
-      error = await orError(runHook(stage, 'after-change', goal))
+    if (hasCode(error, 'HOOK_FAILED')) {
+      // Ctrl-C reaches the hook too, and may have ended it before lockstep has got its own signal.
+      await family.clock.wait(SIGNAL_LAG_MS)
+      if (family.operator.wasInterrupted)
+        error = await orError(runHook(stage, 'after-change', goal))
+    }
     if (error) throw error
     progress.needNoRestart.add(region)
   }
