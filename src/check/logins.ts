@@ -45,7 +45,7 @@ interface LoginContext {
   readonly health: RegionHealth
   readonly options: RegionCheckOptions
   readonly sessions: SessionPool
-  /** The logins to try on each cluster. */
+  /** The credentials to try on each cluster. */
   readonly credentials: readonly Credential[]
 }
 

@@ -27,14 +27,14 @@ export interface UserSource {
 }
 
 /**
- * A login whose password comes from a flag or a prompt. A typed password may be tried even if an
+ * A credential whose password comes from a flag or a prompt. A typed password may be tried even if an
  * earlier run saw it refused.
  */
 export interface GivenCredential extends Credential {
   readonly isTyped: boolean
 }
 
-/** Returns the logins whose passwords a person typed at a prompt. */
+/** Returns the credentials whose passwords a person typed at a prompt. */
 export function typedCredentials(given: readonly GivenCredential[]): GivenCredential[] {
   return given.filter(({ isTyped }) => isTyped)
 }

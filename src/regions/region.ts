@@ -126,7 +126,7 @@ export function historyOf(regions: readonly Pick<Region, 'state'>[]): History {
 }
 
 /**
- * Returns the logins that a Region *has published*, meaning those that its applications get. They come
+ * Returns the credentials that a Region *has published*, meaning those that its applications get. They come
  * from the Region's secrets or, if the family has no `secret`, from the state's `lastPublished`
  * generation.
  */
@@ -184,7 +184,7 @@ export function losesPassword(
 }
 
 /**
- * Returns the logins in a Region's secrets that no generation has, so a person or another tool must
+ * Returns the credentials in a Region's secrets that no generation has, so a person or another tool must
  * have put them there. Returns none until lockstep has verified a cluster or given applications a
  * password in that Region: before then, an unknown password simply predates the state.
  */

@@ -4,7 +4,7 @@ import type { FamilySettings } from '../family/settings.js'
 import type { Generation } from '../state/document.js'
 
 /**
- * A *slot* is one login that applications get. It lists the users who can fill it: a single user, or
+ * A *slot* is one credential that applications get. It lists the users who can fill it: a single user, or
  * with `alternate` the two users who take turns. With `secret`, each slot has a secret of its own.
  */
 export type UserSlot = readonly [HsmUserRef, ...HsmUserRef[]]
@@ -14,7 +14,7 @@ export function slotsOf({ users, alternate }: FamilySettings): UserSlot[] {
   return alternate ? [users] : users.map((user) => [user])
 }
 
-/** Finds the first login that belongs to one of a slot's users. */
+/** Finds the first credential that belongs to one of a slot's users. */
 export function credentialFor<T extends Pick<Credential, 'user'>>(
   slot: UserSlot,
   credentials: readonly T[],
@@ -22,7 +22,7 @@ export function credentialFor<T extends Pick<Credential, 'user'>>(
   return credentials.find((credential) => slot.some((user) => sameUser(user, credential.user)))
 }
 
-/** Returns the first login for each slot. A slot without a login is left out. */
+/** Returns the first credential for each slot. A slot without a credential is left out. */
 export function oneForEachSlot(
   settings: FamilySettings,
   credentials: readonly Credential[],
@@ -30,7 +30,7 @@ export function oneForEachSlot(
   return slotsOf(settings).flatMap((slot) => credentialFor(slot, credentials) ?? [])
 }
 
-/** Returns the slots for which these logins have no password. */
+/** Returns the slots for which these credentials have no password. */
 export function emptySlots(
   settings: FamilySettings,
   logins: readonly Pick<Credential, 'user'>[],
@@ -39,7 +39,7 @@ export function emptySlots(
 }
 
 /**
- * Returns a generation's logins, at most one for each slot. Ignores users that lockstep.yaml
+ * Returns a generation's credentials, at most one for each slot. Ignores users that lockstep.yaml
  * doesn't name.
  */
 export function credentialsOf(
@@ -63,7 +63,7 @@ export function includesCredential(
   )
 }
 
-/** Tells whether `logins` includes every login in `all`. */
+/** Tells whether `credentials` includes every credential in `all`. */
 export function includesCredentials(
   credentials: readonly Credential[],
   all: readonly Credential[],

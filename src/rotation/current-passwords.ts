@@ -38,7 +38,7 @@ import {
   storedHistory,
 } from './situation.js'
 
-/** Returns the passwords that the Regions serve, in the order of the Regions. */
+/** Returns the passwords that the Regions have published, in the order of the Regions. */
 export function publishedInSituation({ family, regions }: Situation): Credential[] {
   return regions.flatMap(({ region }) => publishedCredentials(family.settings, region))
 }

@@ -105,9 +105,9 @@ function findHookMistake({ hooks }: FamilySettings): Conflict | null {
   for (const key of ['before-change', 'after-change'] as const) {
     const hook = hooks[key] ?? ''
     if (!/AWS_(DEFAULT_)?PROFILE=/.test(hook) || /unset .*AWS_ACCESS_KEY_ID/.test(hook)) continue
-    const advice =
+    const remedy =
       'A hook may get the credentials of lockstep, and the AWS CLI prefers those to AWS_PROFILE. Use "aws --profile NAME", or begin the hook with "unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN".'
-    return { key, message: new Message(`${key} can't choose an account by AWS_PROFILE`, advice) }
+    return { key, message: new Message(`${key} can't choose an account by AWS_PROFILE`, remedy) }
   }
   if (hooks['before-change'] === undefined || hooks['after-change']?.trim()) return null
   return {

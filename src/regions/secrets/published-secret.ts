@@ -104,7 +104,7 @@ export class PublishedSecret {
     )
   }
 
-  /** Reads the secret's current version, and updates `login`. */
+  /** Reads the secret's current version, and updates `credential`. */
   async refresh(): Promise<void> {
     try {
       const version = await this.secret.read()
@@ -121,7 +121,7 @@ export class PublishedSecret {
   }
 
   /**
-   * Writes a new version with this login, and keeps the rest of the text.
+   * Writes a new version with this credential, and keeps the rest of the text.
    * @returns the keys whose values merely contain the old password, and were left as they are
    */
   async put(credential: Credential): Promise<readonly string[]> {

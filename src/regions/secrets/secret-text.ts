@@ -1,4 +1,4 @@
-// Reads and replaces the login in an application's secret, and leaves the rest of its text alone.
+// Reads and replaces the credential in an application's secret, and leaves the rest of its text alone.
 
 import { type JSONPath, visit } from 'jsonc-parser'
 import { LockstepError, tryOrNull } from '../../common/errors.js'
@@ -14,7 +14,7 @@ import {
 import { encodingsOf, inUri, rememberPassword } from '../../common/redactor.js'
 import { Secret } from '../../common/secret.js'
 
-/** A secret has a login, so it's probably in use, and no advice may lead to emptying it. */
+/** A secret has a credential, so it's probably in use, and no advice may lead to emptying it. */
 export class SecretInUse extends LockstepError {}
 
 /** Keys that mean a user, such as `username`, `db_user` or `cuName`. */
@@ -35,7 +35,7 @@ const PIN_IN_URI = /(?<=pin-value=)(\w+)(:|%3A)([^&;<\s"']+)/gi
  */
 const MAX_KEY_LENGTH = 256
 
-/** How to read and replace the login in one kind of secret. */
+/** How to read and replace the credential in one kind of secret. */
 export interface SecretFormat {
   readonly parse: typeof parseSecretText
   readonly update: typeof updateSecretText
@@ -56,7 +56,7 @@ interface Value {
 }
 
 /**
- * A change from one login to another. `users` lists the users that the secret may name, and `old`
+ * A change from one credential to another. `users` lists the users that the secret may name, and `old`
  * is null if the secret is empty.
  */
 interface CredentialChange {
@@ -71,7 +71,7 @@ type Replacement = CredentialChange & { readonly old: Credential }
 type Siblings = Record<'names' | 'passwords', ReadonlyMap<string, readonly [Value, ...Value[]]>>
 
 /**
- * Reads the login that a secret gives to applications: its username and password, or else its PIN.
+ * Reads the credential that a secret gives to applications: its username and password, or else its PIN.
  * @param label the secret's name in errors, which never quote its text
  * @returns null if the secret is empty
  * @throws {LockstepError} `SECRET_UNUSABLE`
@@ -95,7 +95,7 @@ export function parseSecretText(
   const found = logins.find(({ name }) => userNamed(name))
   const user = found && userNamed(found.name)
   // If the secret has HSM_USER and HSM_PASSWORD, its `username` may be a database's user. So once a
-  // pair of keys has matched, the other login keys needn't name one of `users`.
+  // pair of keys has matched, the other credential keys needn't name one of `users`.
   const exempt: string[] = found && pairs.includes(found) ? CREDENTIAL_KEYS.flat() : []
   const own = values.filter(({ key }) => OWN_KEY.test(key) && !exempt.includes(key))
   const stated = own.flatMap((value) =>
@@ -116,7 +116,7 @@ export function parseSecretText(
 }
 
 /**
- * Replaces the login in a secret's text. The rest of the text stays byte for byte, because
+ * Replaces the credential in a secret's text. The rest of the text stays byte for byte, because
  * serializing the JSON again would reorder keys and round big numbers.
  * @returns the new text, and in `leftovers` the keys whose values still contain the old password in
  *   a form that can't be replaced
@@ -286,7 +286,7 @@ function siblingsAmong(values: readonly Value[]): Siblings {
   return { names: byPrefix(USER_KEY), passwords: byPrefix(PASSWORD_KEY) }
 }
 
-/** Returns what the two keys of a login share. For example, `db_user` pairs with `db_password`. */
+/** Returns what the two keys of a credential share. For example, `db_user` pairs with `db_password`. */
 function prefixOf(key: string): string {
   return key.replace(PASSWORD_KEY, '').replace(/user[_-]?(name)?$/i, '')
 }

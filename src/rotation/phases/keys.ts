@@ -24,7 +24,7 @@ export async function shareKeys(stage: StageRun): Promise<void> {
   const { family, history, goals } = stage
   const last = history.decisions.at(-1)
   if (!family.settings.alternate || !rulesOfLastDecision(history).needsSameKeys) return
-  // If a Region's secret is empty, its applications get their login in another way. Assume that
+  // If a Region's secret is empty, its applications get their credential in another way. Assume that
   // they have the previous generation's user.
   const [previous] = credentialsOf(family.settings, generationById(history, last?.previous))
   await waitForAll(

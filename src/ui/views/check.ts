@@ -61,11 +61,11 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
     reasonOf(family),
   ])
   const ready = families.filter(({ state }) => state === 'ready')
-  const advice = verbose ? [] : ['For all findings, name one family, or add --verbose.']
+  const more = verbose ? [] : ['For all findings, name one family, or add --verbose.']
   return paragraphs([
     ...(verbose ? details : []),
     renderTable(['FAMILY', 'STATE', 'WORKS IN', 'WHY'], rows),
-    [`${ready.length} of ${families.length} families ready ${when}`, ...advice],
+    [`${ready.length} of ${families.length} families ready ${when}`, ...more],
     step,
   ])
 }

@@ -117,7 +117,7 @@ function remarksOn(cluster: Cluster, verbose: boolean): Text {
   const { state, hsms, hsmType, mode, profile, nameTag, leavingHsmIds } = cluster
   const inactive = hsms.length - activeHsms(cluster).length
   const otherType = hsms.find((hsm) => hsm.hsmType && hsm.hsmType !== hsmType)?.hsmType
-  const remarks = [
+  const details = [
     nameTag,
     state !== 'ACTIVE' && paint('warning', state),
     isCold(cluster) && 'cold',
@@ -128,7 +128,7 @@ function remarksOn(cluster: Cluster, verbose: boolean): Text {
     profile && `profile ${profile}`,
   ]
   return joinText(
-    remarks.flatMap((remark) => remark || []),
+    details.flatMap((detail) => detail || []),
     ', ',
   )
 }

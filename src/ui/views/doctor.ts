@@ -31,9 +31,9 @@ function renderCheck(check: DoctorCheck): Line[] {
     marks()[checked ? tone : 'unknown'],
     `${topic.padEnd('certificate'.length)}  `,
   ])
-  const advice = needsInit(check) ? [] : stepLines(remedy)
+  const remedyLines = needsInit(check) ? [] : stepLines(remedy)
   return indented([
     new Hanging(lead, message.headline),
-    ...indented([...message.details, ...advice], 4),
+    ...indented([...message.details, ...remedyLines], 4),
   ])
 }

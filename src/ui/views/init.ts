@@ -74,6 +74,6 @@ function placesOf(secrets: PreparedSecrets['filled']): string[] {
 
 /** Leaves out a remedy that has a command, since the screen ends with the only one. */
 function renderSecretError({ text, remedy }: LockstepError): Line[] {
-  const advice = remedy?.command ? [] : stepLines(remedy)
-  return [marked('failed', text.headline), ...indented([...text.details, ...advice])]
+  const remedyLines = remedy?.command ? [] : stepLines(remedy)
+  return [marked('failed', text.headline), ...indented([...text.details, ...remedyLines])]
 }
