@@ -16,14 +16,14 @@ export const CHECK_NETWORK =
 export const FAILOVER_COST = 'That logs in to the other Regions, and asks before any change:'
 
 export function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): Step | null {
-  const step = failover.isDone ? failBack(inputs, failover) : completeFailover(inputs, failover)
+  const step = failover.isDone ? failbackStep(inputs, failover) : completeFailover(inputs, failover)
   // Once the lost Region answers, a job that is due would stop the Regions that have the traffic.
   const hasJobs = inputs.family.settings.everyMs !== undefined && failover.lost.length > 0
   const instruction = 'Turn scheduled rotations off until you have failed back.'
   return step && hasJobs ? followedBy({ instruction }, step) : step
 }
 
-function failBack({ family }: StepInputs, { lost }: EndedFailover): Step | null {
+function failbackStep({ family }: StepInputs, { lost }: EndedFailover): Step | null {
   if (lost.length === 0) return null
   return {
     instruction: `When you have ${formatList(lost)} back, fail back before applications start there:`,
@@ -32,7 +32,7 @@ function failBack({ family }: StepInputs, { lost }: EndedFailover): Step | null 
 }
 
 function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
-  const { family, skip, unreachable, blocker = null } = inputs
+  const { family, skip, unreachable, urgentRemedy = null } = inputs
   const { again, startable } = failover
   if (skip.regions.length + unreachable.length === family.settings.regions.length)
     return { instruction: `${CHECK_NETWORK} Also check which Regions you have named in --lost.` }
@@ -51,7 +51,7 @@ function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
     keepPasswordSetByHand(inputs) ??
     typeIfUnknown(inputs, failover) ??
     stepForKeyless(inputs) ??
-    followedBy(blocker, { instruction, command })
+    followedBy(urgentRemedy, { instruction, command })
   )
 }
 

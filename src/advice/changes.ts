@@ -69,7 +69,7 @@ export function finishChange(inputs: StepInputs): ChangeStep | null {
   const { family, regions, history } = inputs
   const last = history.decisions.at(-1)
   if (!last || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
-  const traffic = family.isInIncident ? 'If you have moved traffic, move it back first. ' : ''
+  const traffic = family.keepsRecord ? 'If you have moved traffic, move it back first. ' : ''
   const resume = changeStep(inputs, traffic + FINISH[last.kind], 'rotate resume')
   if (rollbackToSuggest(history) === undefined) return resume
   const back = 'If you want to keep the previous password, roll back:'

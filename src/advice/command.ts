@@ -6,10 +6,10 @@ import type { RepeatedFlagName, RepeatedFlags } from '../common/repeated-flags.j
 import { shellWord } from '../common/text.js'
 
 /**
- * The commands that change no password and no key, each with the flags that a step may give it. A
- * test compares this table and the next with the real commands.
+ * The commands that change no password and no key, and so have no plan. Each has the flags that a step
+ * may give it. A test compares this table and the next with the real commands.
  */
-export const HARMLESS_COMMANDS = {
+export const COMMANDS_WITHOUT_PLAN = {
   approve: ['as', 'key'],
   check: ['skip', 'keys', 'admin-login', 'retry'],
   'clusters list': ['region', 'profile', 'verbose'],
@@ -22,8 +22,8 @@ export const HARMLESS_COMMANDS = {
   'users verify': ['cluster', 'profile', 'skip', 'user'],
 } as const
 
-/** The commands that show a plan and ask. No step may give them `--yes`. */
-export const CHANGING_COMMANDS = {
+/** The commands that show a plan and ask before they change an HSM. No step may give them `--yes`. */
+export const COMMANDS_WITH_PLAN = {
   'dr failback': ['to', 'skip', 'take-over', 'all', 'reason', 'out'],
   'dr failover': ['lost', 'start', 'skip', 'all', 'reason', 'out'],
   'keys sync': ['from', 'to', 'skip', 'all', 'reason', 'out'],
@@ -36,10 +36,12 @@ export const CHANGING_COMMANDS = {
   'users sync': ['cluster', 'profile', 'user', 'from', 'to', 'admin'],
 } as const
 
-type FlagTable = typeof HARMLESS_COMMANDS & typeof CHANGING_COMMANDS
+type FlagTable = typeof COMMANDS_WITHOUT_PLAN & typeof COMMANDS_WITH_PLAN
 
 export type CommandName = keyof FlagTable
-export type HarmlessCommandName = keyof typeof HARMLESS_COMMANDS
+export type CommandWithoutPlan = keyof typeof COMMANDS_WITHOUT_PLAN
+/** The commands that take a family's name. */
+export type FamilyCommandName = Exclude<CommandName, 'approve' | 'clusters list'>
 
 /** Flags by name. A list repeats its flag, and a false or undefined value leaves it out. */
 export type FlagValues = Readonly<Record<string, string | readonly string[] | boolean | undefined>>

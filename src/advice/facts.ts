@@ -21,15 +21,15 @@ export interface RunFacts {
   /** The changes that the command's findings call for. */
   readonly needs?: readonly Need[]
   /** The remedy of an error that would make any change fail. */
-  readonly blocker?: Step | null
+  readonly urgentRemedy?: Step | null
   /** The remedy of a finding that no change cures, but that is in no change's way either. */
-  readonly remedy?: Step | null
+  readonly otherRemedy?: Step | null
   /** Whether a change has just run to its end, or has paused. */
   readonly change?: 'ended' | 'paused'
   /** The change that has paused, if `rotate resume` wouldn't finish it. */
   readonly toRepeat?: RepeatedChange | null
   /** Set if the screen is about something else, so that a rotation isn't worth a step. */
-  readonly isAside?: boolean
+  readonly omitsRotation?: boolean
   readonly failover?: EndedFailover
 }
 

@@ -1,32 +1,29 @@
 import { ERROR_CODES, type ErrorCode, LockstepError, Message, orError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import type { Need, Remedy, Step } from './step.js'
+import type { Need, OwnRemedy, Remedy, Step } from './step.js'
 
 /**
- * The codes that occur only in findings, with their meanings. A finding that comes from a
+ * The codes that occur only in findings. docs/check.md explains them. A finding that comes from a
  * `LockstepError` keeps that error's code.
  */
-export const FINDING_CODES = {
-  BEHIND: 'A Region has missed a change, or may have.',
-  OVERDUE: 'The password is older than `every` allows.',
-  SECRET_CHANGED: "A secret has a password that lockstep didn't set.",
-  NOT_IN_REGION: 'A Region depends on another one, or on something outside Secrets Manager.',
-  CLONE_NOT_LISTED: "AWS lists a clone that lockstep.yaml doesn't.",
-  NO_BACKUP: 'A cold Region has no backup to start from.',
-  OLD_BACKUP:
-    "A cold Region's backup is over 90 days old, or predates an alternating family's first rotation.",
-  STARTED: 'After a failback, a cluster that is listed as cold still has HSMs.',
-  ONE_HSM: "A cluster has one HSM, on which AWS's clients use no key by default.",
-  ONE_REGION: 'The family has no Region to fail over to.',
-  USERS_DIFFER: "A user that isn't the family's is missing or locked on some HSMs.",
-  NOT_CHECKED: "Something was skipped, or couldn't be searched or compared.",
-} as const
+export const FINDING_CODES = [
+  'BEHIND',
+  'CLONE_NOT_LISTED',
+  'NO_BACKUP',
+  'NOT_CHECKED',
+  'NOT_IN_REGION',
+  'OLD_BACKUP',
+  'ONE_HSM',
+  'ONE_REGION',
+  'OVERDUE',
+  'SECRET_CHANGED',
+  'STARTED',
+  'USERS_DIFFER',
+] as const
 
-/**
- * What a check has found, or something that it couldn't verify. It contains no password.
- */
+/** What a command has found, or something that it couldn't verify. It contains no password. */
 export interface Finding {
-  readonly code: keyof typeof FINDING_CODES | ErrorCode
+  readonly code: (typeof FINDING_CODES)[number] | ErrorCode
   /**
    * `error` means not ready, and `unknown` means that the check couldn't tell. A `note` doesn't
    * affect readiness.
@@ -87,11 +84,7 @@ export class Findings {
   }
 
   /** Adds a finding that leaves the family ready. Its remedy never becomes the next step. */
-  note(
-    code: Finding['code'],
-    message: string | Message,
-    remedy: string | Step | null = null,
-  ): void {
+  note(code: Finding['code'], message: string | Message, remedy: OwnRemedy | null = null): void {
     const step = typeof remedy === 'string' ? { instruction: remedy } : remedy
     this.#push('note', code, message, { remedy: step })
   }
@@ -147,17 +140,17 @@ export function worstFirst(findings: readonly Finding[]): Finding[] {
   return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
 }
 
+/** Returns the findings that are no notes, and that only a person can cure. */
+export function uncuredByChange(findings: readonly Finding[]): Finding[] {
+  return findings.filter(({ severity, needs }) => severity !== 'note' && !needs)
+}
+
 /**
- * Of the findings that no change cures, returns the `first`, and the first `blocker`, which would also
- * make a change fail. Notes don't count.
+ * Tells whether a finding would also make a change fail, so that its remedy must come before that
+ * change. A change meets the same errors as a check, except that it needs no keys.
  */
-export function findUncured(findings: readonly Finding[]): {
-  first: Finding | undefined
-  blocker: Finding | undefined
-} {
-  const open = findings.filter((finding) => finding.severity !== 'note' && !finding.needs)
-  const blocker = open.find(({ code }) => code in ERROR_CODES && code !== 'KEYS_MISSING')
-  return { first: open[0], blocker }
+export function blocksChanges({ code }: Finding): boolean {
+  return code in ERROR_CODES && code !== 'KEYS_MISSING'
 }
 
 /** Gives the family's next step to the findings that have no remedy of their own, except notes. */

@@ -94,9 +94,9 @@ function stepForOtherRun(inputs: StepInputs): Step | null {
 }
 
 function stepForBlocker(inputs: StepInputs): Step | null {
-  const { blocker, status } = inputs
+  const { urgentRemedy, status } = inputs
   const error = status.regions.find((region) => region.error)?.error
-  return blocker ?? (error ? (error.remedy ?? lookAgain(inputs)) : null)
+  return urgentRemedy ?? (error ? (error.remedy ?? lookAgain(inputs)) : null)
 }
 
 /** Keys come before an unfinished rotation, since the traffic can't move away without them. */
@@ -111,7 +111,9 @@ function stepForKeys(inputs: StepInputs): Step | null {
 function stepForOtherFinding(inputs: StepInputs): Step | null {
   const { status, change } = inputs
   const remedy =
-    inputs.remedy ?? status.regions.flatMap(({ blockers }) => blockers)[0]?.remedy ?? null
+    inputs.otherRemedy ??
+    status.regions.flatMap(({ secretErrors }) => secretErrors)[0]?.remedy ??
+    null
   return remedy && change === 'paused' ? followedBy(remedy, checkStep(inputs)) : remedy
 }
 
@@ -150,8 +152,8 @@ function stepForNeed(inputs: StepInputs, need: Need): Step {
 
 /** Rotates if that is overdue, or has never been done. */
 function rotateIfNeeded(inputs: StepInputs): ChangeStep | null {
-  const { status, isAside } = inputs
-  return !isAside && (status.isOverdue || !wasRotated(inputs)) ? rotateNow(inputs) : null
+  const { status, omitsRotation } = inputs
+  return !omitsRotation && (status.isOverdue || !wasRotated(inputs)) ? rotateNow(inputs) : null
 }
 
 function rotateNow(inputs: StepInputs): ChangeStep {
@@ -169,7 +171,7 @@ function stepForAdmins(inputs: StepInputs): Step | null {
 }
 
 /** Returns the step for admins whose passwords differ between HSMs, or may. */
-export function rotateAdminsStep(family: OpenFamily): Step {
+function rotateAdminsStep(family: OpenFamily): Step {
   return {
     instruction: "Replace both admins' passwords on every HSM:",
     command: family.command('rotate admin'),

@@ -3,12 +3,7 @@
 
 import type { RegionName } from '../common/ids.js'
 import type { RepeatedFlags } from '../common/repeated-flags.js'
-import type {
-  AnyCommand,
-  ExternalCommand,
-  HarmlessCommandName,
-  LockstepCommand,
-} from './command.js'
+import type { AnyCommand, CommandWithoutPlan, ExternalCommand, LockstepCommand } from './command.js'
 import { commandsAsText } from './command.js'
 
 /**
@@ -31,10 +26,13 @@ export type Need =
   | { readonly needs: 'keys'; readonly from: RegionName }
 
 /**
- * The way out of a finding: something that a person does, as a sentence or a step, or a change that the family needs. A
+ * The way out of a finding: something that a person does, or a change that the family needs. A
  * finding can't name a change's command itself, since another change may have to come first.
  */
-export type Remedy = string | Step<LockstepCommand<HarmlessCommandName> | ExternalCommand> | Need
+export type Remedy = OwnRemedy | Need
+
+/** Something that a person does about a finding: a sentence, or a step that changes no HSM. */
+export type OwnRemedy = string | Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>
 
 /** Joins two steps. The second continues the first, or is its alternative if that has a command. */
 export function joinSteps(first: Step | null, second: Step | null): Step | null {

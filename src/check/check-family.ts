@@ -1,15 +1,16 @@
 // The `check` command: checks each Region, then compares the Regions, and sums up the findings.
 
 import {
+  blocksChanges,
   type Finding,
   Findings,
-  findUncured,
   type Readiness,
   readinessOf,
+  uncuredByChange,
   withNextStep,
   worstFirst,
 } from '../advice/findings.js'
-import { nextStep, rotateAdminsStep } from '../advice/next-step.js'
+import { nextStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
 import { followedBy } from '../advice/step.js'
 import { requireClones } from '../clusters/clones.js'
@@ -132,6 +133,21 @@ export async function checkFamily(
   family: OpenFamily,
   options: RegionCheckOptions = {},
 ): Promise<FamilyCheck> {
+  return conclude(family, await runChecks(family, options), options)
+}
+
+/** What the checks of a family have found. */
+interface CheckResults {
+  readonly checked: readonly RegionHealth[]
+  /** The findings that concern no single Region. */
+  readonly shared: Pick<Findings, 'all' | 'needs'>
+  readonly status: Status
+  readonly restorePoints: readonly RestorePoint[]
+  readonly simulated: boolean
+}
+
+/** Runs every check. A new one belongs here, unless a failover should make it too. */
+async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promise<CheckResults> {
   const { settings, operator } = family
   const { skip = Skip.NOTHING } = options
   throwIfInterrupted(operator.signal)
@@ -166,17 +182,31 @@ export async function checkFamily(
   checkState(family, status, shared)
   compareOtherUsers(family, checked, shared)
   checkCoverage(family, checked, skip, shared)
+  return {
+    checked,
+    shared,
+    status,
+    restorePoints: restorePoints.flat(),
+    simulated: simulated === true,
+  }
+}
 
+/** Sums up what the checks have found, and chooses the next step. */
+function conclude(
+  family: OpenFamily,
+  results: CheckResults,
+  options: RegionCheckOptions,
+): FamilyCheck {
+  const { settings } = family
+  const { checked, shared, status, simulated } = results
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
-  const next = stepAfterCheck(family, checked, shared, findings, skip)
+  const next = stepAfterCheck(family, results, findings, options.skip ?? Skip.NOTHING)
   const hasListedKeys = checked.some(({ keys }) => keys.length > 0)
   return {
     family: settings.name,
     state: readinessOf(findings),
     needsAttention: findings.some((one) => one.severity !== 'note' && !isPartOfChange(one, status)),
-    regions: settings.regions.map((name) =>
-      summarizeRegion(name, checked, shared, restorePoints.flat()),
-    ),
+    regions: settings.regions.map((name) => summarizeCheckedRegion(name, results)),
     findings: withNextStep(findings, next),
     next,
     users: settings.users.map(formatUser),
@@ -190,7 +220,7 @@ export async function checkFamily(
       ...(hasListedKeys ? [] : [options.keys ? 'keys' : 'keys (add --keys)']),
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],
-    simulated: simulated === true,
+    simulated,
   }
 }
 
@@ -203,12 +233,12 @@ function isPartOfChange({ code, region }: Finding, { regions }: Status): boolean
 
 function stepAfterCheck(
   family: OpenFamily,
-  checked: readonly RegionHealth[],
-  shared: Findings,
+  { checked, shared }: CheckResults,
   findings: readonly Finding[],
   skip: Skip,
 ): Step | null {
-  const { blocker, first } = findUncured(findings)
+  const uncured = uncuredByChange(findings)
+  const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
   const again = {
     instruction: 'When you have fixed that, check again:',
     command: family.operator.rerun?.() ?? family.command('check', { skip: skip.names }),
@@ -216,8 +246,8 @@ function stepAfterCheck(
   return nextStep(family, regionsOf(checked), skip, {
     seen: evidenceOfChecks(checked),
     needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
-    blocker: blocker ? followedBy(blocker.remedy, again) : null,
-    remedy: first ? followedBy(first.remedy, again) : null,
+    urgentRemedy: blocker ? followedBy(blocker.remedy, again) : null,
+    otherRemedy: first ? followedBy(first.remedy, again) : null,
   })
 }
 
@@ -263,15 +293,11 @@ async function searchClones(
 
 function checkState(family: OpenFamily, status: Status, findings: Findings): void {
   const { state, dueAt, isOverdue, regions } = status
-  const source = regions.some(({ published }) => published) ? undefined : 'prompt'
   if (state === 'empty')
     findings.note(
       'PASSWORD_UNKNOWN',
       "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
-      {
-        instruction: 'To store the password without changing it:',
-        command: family.command('repair', { 'current-password': source }),
-      },
+      'A rotation stores a new password, and a repair stores the current one.',
     )
   if (regions.length === 1)
     findings.note(
@@ -308,20 +334,16 @@ function compareOtherUsers(
     .map(([user]) => user)
     .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
   if (differing.length === 0) return
-  const { secondAdmin } = family.settings
-  const hasSecondAdmin = differing.some((user) => secondAdmin && sameUser(user, secondAdmin))
   findings.note(
     'USERS_DIFFER',
     new Message(
       'other users are missing or locked on some HSMs',
       new Listing('They are', differing.map(formatUser)),
     ),
-    hasSecondAdmin
-      ? rotateAdminsStep(family)
-      : {
-          instruction: 'To see where:',
-          command: family.command('users list'),
-        },
+    {
+      instruction: 'To see where:',
+      command: family.command('users list'),
+    },
   )
 }
 
@@ -347,11 +369,9 @@ function checkCoverage(
     )
 }
 
-function summarizeRegion(
+function summarizeCheckedRegion(
   region: RegionName,
-  checked: readonly RegionHealth[],
-  shared: Findings,
-  restorePoints: readonly RestorePoint[],
+  { checked, shared, restorePoints }: CheckResults,
 ): RegionCheck {
   const health = checked.find(({ name }) => name === region)
   const condition = health ? checkedCondition(health) : 'untried'

@@ -33,7 +33,8 @@ interface RegionCheckRequest extends RegionCheckOptions {
 }
 
 /**
- * Finds out whether one Region works now, without calling any other Region. It logs in on each
+ * Finds out whether one Region works now, without calling any other Region. A failover
+ * calls this too, so it has only the checks that matter during an outage. It logs in on each
  * target, unless another run may be changing the password, or a refusal couldn't be recorded. Every
  * `LockstepError` becomes a finding, and nothing but refusals is written to the state.
  */

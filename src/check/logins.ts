@@ -1,6 +1,5 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
-import { rotateAdminsStep } from '../advice/next-step.js'
 import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
 import { hasCode, LockstepError, Message, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
@@ -107,7 +106,7 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
   const { keys, adminLogin } = context.options
   const verdict = await findings.tryOrAdd(() =>
     tryLogins(context, cluster).catch((error) => {
-      throw withWayPast(context.health, cluster, error)
+      throw withSkipRemedy(context.health, cluster, error)
     }),
   )
   if (verdict === null) return null
@@ -131,7 +130,11 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
  * Handles the error for HSMs that don't answer. If that is only some of the cluster's HSMs, it may
  * still work without them, but the utility refuses to continue. Otherwise its Region may be lost.
  */
-function withWayPast(health: RegionHealth, { targets }: GuardedCluster, error: unknown): unknown {
+function withSkipRemedy(
+  health: RegionHealth,
+  { targets }: GuardedCluster,
+  error: unknown,
+): unknown {
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
   const { hsmIds } = error.where
   if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length) {
@@ -261,7 +264,7 @@ async function checkRotatedAdmin(
     findings.note(
       'BEHIND',
       `the admin's current password wasn't set on ${where}`,
-      rotateAdminsStep(family),
+      'The next rotation of the admins sets it there.',
     )
 }
 

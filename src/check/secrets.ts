@@ -20,8 +20,8 @@ export async function checkSecrets(
   if (health.clusters === null) return
   checkDesiredPassword(health, regions)
   for (const published of health.region?.secrets ?? []) {
-    const blocker = published.findBlocker(family.settings, regions)
-    if (blocker) findings.addError(blocker)
+    const error = published.findSetupError(family.settings, regions)
+    if (error) findings.addError(error)
     await findings.tryOrAdd(() => published.requireNoLeftovers(), 'note')
     const outside = published.describeOutsideReplicas(family.settings)
     if (outside) findings.note('NOT_CHECKED', outside)

@@ -107,7 +107,7 @@ function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
     region: scope.region,
     profile: scope.profile ?? null,
     ...(scope.roleArn && { roleArn: scope.roleArn }),
-    ...readState(listed),
+    ...readResourceState(listed),
     hsmType: asName(listed.HsmType) ?? 'unknown',
     hsmTypeRollbackExpiration: listed.HsmTypeRollbackExpiration?.toJSON() ?? null,
     mode: asName(listed.Mode) ?? null,
@@ -134,11 +134,11 @@ function toHsm(listed: AwsHsm): Hsm {
     eniIp: readAddress(listed.EniIp),
     eniIpV6: readAddress(listed.EniIpV6),
     availabilityZone: asName(listed.AvailabilityZone) ?? null,
-    ...readState(listed),
+    ...readResourceState(listed),
   }
 }
 
-function readState({
+function readResourceState({
   State,
   StateMessage,
 }: AwsCluster | AwsHsm): Pick<Hsm, 'state' | 'stateMessage'> {

@@ -18,7 +18,7 @@ const AGE_FILE = /^(age-encryption\.org\/|AGE-SECRET-KEY-)/m
  */
 const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
 
-interface WriteOptions {
+interface FileWriteOptions {
   /** If it's given, the file gets this mode and belongs to this account, whatever it replaces. */
   readonly mode?: number
   /** If true, the write fails if the file exists, and `errnoOf` the error is EEXIST. */
@@ -62,7 +62,7 @@ export function decodeText(bytes: Uint8Array): string | null {
 export async function writeFileAtomically(
   path: string,
   content: string | Uint8Array,
-  { mode, exclusive = false }: WriteOptions = {},
+  { mode, exclusive = false }: FileWriteOptions = {},
 ): Promise<void> {
   const draft = `${path}.${randomUUID()}.tmp`
   try {

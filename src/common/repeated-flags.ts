@@ -8,8 +8,6 @@ interface RepeatedFlag {
   readonly summary: string
   /** What the help calls its value. */
   readonly helpValue: string
-  /** The variable in which a hook gets the value. It's also the flag's default. */
-  readonly variable: `LOCKSTEP_${string}`
   /** The form that a value must have, and how an error describes that form. */
   readonly form?: { readonly pattern: RegExp; readonly description: string }
 }
@@ -18,17 +16,14 @@ export const REPEATED_FLAGS = {
   file: {
     summary: 'Read this file instead of lockstep.yaml',
     helpValue: 'FILE',
-    variable: 'LOCKSTEP_FILE',
   },
   profile: {
     summary: 'Sign in with this AWS profile, whatever lockstep.yaml says',
     helpValue: 'NAME',
-    variable: 'LOCKSTEP_PROFILE',
   },
   'role-name': {
     summary: 'Assume the role of this name in the account of each role-arn',
     helpValue: 'NAME',
-    variable: 'LOCKSTEP_ROLE_NAME',
     form: { pattern: /^[\w+=,.@-]{1,64}$/, description: "a role's name, such as lockstep-rotate" },
   },
 } as const satisfies Record<string, RepeatedFlag>
@@ -50,8 +45,16 @@ export function mapRepeatedFlags<Value>(
 /** The values of a run that was given none of the flags, or hasn't parsed them. */
 export const NO_REPEATED_FLAGS: RepeatedFlags = mapRepeatedFlags(() => undefined)
 
+/**
+ * Returns the variable in which a hook gets a flag, such as `LOCKSTEP_ROLE_NAME`. It's also that flag's
+ * default.
+ */
+export function variableOf(name: RepeatedFlagName): string {
+  return `LOCKSTEP_${name.toUpperCase().replaceAll('-', '_')}`
+}
+
 /** Returns the variables in which a hook gets these values. A missing value unsets its variable. */
 export function asVariables(values: RepeatedFlags): NodeJS.ProcessEnv {
-  const pairs = mapRepeatedFlags((name, { variable }) => [variable, values[name]])
+  const pairs = mapRepeatedFlags((name) => [variableOf(name), values[name]])
   return Object.fromEntries(Object.values(pairs))
 }

@@ -4,7 +4,7 @@ import type { RunFacts } from '../advice/facts.js'
 import {
   type Finding,
   Findings,
-  findUncured,
+  uncuredByChange,
   withNextStep,
   worstFirst,
 } from '../advice/findings.js'
@@ -42,8 +42,10 @@ export function findRegionToStart({ regions, toStart }: FailoverFacts): RegionNa
 export function concludeFailover(facts: FailoverFacts, suggested: readonly RegionName[]): Failover {
   const { family, skip, request, checked, regions, toStart, started, repairs } = facts
   const lost = request.lost.filter((region) => skip.regions.includes(region))
-  const desired = [...toStart, findRegionToStart(facts)]
-  const needsCluster = regions.some((one) => desired.includes(one.region) && one.create.length > 0)
+  const candidates = [...toStart, findRegionToStart(facts)]
+  const needsCluster = regions.some(
+    (one) => candidates.includes(one.region) && one.create.length > 0,
+  )
   const changed = repairs.some((one) => one.changed) || started.some(({ hasSent }) => hasSent)
   const notes = regions.some(({ works }) => works) ? notesOn(facts, lost) : []
   const change = repairs.findLast((one) => 'status' in one) ?? null
@@ -109,7 +111,7 @@ function stepFacts(
       (one) =>
         checkedCondition(one) === 'stopped' || one.region?.state.document.generations.length === 0,
     )
-  const remedy = (error ?? findUncured(findings).first)?.remedy ?? null
+  const remedy = (error ?? uncuredByChange(findings)[0])?.remedy ?? null
   const instruction =
     'If one Region is in the way, add --skip with its name to repair the others first.'
   const canSkip = error !== null && broken.length > 1
@@ -118,7 +120,7 @@ function stepFacts(
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
     seen: evidenceOfChecks(checked),
-    blocker: canSkip ? joinSteps({ instruction }, remedy) : remedy,
+    urgentRemedy: canSkip ? joinSteps({ instruction }, remedy) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:

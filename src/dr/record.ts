@@ -27,7 +27,7 @@ import {
 import type { RecoveredRegion, Recovery } from './recovery.js'
 
 /** What a command knows about its own run. */
-type RunFacts = Omit<
+type CommandFacts = Omit<
   RunRecord,
   'outcome' | 'error' | 'by' | 'accounts' | 'simulated' | 'clusters' | 'families'
 >
@@ -62,7 +62,7 @@ export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Ca
 
 /** Builds the record of one run. */
 export function recordRun(
-  facts: RunFacts,
+  facts: CommandFacts,
   callers: readonly FamilyOutcome<Caller>[],
   endings: readonly (Ending | ChangeResult | Recovery)[],
   repeated: RepeatedFlags,

@@ -34,7 +34,7 @@ export interface RunbookOptions {
 }
 
 /** What the runbook knows about one family. */
-type FamilyFacts = Awaited<ReturnType<typeof describeFamily>>
+type FamilyFacts = Awaited<ReturnType<typeof collectFamilyFacts>>
 
 /**
  * Builds the disaster recovery runbook as Markdown, for an operator who has nothing but this page.
@@ -46,7 +46,7 @@ export async function buildRunbook(
   opened: readonly OpenFamily[],
   options: RunbookOptions,
 ): Promise<string> {
-  const families = await waitForAll(opened.map(describeFamily))
+  const families = await waitForAll(opened.map(collectFamilyFacts))
   const [first] = opened as [OpenFamily]
   const names = families.map(({ family }) => family)
   const flags = ['', ...formatFlags(options.repeated)].join(' ')
@@ -84,7 +84,7 @@ export async function buildRunbook(
   return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
 }
 
-async function describeFamily(family: OpenFamily) {
+async function collectFamilyFacts(family: OpenFamily) {
   const { settings } = family
   const { members, regions, users, state } = settings
   const clusters = await listReachableClusters(family)

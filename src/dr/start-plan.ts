@@ -31,7 +31,9 @@ export interface StartPlan {
 /** @throws {LockstepError} `USAGE` if a Region of `--start` is lost, skipped, or cold in no family */
 export function requireStartable(families: Families, start: readonly RegionName[]): void {
   families.requireIncluded(start)
-  const warm = start.find((name) => !families.opened.some(({ settings }) => isCold(settings, name)))
+  const warm = start.find(
+    (name) => !families.opened.some(({ settings }) => isListedAsCold(settings, name)),
+  )
   if (warm !== undefined)
     throw new LockstepError(
       'USAGE',
@@ -49,7 +51,7 @@ export function chooseRegionsToStart<Health extends RegionHealth>(
   { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
 ): Health[] {
   const named = remaining.filter(
-    ({ family, name }) => start.includes(name) && isCold(family.settings, name),
+    ({ family, name }) => start.includes(name) && isListedAsCold(family.settings, name),
   )
   if (!all) return named
   const chosen =
@@ -134,7 +136,7 @@ export function awsFlags({ region, profile, roleArn }: AwsScope): string {
 }
 
 /** Tells whether lockstep.yaml lists a Region under `cold`, with or without a cluster. */
-function isCold({ regions, members }: FamilySettings, name: RegionName): boolean {
+function isListedAsCold({ regions, members }: FamilySettings, name: RegionName): boolean {
   const own = members.filter(({ region }) => region === name)
   return regions.includes(name) && (own.length === 0 || own.some(({ role }) => role === 'cold'))
 }

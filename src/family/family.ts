@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path'
-import type { CommandName, FlagsOf } from '../advice/command.js'
+import type { CommandName, FamilyCommandName, FlagsOf } from '../advice/command.js'
 import { LockstepCommand } from '../advice/command.js'
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
@@ -172,8 +172,8 @@ export class OpenFamily {
       .map((settings) => this.#openBeside(withSignIn(settings, this.options)))
   }
 
-  /** Whether this run is a failover or a failback, or adds to the record of one. */
-  get isInIncident(): boolean {
+  /** Whether this run keeps a record for auditors, as the commands of an outage do. */
+  get keepsRecord(): boolean {
     return this.options.recorded !== undefined
   }
 
@@ -331,7 +331,10 @@ export class OpenFamily {
    * Builds a command for this family, such as `lockstep check payments --retry`. It repeats this run's
    * record if the command can keep it.
    */
-  command<Name extends CommandName>(name: Name, flags?: FlagsOf<Name>): LockstepCommand<Name> {
+  command<Name extends FamilyCommandName>(
+    name: Name,
+    flags?: FlagsOf<Name>,
+  ): LockstepCommand<Name> {
     const { recorded, isWholeFile } = this.options
     const { reason, out, all } = (RECORDED.includes(name) && recorded) || {}
     // A Region is lost for every family, and a failover harms none.

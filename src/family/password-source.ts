@@ -181,7 +181,7 @@ const READERS = {
   env: readVariable,
   file: readPasswordFile,
   command: readCommand,
-  secretsmanager: readSecret,
+  secretsmanager: readFromSecretsManager,
 }
 
 async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<string> {
@@ -234,7 +234,10 @@ async function readCommand(
   throw unreadable(options, `the command ${error}`, remedy)
 }
 
-async function readSecret({ value }: PasswordSource, options: ReadOptions): Promise<string> {
+async function readFromSecretsManager(
+  { value }: PasswordSource,
+  options: ReadOptions,
+): Promise<string> {
   const { id, key, region = options.scope.region } = parseSecretSource(value)
   const version = await new AwsSecret(options.aws, { ...options.scope, region }, id).read()
   if (version === null) {

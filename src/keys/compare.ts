@@ -73,8 +73,8 @@ export async function compareOnRoute(
     ...missing.flatMap((gap) => shareAfterCopy(gap, listings)),
   ]
   return {
-    from: regionsOf(sources),
-    to: regionsOf(destinations),
+    from: regionsOfClusters(sources),
+    to: regionsOfClusters(destinations),
     gaps,
     missing,
     unshared,
@@ -152,6 +152,6 @@ function shareAfterCopy(
   return [{ kind: 'unshared', key, to, user, sharedBy: 'sync' }]
 }
 
-function regionsOf(clusters: readonly ClusterWithCredentials[]): RegionName[] {
+function regionsOfClusters(clusters: readonly ClusterWithCredentials[]): RegionName[] {
   return [...new Set(clusters.map(({ region }) => region))]
 }

@@ -65,12 +65,12 @@ export class KeyCopier {
     const [{ key: first, from, to }] = batch
     const [source, destination] = [this.#loginOn(from, first.owner), this.#loginOn(to, first.owner)]
     const targets = [source.cluster.targets[0], destination.cluster.targets[0]] as const
-    await this.#requireGoOn()
+    await this.#requireMayContinue()
     await this.open.guard.withKeys([source, destination], async (commands) => {
       for (const [index, missing] of batch.entries()) {
         const answer = await commands.replicate(...targets, missing.key, {
           beforeSend: async () => {
-            await this.#requireGoOn()
+            await this.#requireMayContinue()
             this.outcomes.set(missing, { result: 'sent', words: null })
           },
         })
@@ -119,15 +119,15 @@ export class KeyCopier {
     const { guard } = this.open
     const [{ key, to, user }] = planned
     const { cluster, credential } = this.#loginOn(to, user.name)
-    await this.#requireGoOn()
+    await this.#requireMayContinue()
     const { needed, unshared, refusals } = await shareOwnKeys(this.#loginOn(to, key.owner), {
       operator: this.family.operator,
       guard,
       user,
       only: new Set(planned.map((one) => one.key.identity)),
-      listTheirs: () => this.#requireGoOn().then(() => guard.listKeys(cluster, credential)),
+      listTheirs: () => this.#requireMayContinue().then(() => guard.listKeys(cluster, credential)),
       beforeSend: async () => {
-        await this.#requireGoOn()
+        await this.#requireMayContinue()
         for (const one of planned) this.outcomes.set(one, { result: 'sent', words: null })
       },
     })
@@ -143,7 +143,7 @@ export class KeyCopier {
     }
   }
 
-  async #requireGoOn(): Promise<void> {
+  async #requireMayContinue(): Promise<void> {
     await this.open.requireStillNotInUse()
     throwIfInterrupted(this.family.operator.signal)
   }

@@ -2,7 +2,7 @@
 
 import type { Ending, Outcome } from '../advice/ending.js'
 import { endingOf, Failure, unchanged } from '../advice/ending.js'
-import { Findings, findUncured, withNextStep } from '../advice/findings.js'
+import { Findings, uncuredByChange, withNextStep } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
 import type { Need, Step } from '../advice/step.js'
 import { joinSteps } from '../advice/step.js'
@@ -77,7 +77,7 @@ export interface SyncedKey {
 const UNSENT = { result: 'planned', words: null } as const
 
 /** A family's keys to copy and to share. */
-interface Plan extends Comparison {
+interface KeySyncPlan extends Comparison {
   readonly family: OpenFamily
   readonly skip: Skip
   /** The skipped Regions and HSMs that would otherwise have got keys. */
@@ -133,7 +133,11 @@ export function hasArrived({ result }: Pick<SyncedKey, 'result'>): boolean {
   return result === 'copied' || result === 'shared'
 }
 
-async function planSync(family: OpenFamily, skip: Skip, request: KeySyncRequest): Promise<Plan> {
+async function planSync(
+  family: OpenFamily,
+  skip: Skip,
+  request: KeySyncRequest,
+): Promise<KeySyncPlan> {
   const { settings } = family
   const included = includedRegions(settings, skip)
   const named = request.from.length > 0 ? request.from : [settings.members[0].region]
@@ -170,16 +174,16 @@ function withComparison<T>(
   })
 }
 
-function hasWork(plan: Plan): boolean {
+function hasWork(plan: KeySyncPlan): boolean {
   return copyable(plan).length > 0 || plan.unshared.length > 0
 }
 
-function copyable({ missing }: Plan): MissingKey[] {
+function copyable({ missing }: KeySyncPlan): MissingKey[] {
   return missing.filter(({ blocker }) => blocker === null)
 }
 
 /** Compares again first, since passwords and keys may have changed while a person read the plan. */
-async function carryOut(confirmed: Plan): Promise<KeySync> {
+async function carryOut(confirmed: KeySyncPlan): Promise<KeySync> {
   const { family, skip } = confirmed
   const result = await orError(
     withComparison(family, confirmed, skip, async (latest, open) => {
@@ -205,7 +209,7 @@ async function carryOut(confirmed: Plan): Promise<KeySync> {
  * Returns the result of a sync that has nothing more to try.
  * @param gaps those that are left
  */
-function conclude(plan: Plan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySync {
+function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySync {
   const errors = copier?.errors ?? []
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
   const summary = summarize(plan, 'done', copier?.outcomes)
@@ -258,7 +262,11 @@ function outcomeOf(result: KeySync): Outcome {
   return error === null && findings.length === 0 ? 'done' : 'partial'
 }
 
-function stepAfter(plan: Plan, { error, keys, findings }: KeySync, needs: Need[]): Step | null {
+function stepAfter(
+  plan: KeySyncPlan,
+  { error, keys, findings }: KeySync,
+  needs: Need[],
+): Step | null {
   const { family, allRegions, skip } = plan
   // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
   const ofFamily = hasCode(error, 'LOGIN_REFUSED') ? nextStep(family, allRegions, skip) : null
@@ -272,8 +280,13 @@ function stepAfter(plan: Plan, { error, keys, findings }: KeySync, needs: Need[]
   const working = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
   const seen = new Map(working.map((region) => [region, { contact: 'accepted' } as const]))
   // A user whose keys couldn't be listed may be the reason for the other findings.
-  const remedy = findUncured([...plan.unlisted.all, ...findings]).first?.remedy ?? null
-  return nextStep(family, allRegions, skip, { seen, needs, remedy, isAside: true })
+  const remedy = uncuredByChange([...plan.unlisted.all, ...findings])[0]?.remedy ?? null
+  return nextStep(family, allRegions, skip, {
+    seen,
+    needs,
+    otherRemedy: remedy,
+    omitsRotation: true,
+  })
 }
 
 function describeRerun(error: LockstepError | null): string {
@@ -283,7 +296,7 @@ function describeRerun(error: LockstepError | null): string {
 }
 
 function summarize(
-  { family, simulated, from, to, missing, unshared, unlisted, skipped }: Plan,
+  { family, simulated, from, to, missing, unshared, unlisted, skipped }: KeySyncPlan,
   outcome: Outcome,
   outcomes?: KeyCopier['outcomes'],
 ): KeySync {

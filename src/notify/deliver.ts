@@ -48,10 +48,10 @@ const MAX_SUBJECT_LENGTH = 99
  * @returns null on success, or else how the receiver refused the message, such as `HTTP 403`
  */
 export function deliver(delivery: Delivery): Promise<string | null> {
-  return { sns: publish, webhook: post, command: pipe }[delivery.receiver.kind](delivery)
+  return { sns: publishToTopic, webhook: post, command: pipe }[delivery.receiver.kind](delivery)
 }
 
-async function publish({
+async function publishToTopic({
   family,
   receiver,
   scope,

@@ -50,7 +50,7 @@ export async function notify(
   await Promise.all(
     receivers.map(async (receiver, index) => {
       let failure: string | Message | null = 'its Region is left out'
-      for (const region of regionsOf(family, receiver, excluded)) {
+      for (const region of regionsForReceiver(family, receiver, excluded)) {
         failure = await tryToDeliver({ family, receiver, subject, message }, region)
         if (failure === null) return
       }
@@ -77,7 +77,7 @@ function severityOf(notice: Notice, isWatched: boolean): Notification['severity'
  * plain name of a topic or secret is tried in each of the family's Regions. Any other receiver
  * doesn't depend on a Region, and is tried once.
  */
-function regionsOf(
+function regionsForReceiver(
   { settings }: OpenFamily,
   receiver: Receiver,
   excluded: readonly RegionName[],

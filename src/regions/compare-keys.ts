@@ -179,14 +179,14 @@ function findKeyless({ cluster, listings, seen }: ClusterKeys): KeylessUser[] {
 function conflictsWith(known: readonly TokenKey[], source: ClusterKeys) {
   const strangers = subtract(known, source.seen)
   const references = new Set(strangers.map(({ reference }) => reference))
-  const names = new Set(strangers.filter(({ label }) => label !== '').map(nameOf))
+  const names = new Set(strangers.filter(({ label }) => label !== '').map(nameOfKey))
   const partial = known.filter(({ isOnEveryHsm }) => !isOnEveryHsm)
   return (key: TokenKey): string | null => {
     if (references.has(key.reference)) return 'another key there has the same reference'
     // Copying a key again completes a partial copy only if that has kept the reference.
     if (partial.some((one) => one.identity === key.identity && one.reference !== key.reference))
       return 'some HSMs there have the key already, under another reference'
-    if (!names.has(nameOf(key))) return null
+    if (!names.has(nameOfKey(key))) return null
     return `another key there, which ${source.cluster.region} lacks, has the same class and label`
   }
 }
@@ -203,6 +203,6 @@ function isListed({ listings }: ClusterKeys, name: string | null): boolean {
   return name !== null && listings.some(({ user }) => sameName(user.name, name))
 }
 
-function nameOf({ keyClass, label }: TokenKey): string {
+function nameOfKey({ keyClass, label }: TokenKey): string {
   return `${keyClass} ${label}`
 }

@@ -1,5 +1,5 @@
 // Whether a Region's applications can work. `check`, `status`, a failover, a plan and a run all ask
-// `conditionOf`. They differ only in how much they have seen, so they can't disagree.
+// `conditionOf`. They differ only in how much they have seen.
 
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError } from '../common/errors.js'

@@ -113,7 +113,7 @@ export interface RegionStatus {
   /** Whether its applications can work, as far as the command has seen. */
   readonly condition: Condition
   /** What is wrong with how the applications' secrets are set up, such as AWS's own rotation. */
-  readonly blockers: readonly LockstepError[]
+  readonly secretErrors: readonly LockstepError[]
   /** Why the state is `unknown`. Null for any other state. */
   readonly error: LockstepError | null
   /**
@@ -133,7 +133,7 @@ export interface RegionStatus {
 }
 
 /** The part of a `RegionStatus` that follows from the Region's own state and secrets. */
-type RecordedStatus = Omit<RegionStatus, 'condition' | 'blockers'>
+type RecordedStatus = Omit<RegionStatus, 'condition' | 'secretErrors'>
 
 /** What was last seen on a cluster. */
 export interface ClusterStatus {
@@ -177,9 +177,11 @@ export function describeFamily(
     const region = allRegions.get(name) ?? null
     const condition = conditionOf(settings, region, { skip, ...seen.get(name) })
     if (region === null || region instanceof LockstepError)
-      return { ...unreadRegion(name, region), condition, blockers: [] }
-    const blockers = region.secrets.flatMap((one) => one.findBlocker(settings, readable) ?? [])
-    return { ...regionStatus(family, region, history), condition, blockers }
+      return { ...unreadRegion(name, region), condition, secretErrors: [] }
+    const secretErrors = region.secrets.flatMap(
+      (one) => one.findSetupError(settings, readable) ?? [],
+    )
+    return { ...regionStatus(family, region, history), condition, secretErrors }
   })
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'

@@ -6,7 +6,7 @@ import type { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
-import { askAndApply, type PlannedChange, planChange, unapplied } from './run-change.js'
+import { askAndApply, type PlannedChange, planChange, resultOfUnappliedPlan } from './run-change.js'
 
 /** The plans of one command. */
 export interface JointPlan {
@@ -60,7 +60,7 @@ export async function applyInTurn(
   const plan = byFamily.get(family)
   if (plan === undefined) return null
   if (plan instanceof LockstepError) throw plan
-  if (!isConfirmed || plan.blocker) return unapplied(plan)
+  if (!isConfirmed || plan.blocker) return resultOfUnappliedPlan(plan)
   const latest = takesTurns
     ? await planChange(family, plan.kind, { ...plan.request, ...own })
     : plan

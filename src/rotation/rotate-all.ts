@@ -13,7 +13,7 @@ import { describeFamily } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { applyInTurn, confirmJointly, planJointly } from './joint-plan.js'
-import { resumeKind } from './kinds/repair.js'
+import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import { planChange, runChange } from './run-change.js'
 import { rotateIfDue } from './schedule.js'
@@ -64,7 +64,7 @@ export async function resumeAll(
   const joint = await planJointly(families, async (family, skip) => {
     const { regions } = await readFamily(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
-    return planChange(family, resumeKind(), { ...request, skip })
+    return planChange(family, repairKind(), { ...request, skip })
   })
   const isConfirmed = await confirmJointly(joint, request)
   return changeAll(families, onEnd, async (family, own) => {

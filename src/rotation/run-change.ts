@@ -87,12 +87,12 @@ export async function askAndApply(
   try {
     const reason = plan.blocker ? null : request.blockerElsewhere?.()
     if (reason) {
-      const blocked = untouched(family, allRegions, 'blocked')
+      const blocked = resultWithoutChange(family, allRegions, 'blocked')
       // Applications that are stopped don't wait for another family. All else does, so there is no step.
       if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
     }
     const isYes = isConfirmed || (await request.confirm([plan.summary]))
-    if (!isYes || request.dryRun || plan.blocker) return unapplied(plan)
+    if (!isYes || request.dryRun || plan.blocker) return resultOfUnappliedPlan(plan)
     const result = await applyPlan(plan)
     if (result !== null) return result
   } finally {
@@ -102,16 +102,17 @@ export async function askAndApply(
 }
 
 /** Returns the result of a plan that was only shown, or throws its blocker. */
-export function unapplied(plan: PlannedChange): ChangeResult {
+export function resultOfUnappliedPlan(plan: PlannedChange): ChangeResult {
   const { family, allRegions, request, summary, blocker } = plan
   if (blocker) throw blocker
   const next = nextStep(family, allRegions, request.skip)
-  if (request.dryRun) return { ...untouched(family, allRegions, 'planned'), plan: summary, next }
-  return { ...untouched(family, allRegions, 'declined'), next }
+  if (request.dryRun)
+    return { ...resultWithoutChange(family, allRegions, 'planned'), plan: summary, next }
+  return { ...resultWithoutChange(family, allRegions, 'declined'), next }
 }
 
 /** Returns the result of a run that has only read the Regions. */
-export function untouched(
+export function resultWithoutChange(
   family: OpenFamily,
   allRegions: RegionsByName,
   outcome: Outcome,
@@ -134,7 +135,7 @@ async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
   await waitForAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
 
   let given = await first
-  const ending = await withSecondTry(family.operator, async (typo) => {
+  const converged = await withSecondTry(family.operator, async (typo) => {
     if (typo !== null) given = await askAgain(plan, given, typo)
     if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
@@ -142,12 +143,12 @@ async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
     const retry = plan.request.retry && typo?.code !== 'ADMIN_REFUSED'
     return converge({ ...plan, request: { ...plan.request, retry } }, given)
   })
-  return ending && resultOf(plan, ending)
+  return converged && resultOf(plan, converged)
 }
 
-function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
+function resultOf(plan: Plan, converged: ConvergeResult): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, findings, stopped, undone, unreleased, seen } = ending
+  const { error, findings, stopped, undone, unreleased, seen } = converged
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
@@ -163,7 +164,7 @@ function resultOf(plan: Plan, ending: ConvergeResult): ChangeResult {
   const status = describeFamily(family, regions, request.skip, seen)
   const next = nextStep(family, regions, request.skip, {
     seen,
-    remedy: findings[0]?.remedy ?? null,
+    otherRemedy: findings[0]?.remedy ?? null,
     ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })
   // A failback may have left Regions pending, changing or behind.

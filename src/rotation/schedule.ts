@@ -15,7 +15,7 @@ import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../sta
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import { askAndApply, planChange, untouched } from './run-change.js'
+import { askAndApply, planChange, resultWithoutChange } from './run-change.js'
 
 /** What a job may ask for. Only a person may take a running lease, or retry a refused password. */
 export type JobRequest = Pick<ChangeRequest, 'reason' | 'dryRun' | 'confirm' | 'blockerElsewhere'>
@@ -61,7 +61,7 @@ export async function rotateIfDue(
   const isResuming = states.some(isUnfinished)
 
   function blocked(why: string): ChangeResult {
-    return { ...untouched(family, allRegions, 'blocked'), reason: why, next }
+    return { ...resultWithoutChange(family, allRegions, 'blocked'), reason: why, next }
   }
 
   const blocker = findBlocker(status, states)
@@ -69,7 +69,7 @@ export async function rotateIfDue(
   const earlyMs = Math.min(everyMs * EARLY_FRACTION, MAX_EARLY_MS)
   if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
-    return { ...untouched(family, allRegions, 'not-due'), reason: due }
+    return { ...resultWithoutChange(family, allRegions, 'not-due'), reason: due }
   }
   if (attempts >= MAX_ATTEMPTS)
     return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)

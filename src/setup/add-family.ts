@@ -62,7 +62,7 @@ export async function addFamily(
   search: NamedClusters,
   given: NewFamily,
 ): Promise<AddedFamily | null> {
-  const family = { ...given, users: given.users.map(parseUser) }
+  const family = { ...given, users: given.users.map(parseNewUser) }
   const { name, file } = family
   requireWellFormed(family)
   const path = namedFile(file) || SETTINGS_FILE
@@ -162,7 +162,7 @@ function requireWholeSearch(
   )
 }
 
-function parseUser(text: string): string {
+function parseNewUser(text: string): string {
   const user = parseUserRef(text)
   if (user !== null && !isReserved(user)) return formatUser(user)
   throw new LockstepError(

@@ -9,7 +9,7 @@ import { writeFileAtomically } from '../common/files.js'
 import type { RegionName } from '../common/ids.js'
 import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
-import { mapRepeatedFlags } from '../common/repeated-flags.js'
+import { mapRepeatedFlags, variableOf } from '../common/repeated-flags.js'
 import { Skip } from '../common/skip.js'
 import { Families } from '../family/families.js'
 import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.js'
@@ -170,7 +170,7 @@ export abstract class BaseCommand extends Command {
     const { transcript, aws } = this
     // In a hook, the flags default to those of the hook's run.
     const repeated = mapRepeatedFlags(
-      (name, { variable }) => this.operator.repeated[name] ?? process.env[variable],
+      (name) => this.operator.repeated[name] ?? process.env[variableOf(name)],
     )
     const shared = { ...repeated, transcript, services: { aws } }
     return openFamily(settings, operator, { ...shared, ...options })

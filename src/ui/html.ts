@@ -25,7 +25,7 @@ export type Fact = readonly [string, Content]
 /**
  * Renders a page for auditors, with a title, lockstep's version, and a banner if the HSMs were
  * simulated.
- * @param about.kind what the page is, such as `password report`
+ * @param about.kind what the page is, such as `readiness check`
  * @param about.names the families that the page covers, as text for the title
  */
 export function renderReport(

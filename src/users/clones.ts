@@ -1,5 +1,5 @@
 import pLimit from 'p-limit'
-import type { CommandName, FlagsOf } from '../advice/command.js'
+import type { FamilyCommandName, FlagsOf } from '../advice/command.js'
 import { LockstepCommand } from '../advice/command.js'
 import type { CommandScope } from '../advice/user-steps.js'
 import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
@@ -79,7 +79,7 @@ export async function openClones(
     .flatMap((each) => [each, each?.admins ?? null])
     .filter((each) => each !== null)
 
-  function command<Name extends CommandName>(
+  function command<Name extends FamilyCommandName>(
     name: Name,
     flags?: FlagsOf<Name>,
   ): LockstepCommand<Name> {

@@ -24,10 +24,10 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
   const { utility, targets } = clones
   const { title, target, hasServerIds } = capabilitiesOf(utility)
   if (hasServerIds && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
-  const desired = parseClusterRef(name)?.clusterId ?? name
+  const place = parseClusterRef(name)?.clusterId ?? name
   const found = targets.filter(
     ({ id, clusterId, region, hsms }) =>
-      [region, clusterId, id].some((one) => one === desired) ||
+      [region, clusterId, id].some((one) => one === place) ||
       (target === 'HSM' && hsms.some((hsm) => hasAddress(hsm, name))),
   )
   if (found.length > 0) return found

@@ -113,7 +113,7 @@ async function stepOfFamily(
     }
   }
   const seen = new Map(unusableIn.map((name) => [name, { contact: 'refused' } as const]))
-  return nextStep(family, allRegions, skip, { seen, isAside: true })
+  return nextStep(family, allRegions, skip, { seen, omitsRotation: true })
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */

@@ -48,8 +48,8 @@ export async function verifyUser(
   // List first, so that a mistyped name is found before the prompt.
   const { listings, errors: unlisted } = await listEachTarget(clones)
   // If no crypto user has this name, an admin may. The prompt then names that admin.
-  const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((desired) =>
-    listings.flatMap(({ users }) => findUser(users, desired) ?? []),
+  const [row] = [request.user, { ...request.user, type: 'CO' as const }].flatMap((candidate) =>
+    listings.flatMap(({ users }) => findUser(users, candidate) ?? []),
   )
   const { type, name } = row ?? requireUser(listings, request.user)
   const user = { type, name }

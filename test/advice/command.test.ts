@@ -2,22 +2,23 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import {
-  CHANGING_COMMANDS,
+  COMMANDS_WITH_PLAN,
+  COMMANDS_WITHOUT_PLAN,
   type CommandName,
   ExternalCommand,
   formatCommand,
-  HARMLESS_COMMANDS,
   LockstepCommand,
 } from '../../src/advice/command.js'
 import type { Findings } from '../../src/advice/findings.js'
 import { mapRepeatedFlags, REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
+import type { OpenFamily } from '../../src/family/family.js'
 import { projectPath } from '../helpers/project.js'
 
 const MANIFEST: Record<string, { flags: object }> = JSON.parse(
   readFileSync(projectPath('oclif.manifest.json'), 'utf8'),
 ).commands
 
-const COMMANDS = Object.entries({ ...HARMLESS_COMMANDS, ...CHANGING_COMMANDS })
+const COMMANDS = Object.entries({ ...COMMANDS_WITHOUT_PLAN, ...COMMANDS_WITH_PLAN })
 
 test.each(COMMANDS)('%s accepts each flag that a step may give it', (name, flags) => {
   expect(flagsOf(name)).toEqual(expect.arrayContaining([...flags]))
@@ -50,12 +51,16 @@ test('no sentence has a whole command, which would lack the repeated flags', () 
 })
 
 /** The build fails if one of these mistakes begins to compile. */
-function _mistakes(findings: Findings): void {
+function _mistakes(findings: Findings, family: OpenFamily): void {
   // @ts-expect-error A finding that isn't a note needs a remedy.
   findings.add('error', 'BEHIND', 'behind')
   const repair = new LockstepCommand('repair')
   // @ts-expect-error A finding says which change it needs, and doesn't name that command itself.
   findings.add('error', 'BEHIND', 'behind', { instruction: 'Repair:', command: repair })
+  // @ts-expect-error Neither does a note.
+  findings.note('BEHIND', 'behind', { instruction: 'Repair:', command: repair })
+  // @ts-expect-error This command takes no family.
+  family.command('clusters list')
   // @ts-expect-error No step answers a plan's question.
   repair.withFlags({ yes: true })
   // @ts-expect-error As text, lockstep's command would lack the repeated flags.

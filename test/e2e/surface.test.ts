@@ -1,4 +1,5 @@
-import { test } from '@jest/globals'
+import { readFileSync } from 'node:fs'
+import { expect, test } from '@jest/globals'
 import { Config } from '@oclif/core'
 import { FINDING_CODES } from '../../src/advice/findings.js'
 import { ERROR_CODES } from '../../src/common/errors.js'
@@ -17,10 +18,15 @@ test('the commands, flags, keys and codes are those in surface.txt', async () =>
     'Keys of a family': Object.keys(familySchema.shape),
     'Keys of a cluster': Object.keys(clusterSchema.shape),
     'Error codes': Object.keys(ERROR_CODES),
-    'Further codes of findings': Object.keys(FINDING_CODES),
+    'Further codes of findings': [...FINDING_CODES],
   }
   const lists = Object.entries(sections).map(([title, names]) =>
     [title, ...names.sort()].join('\n  '),
   )
   expectScreen('surface.txt', lists.join('\n\n'))
+})
+
+test('the page about check explains each code of a finding', () => {
+  const page = readFileSync(projectPath('docs/check.md'), 'utf8')
+  expect(FINDING_CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([])
 })

@@ -3,7 +3,7 @@ import type { OpenFamily } from '../../src/family/family.js'
 import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
 import { failbackKind } from '../../src/rotation/kinds/failback.js'
 import { failoverKind } from '../../src/rotation/kinds/failover.js'
-import { rehearsalKind, repairKind, resumeKind } from '../../src/rotation/kinds/repair.js'
+import { rehearsalKind, repairKind } from '../../src/rotation/kinds/repair.js'
 import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
 import { type RotationOptions, rotationKind } from '../../src/rotation/kinds/rotate.js'
 import { runChange } from '../../src/rotation/run-change.js'
@@ -18,7 +18,7 @@ const KINDS = {
   rotate: rotationKind,
   repair: (options: ChangeOptions) =>
     options.restart ? rehearsalKind(options) : repairKind(options),
-  resume: resumeKind,
+  resume: () => repairKind(),
   rollback: rollbackKind,
   failover: () => failoverKind(),
   failback: ({ to = [] }: ChangeOptions) => failbackKind(to),

@@ -15,7 +15,7 @@ export function requireFixedConfig(
   targets: readonly Target[],
 ): void {
   for (const target of targets) {
-    const difference = findDifference(entries, target)
+    const difference = findConfigDifference(entries, target)
     if (difference === null) continue
     throw new LockstepError(
       'CLIENT_CONFIG_UNUSABLE',
@@ -32,7 +32,7 @@ export function requireFixedConfig(
   }
 }
 
-function findDifference(
+function findConfigDifference(
   entries: HostConfig['entries'],
   { clusterId, hsms, ignored }: Target,
 ): string | null {

@@ -196,7 +196,7 @@ export class LoginGuard {
     } = cluster
     // A password that was just set works, although the state keeps its refusal until the stage ends.
     const wasAccepted = this.#accepted
-      .get(subjectOf(cluster, credential))
+      .get(mapKeyOf(cluster, credential))
       ?.password.equals(credential.password)
     if (!wasAccepted && state && wasRefused(state.document, locationOf(target), credential))
       throw refusedError(target, credential)
@@ -212,13 +212,13 @@ export class LoginGuard {
     credential: Credential,
   ): Promise<FailedLogin | null> {
     const failure = await logIn(this.family.operator, session, target, credential)
-    if (failure === null) this.#accepted.set(subjectOf(target, credential), credential)
-    else this.#accepted.delete(subjectOf(target, credential))
+    if (failure === null) this.#accepted.set(mapKeyOf(target, credential), credential)
+    else this.#accepted.delete(mapKeyOf(target, credential))
     return failure
   }
 }
 
-function subjectOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: Credential): string {
+function mapKeyOf({ clusterId }: { readonly clusterId: ClusterId }, { user }: Credential): string {
   return `${clusterId} ${formatUser(user)}`
 }
 

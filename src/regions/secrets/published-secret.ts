@@ -170,7 +170,10 @@ export class PublishedSecret {
   }
 
   /** Returns the first reason why the family isn't ready with this secret, whatever its value is. */
-  findBlocker({ regions }: FamilySettings, known: readonly RegionSecrets[]): LockstepError | null {
+  findSetupError(
+    { regions }: FamilySettings,
+    known: readonly RegionSecrets[],
+  ): LockstepError | null {
     try {
       this.secret.requireNoAwsRotation(this.description)
       this.requireNotShared(regions, known)

@@ -11,13 +11,7 @@ import {
   includesCredential,
   oneForEachSlot,
 } from '../../regions/slots.js'
-import {
-  desiredGeneration,
-  generationWith,
-  isKnown,
-  isUnfinished,
-  newGeneration,
-} from '../../state/history.js'
+import { desiredGeneration, generationWith, isKnown, newGeneration } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -72,17 +66,6 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     notes: () => [],
     remedyForUnusableRegion: failOverIfLost,
     toRepeat: null,
-  }
-}
-
-/** `rotate resume`: a repair that says so if there is nothing to resume. */
-export function resumeKind(): ChangeKind {
-  return {
-    ...repairKind(),
-    notes: ({ regions }) =>
-      regions.some(({ region }) => isUnfinished(region.state.document))
-        ? []
-        : ['There is no unfinished change to resume, so this is a repair.'],
   }
 }
 

@@ -50,8 +50,8 @@ export async function stopApplications(
     if (error.code === 'HOOK_FAILED') throwIfInterrupted(family.operator.signal)
     // The hook may need a lost Region, for example to move the traffic there. That must not keep
     // applications from starting that are stopped already.
-    const isNeedless = rules.onlyRestoresService && wasStopped(goal)
-    if (!isNeedless || error.code !== 'HOOK_FAILED') throw error
+    const wasStoppedAlready = rules.onlyRestoresService && wasStopped(goal)
+    if (!wasStoppedAlready || error.code !== 'HOOK_FAILED') throw error
     const message = `${error.text.headline}. The applications there were stopped already, so lockstep goes on.`
     family.operator.report({ type: 'warning', message })
   }
@@ -92,12 +92,9 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
     // Applications can lock their user as they start, so only a later login shows that they work.
     progress.lastContact.delete(region)
     let error = await orError(runHook(stage, 'after-change', goal))
-    if (hasCode(error, 'HOOK_FAILED')) {
-      // Ctrl-C reaches the hook too, and may have ended it before lockstep has got its own signal.
-      await family.clock.wait(SIGNAL_LAG_MS)
-      if (family.operator.wasInterrupted)
-        error = await orError(runHook(stage, 'after-change', goal))
-    }
+    // Ctrl-C reaches the hook too, and has probably ended it.
+    if (hasCode(error, 'HOOK_FAILED') && family.operator.wasInterrupted)
+      error = await orError(runHook(stage, 'after-change', goal))
     if (error) throw error
     progress.needNoRestart.add(region)
   }
@@ -114,5 +111,9 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
   stage.progress.needNoRestart.delete(region)
   await inPhase(stage, { phase: name, region }, () =>
     family.runHook(name, { region, users, generation: goal.generation.id }),
-  )
+  ).catch(async (error) => {
+    // If a signal has ended the hook, the caller must learn of that signal.
+    await family.clock.wait(SIGNAL_LAG_MS)
+    throw error
+  })
 }

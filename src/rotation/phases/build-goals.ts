@@ -191,7 +191,7 @@ function goalOf(
     published: published.credentials,
     publishedId: publishedGenerationId(plan, planned, published, choice),
     before,
-    couldRun: clusters.length === 0 || couldRun(settings, published),
+    hadWorkingLogin: clusters.length === 0 || hadWorkingLogin(settings, published),
     stops: rules.applicationsStop === 'everywhere' || (rules.hasApplications && losesService),
     accepted: acceptedIn(planned, published, choice),
     needsOnlyLogin: (target, credential) =>
@@ -219,7 +219,7 @@ function acceptedIn(
   return [...ofApplications, ...others]
 }
 
-function couldRun(settings: FamilySettings, { results }: PublishedCredentials): boolean {
+function hadWorkingLogin(settings: FamilySettings, { results }: PublishedCredentials): boolean {
   const tried = results.map(({ credential }) => credential)
   return emptySlots(settings, tried).length === 0 && results.every((one) => one.accepted.length > 0)
 }

@@ -25,7 +25,7 @@ export interface RegionGoal extends ListedRegion {
    * Whether applications could run with the `published` passwords when the run began: on each cluster,
    * at least one target accepted them.
    */
-  readonly couldRun: boolean
+  readonly hadWorkingLogin: boolean
   /** Whether the Region's applications must stop before the passwords are set. */
   readonly stops: boolean
   /** The passwords that a whole cluster accepted at the start of the run. */

@@ -48,7 +48,7 @@ interface Write {
   readonly credential: Credential
 }
 
-type Failure = Exclude<CommandResult, { kind: 'done' }>
+type WriteFailure = Exclude<CommandResult, { kind: 'done' }>
 
 /** Sets passwords on HSMs, and verifies each by a login. The methods throw `LockstepError`. */
 export class HsmWriter {
@@ -290,7 +290,7 @@ export class HsmWriter {
   }
 
   /** Sets the password, and creates the user if the target lacks it. Returns null for success. */
-  async #setOrCreate(write: Write): Promise<Failure | null> {
+  async #setOrCreate(write: Write): Promise<WriteFailure | null> {
     const { session, target, credential } = write
     const failure = await this.#sendPassword(write, 'setPassword')
     if (failure === null || !lacksUser(await session.listUsers(target), credential.user))
@@ -301,7 +301,7 @@ export class HsmWriter {
     return notCreated ?? this.#sendPassword(write, 'setPassword')
   }
 
-  #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<Failure | null> {
+  #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<WriteFailure | null> {
     const { session, target, credential } = write
     return this.#send(write, [target.region], (options) =>
       session[command](target, credential.user, credential.password, options),
@@ -331,7 +331,7 @@ export class HsmWriter {
     write: Write,
     regions: readonly RegionName[],
     send: (options: WriteOptions) => Promise<CommandResult>,
-  ): Promise<Failure | null> {
+  ): Promise<WriteFailure | null> {
     const { operator, clock } = this.family
     const { target, credential } = write
     await this.guard.awaitLogout(target.clusterId)
@@ -427,7 +427,7 @@ export class HsmWriter {
 function writeError(
   { settings }: OpenFamily,
   { target, credential }: Write,
-  failure: Failure,
+  failure: WriteFailure,
 ): LockstepError {
   const where = formatTarget(target)
   const user = formatUser(credential.user)

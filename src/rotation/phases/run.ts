@@ -52,7 +52,7 @@ interface RunProgress {
   readonly lastContact: Map<RegionName, LockstepError | null>
   /** The clusters on which both alternating users see keys, so that no further listing is needed. */
   readonly bothSeeKeys: Set<ClusterId>
-  /** The errors for clusters on which an alternating user sees no key. */
+  /** A finding for each cluster on which an alternating user sees no key. */
   readonly findings: Finding[]
 }
 

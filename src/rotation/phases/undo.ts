@@ -103,7 +103,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   // that an earlier run had stopped, an undo would only repeat what has just failed.
   const canReturn = wasStopped(goal)
     ? !isSame && goal.published.every((credential) => isKnown(history, credential))
-    : goal.couldRun && includesCredentials(credentials, goal.published)
+    : goal.hadWorkingLogin && includesCredentials(credentials, goal.published)
   if (!canReturn || emptySlots(family.settings, credentials).length > 0) return null
 
   function mayHaveChanged(target: Target, credential: Credential): boolean {

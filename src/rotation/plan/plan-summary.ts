@@ -58,11 +58,11 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     utility: plan.sessions.client.utility,
     users: [...new Set(users.map(formatUser))],
-    password: describePassword(plan),
+    password: passwordToSet(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
     setsKnownPassword: blocker === null && kind.rules.password !== 'new',
     maySet: blocker === null && credentials.length > 0,
-    regions: settings.regions.map((name) => summarizeRegion(plan, name)),
+    regions: settings.regions.map((name) => summarizePlannedRegion(plan, name)),
     stages: stages.map((stage) =>
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
@@ -87,7 +87,7 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   return stops.length > 0 && down.length > 0 ? { stops, down } : null
 }
 
-function describePassword({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
+function passwordToSet({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
   if (kind.rules.password === 'new' && sources.next.length === 0) return 'generated'
   if (kind.rules.password !== 'stored') return kind.rules.password
   const [chosen] = choice.byRegion.values()
@@ -113,7 +113,7 @@ function unfinishedChangeKind(
   return finished ? unfinishedKind(finished.region.state.document) : null
 }
 
-function summarizeRegion(plan: Plan, name: RegionName): RegionSummary {
+function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
   const planned = plan.regions.find(({ region }) => region.name === name)
   if (planned === undefined) {
     const blocker = plan.blockers.get(name) ?? null
@@ -160,18 +160,10 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
 function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
   return [
     ...plan.kind.notes(plan, plan.placeholders, plan.sources),
-    ...notesOnDryRun(plan),
     ...changed.flatMap((planned) => notesOnRegion(plan, planned)),
     ...notesOnKeys(plan, changed),
     ...notesOnSigners(changed),
   ]
-}
-
-function notesOnDryRun({ request, sources }: Plan): string[] {
-  const isAnyGiven = [...sources.current, ...sources.next].some(({ mayBeEmpty }) => !mayBeEmpty)
-  return request.dryRun && isAnyGiven
-    ? ["A dry run doesn't read or test the passwords that you give."]
-    : []
 }
 
 function describeWait(plan: Plan): string | null {

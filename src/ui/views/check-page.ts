@@ -49,7 +49,7 @@ const TERMS: readonly Fact[] = [
     'Login',
     "A login on each of the Region's clusters, with the password that its applications get.",
   ],
-  ['Keys', 'How many private and secret keys the users saw.'],
+  ['Keys', 'How many keys the users had. A key pair counts as two.'],
   [
     'finished',
     'The last change has ended in every Region. Of earlier ones, lockstep keeps only the decision.',

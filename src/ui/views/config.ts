@@ -25,13 +25,13 @@ export function renderConfig(
 
   const lines = isNew ? [] : renderDiff(diff)
   const rows = columns(
-    capabilitiesOf(config.utility).hasServerIds ? serverRows(result) : clusterRows(result),
+    capabilitiesOf(config.utility).hasServerIds ? serverRows(result) : rowsByCluster(result),
   )
   if (changed) {
     lines.push(marked('ok', `${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`), ...rows)
     lines.push(
       '',
-      describeOrigin(result),
+      describeConfigOrigin(result),
       ...stepsToTry(result, out, installation).flatMap((step) => stepLines(step)),
     )
   } else {
@@ -47,13 +47,13 @@ function renderDiff(diff: string): Line[] {
   return rows.map((row) => new Hanging(row.slice(0, 1), row.slice(1)))
 }
 
-function describeOrigin({ backup, base }: ConfigResult): string {
+function describeConfigOrigin({ backup, base }: ConfigResult): string {
   if (backup !== null) return `The backup of the old file is ${backup}.`
   if (base !== null) return `Its certificates and settings come from ${base}.`
   return "This host has no client config, so it has AWS's default paths for certificates."
 }
 
-function clusterRows({ servers }: ConfigResult): string[][] {
+function rowsByCluster({ servers }: ConfigResult): string[][] {
   return [...groupBy(servers, ({ clusterId }) => clusterId)].map(([clusterId, hsms]) => {
     return [hsms[0].region, clusterId, hsms.map(hostnameOf).join(', ')]
   })

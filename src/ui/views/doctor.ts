@@ -16,7 +16,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis): Line[] {
     const own = checks.filter(({ region }) => region === name)
     return own.length === 0
       ? []
-      : [paint('heading', name ?? 'This host'), ...own.flatMap(renderCheck)]
+      : [paint('heading', name ?? 'This host'), ...own.flatMap(renderDoctorCheck)]
   })
   const problems = checks.filter(({ code }) => code !== null)
   const gaps = checks.every(({ checked }) => checked) ? '' : " Lines with a ? weren't checked."
@@ -24,7 +24,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis): Line[] {
   return [...lines, '', `Found ${found}.${gaps}`, ...stepLines(next)]
 }
 
-function renderCheck(check: DoctorCheck): Line[] {
+function renderDoctorCheck(check: DoctorCheck): Line[] {
   const { topic, code, checked, message, remedy } = check
   const tone = code === null ? 'ok' : 'failed'
   const lead = joinText([

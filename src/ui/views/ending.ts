@@ -90,7 +90,7 @@ function rowOf<Result extends Ending>(ending: Result | Failure, view: EndingView
   return [ending.family, outcome, ...cells]
 }
 
-/** Prints each such finding once, with the names of its families unless all have it that have any. */
+/** Prints each such finding once. If only some of the families have it, it names those. */
 function renderQualifications(endings: readonly Ending[]): Line[] {
   const concerned = endings.filter(({ findings }) => findings.some(qualifiesVerdict))
   const all = concerned.flatMap(({ family, findings }) =>

@@ -22,7 +22,7 @@ export function failoverView(verbose = false): EndingView<Failover> {
       wasCarriedOut(failover) ? detailsOfFailover(failover, isOneOfSeveral, verbose) : [],
     verdict: verdictOnFailover,
     columns: COLUMNS,
-    cells: cellsOf,
+    cells: cellsOfRecovery,
   }
 }
 
@@ -35,7 +35,7 @@ export function failbackView(verbose = false): EndingView<Failback> {
         : [renderFailback(failback, isOneOfSeveral, verbose)],
     verdict: verdictOnFailback,
     columns: COLUMNS,
-    cells: cellsOf,
+    cells: cellsOfRecovery,
   }
 }
 
@@ -68,16 +68,16 @@ export function verdictOnRemaining({ region, condition }: RemainingRegion): Verd
   }
 }
 
-function cellsOf(recovery: Recovery): string[] {
+function cellsOfRecovery(recovery: Recovery): string[] {
   const { regions, change } = recovery
   const working =
     regions.length > 0
       ? listWorkingRegions({ regions }) || 'no Region'
       : formatList(change?.working ?? []) || 'not known'
-  return [working, reasonOf(recovery)]
+  return [working, reasonOfRecovery(recovery)]
 }
 
-function reasonOf({ outcome, error, findings, regions }: Recovery): string {
+function reasonOfRecovery({ outcome, error, findings, regions }: Recovery): string {
   if (outcome === 'done') return ''
   const cause = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
   const isCold = regions.length > 0 && regions.every(({ hsms }) => hsms === 0)

@@ -35,7 +35,7 @@ export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
         ...(shown.length < alike.length
           ? [`That includes ${alike.length - shown.length} of the keys above.`]
           : []),
-        ...(shown.length > 0 ? columns([head, ...shown.map(cellsOf)]) : []),
+        ...(shown.length > 0 ? columns([head, ...shown.map(cellsOfSync)]) : []),
       ]
     }),
   )
@@ -122,6 +122,6 @@ function routeOf({ from, to, shareWith }: SyncedKey): string {
   return shareWith === null ? `from ${from} to ${to}` : `with ${shareWith} on ${to}`
 }
 
-function cellsOf({ label, keyClass, reference, owner }: SyncedKey): string[] {
+function cellsOfSync({ label, keyClass, reference, owner }: SyncedKey): string[] {
   return [foreignText(label) || '-', keyClass, reference, owner ?? '-']
 }

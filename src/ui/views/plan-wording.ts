@@ -28,36 +28,30 @@ interface KindView {
   readonly listsSkipped: boolean
   /** Whether it suggests `--pause-before` to a person who must stop applications by hand. */
   readonly offersPause: boolean
-  /** Whether it says that another run's lease may be left over from the outage. */
-  readonly followsOutage: boolean
 }
 
 export const KIND_VIEWS: Record<ChangeKindName, KindView> = {
-  rotate: { wording: rotationWording, listsSkipped: true, offersPause: true, followsOutage: false },
+  rotate: { wording: rotationWording, listsSkipped: true, offersPause: true },
   admins: {
     wording: rotationWording,
     listsSkipped: true,
     offersPause: false,
-    followsOutage: false,
   },
-  repair: { wording: repairWording, listsSkipped: true, offersPause: false, followsOutage: false },
+  repair: { wording: repairWording, listsSkipped: true, offersPause: false },
   rollback: {
     wording: rollbackWording,
     listsSkipped: true,
     offersPause: false,
-    followsOutage: false,
   },
   failover: {
     wording: failoverWording,
     listsSkipped: false,
     offersPause: false,
-    followsOutage: false,
   },
   failback: {
     wording: failbackWording,
     listsSkipped: true,
     offersPause: false,
-    followsOutage: true,
   },
 }
 

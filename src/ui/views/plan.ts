@@ -43,7 +43,7 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
       ]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'Other run'),
-        describeOtherRun(holder, plan, settings),
+        describeOtherRun(holder, settings),
       ]),
     ]),
   ]
@@ -110,13 +110,9 @@ function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {
   ])
 }
 
-function describeOtherRun(holder: string, plan: PlanSummary, { hooks }: Settings): string {
-  const sentences = [`${holder}.`]
-  if (KIND_VIEWS[plan.kind].followsOutage)
-    sentences.push('It may be the run that the outage interrupted.')
-  if (hooks['before-change'])
-    sentences.push('If its before-change hook is still running, that can stop applications again.')
-  return sentences.join(' ')
+function describeOtherRun(holder: string, { hooks }: Settings): string {
+  if (!hooks['before-change']) return `${holder}.`
+  return `${holder}. If its before-change hook is still running, that can stop applications again.`
 }
 
 function rowsOfRegion(

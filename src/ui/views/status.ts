@@ -74,7 +74,7 @@ export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[]
 /** Returns why Regions couldn't be read, and what is wrong with their secrets, without duplicates. */
 function errorsOf({ regions }: Status): Message[] {
   const messages = regions
-    .flatMap(({ error, blockers }) => error ?? blockers)
+    .flatMap(({ error, secretErrors }) => error ?? secretErrors)
     .map(({ text }) => text)
   return distinctBy(messages, String)
 }
@@ -95,9 +95,9 @@ export function verdictOn({ family, state, regions, desired, history }: Status):
   if (state === 'pending')
     return { tone, text: `A password change of ${family} hasn't reached ${where} yet` }
   if (state === 'behind') return { tone, text: `${family} needs a repair in ${where}` }
-  const blocked = nameRegions(regions, ({ blockers }) => blockers.length > 0)
-  if (blocked !== '')
-    return { tone: 'warning', text: `A secret of ${family} needs attention in ${blocked}` }
+  const withBadSecret = nameRegions(regions, ({ secretErrors }) => secretErrors.length > 0)
+  if (withBadSecret !== '')
+    return { tone: 'warning', text: `A secret of ${family} needs attention in ${withBadSecret}` }
   if (desired === null) return { tone, text: `lockstep hasn't rotated ${family} yet` }
   const skipped = nameRegions(regions, (region) => region.state === 'skipped')
   if (skipped !== '')

@@ -61,7 +61,7 @@ export function renderUsers({ listings, differing, errors, steps }: UserReport):
     ...renderTable(['  USER', ...titles], rows),
     '',
     ...renderErrors(errors, 'Not listed'),
-    verdictOn(differing, errors.length === 0),
+    verdictOnUsers(differing, errors.length === 0),
     ...columns(details),
     ...steps.flatMap((one) => [
       '',
@@ -101,7 +101,7 @@ function renderErrors(errors: readonly LockstepError[], label: string): Line[] {
   ]
 }
 
-function verdictOn({ length }: readonly string[], isComplete: boolean): Line {
+function verdictOnUsers({ length }: readonly string[], isComplete: boolean): Line {
   if (length === 0 && !isComplete)
     return marked('unknown', "The listed HSMs have the same users, but others weren't compared.")
   if (length === 0)
