@@ -186,10 +186,11 @@ function withTakeOver({ instruction, command, alternative }: ChangeStep): Change
   }
 }
 
+/** Names `check`, because `status` wouldn't notice that the HSMs still don't answer. */
 function lookAgain({ family, skip }: StepInputs): Step {
   return {
-    instruction: 'When you have fixed that, look again:',
-    command: family.command('status', { skip: skip.names }),
+    instruction: 'When you have fixed that, check again:',
+    command: family.command('check', { skip: skip.names }),
   }
 }
 

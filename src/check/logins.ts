@@ -12,6 +12,7 @@ import {
   describeMissingOrLocked,
   isLocked,
   lockedAdminError,
+  mayTryLogin,
   requireAdmin,
   requireRotatable,
 } from '../hsm/listed-users.js'
@@ -160,11 +161,12 @@ async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promis
     const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
     if (withMfa) requireRotatable(withMfa, user)
     const result = await guard.tryPassword(cluster, credential)
+    // A cluster may accept a login although one of its HSMs lacks the user, or has locked it.
+    if (result.isAccepted && listings.every((listing) => mayTryLogin(listing, user))) continue
     const unusable = describeMissingOrLocked(listings, user)
     const fault = unusable
       ? new Message(unusable, ...quoteFailures(result.failures))
       : describeRefusal(cluster, user, result)
-    if (fault === null) continue
     isAccepted = false
     health.findings.add('error', 'LOGIN_REFUSED', fault, { needs: 'repair' })
   }
@@ -271,9 +273,8 @@ async function checkRotatedAdmin(
 function describeRefusal(
   cluster: GuardedCluster,
   user: HsmUserRef,
-  { isAccepted, failures }: LoginResult,
-): Message | null {
-  if (isAccepted) return null
+  { failures }: LoginResult,
+): Message {
   const ids = failures.length > 0 ? failures.map(({ target }) => target.id) : [cluster.clusterId]
   const message = describeFailedLogins(`${formatList(ids)} (${cluster.region})`, user, failures)
   if (failures.length > 0) return message

@@ -33,7 +33,8 @@ export interface Operator {
    */
   showHookOutput?(text: Uint8Array | string): void
   /**
-   * Returns this run's own command with these flags added, and without `--yes` and `--retry`.
+   * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A flag
+   * whose value is false is removed.
    * @returns null if the command doesn't accept the flags or has just had its `--retry`, or
    *   undefined if the command must not be shown
    */

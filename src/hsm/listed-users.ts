@@ -37,9 +37,9 @@ export function isLocked(row: HsmUser | undefined): boolean {
   return row?.locked ?? (row?.loginFailureCount ?? 0) >= LOCKING_FAILURES
 }
 
-/** Tells whether one more failed login would lock a user. Only CMU shows that. */
-export function isOneLoginFromLock(row: HsmUser | undefined): boolean {
-  return row?.loginFailureCount === LOCKING_FAILURES - 1
+/** Tells whether one more failed login may lock a user. Only CMU shows the count. */
+export function mayLockAtNextFailure(row: HsmUser | undefined): boolean {
+  return (row?.loginFailureCount ?? 0) >= LOCKING_FAILURES - 1
 }
 
 /** Tells whether a listing has a user on each of its HSMs, and locked on none. */
@@ -48,11 +48,12 @@ export function canLogIn({ users }: UserListing, user: HsmUserRef): boolean {
 }
 
 /**
- * Tells whether a change may try to log in as this admin. CMU's count never keeps it from that: if an
- * HSM allowed more failed logins than we believe, nothing could be repaired there.
+ * Tells whether it's left to a login to decide about a user. CMU's count alone rules nothing out,
+ * because an HSM may allow more failed logins than we believe. Otherwise lockstep could stop a Region
+ * that works, or refuse the only admin who could repair one.
  */
-export function mayTryAdmin(listing: UserListing, admin: HsmUserRef): boolean {
-  return canLogIn(listing, admin) || findUser(listing.users, admin)?.locked === null
+export function mayTryLogin(listing: UserListing, user: HsmUserRef): boolean {
+  return canLogIn(listing, user) || findUser(listing.users, user)?.locked === null
 }
 
 /** Returns the error for an admin who is locked on a target. */
@@ -89,7 +90,7 @@ export function requireAdmin(
       `Set "admin" in lockstep.yaml to ${formatList(names, 'or')}.`,
     )
   }
-  if (isLocked(row) && !mayTryAdmin(listing, admin)) throw lockedAdminError(target, admin)
+  if (isLocked(row) && !mayTryLogin(listing, admin)) throw lockedAdminError(target, admin)
   const requiredSigners = [
     requireMfaSigner(listing, admin, signers),
     requireQuorumSigners(listing, quorum, signers),
@@ -106,7 +107,7 @@ export function likelyAdmin(
   admin: HsmUserRef,
   second: HsmUserRef | undefined,
 ): HsmUserRef {
-  return second && !mayTryAdmin(listing, admin) && mayTryAdmin(listing, second) ? second : admin
+  return second && !mayTryLogin(listing, admin) && mayTryLogin(listing, second) ? second : admin
 }
 
 /**

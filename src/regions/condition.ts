@@ -8,7 +8,7 @@ import type { Credential } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { UserListing } from '../hsm/hsm-client.js'
-import { describeMissingOrLocked } from '../hsm/listed-users.js'
+import { mayTryLogin } from '../hsm/listed-users.js'
 import { countsAsStopped } from '../state/document.js'
 import { wasRefused } from '../state/refusals.js'
 import { publishedCredentials, type Region } from './region.js'
@@ -100,7 +100,7 @@ function countRefusing(
     const scope = { clusterId: cluster.clusterId, hsmIds: [hsmId] }
     if (wasRefused(state.document, scope, credential)) return true
     const own = listings.filter(({ target }) => target.hsms.some((hsm) => hsm.hsmId === hsmId))
-    return describeMissingOrLocked(own, credential.user) !== null
+    return own.some((listing) => !mayTryLogin(listing, credential.user))
   }
 
   const hsms = activeHsms(cluster, skip)

@@ -194,7 +194,10 @@ export abstract class BaseCommand extends Command {
     if (added['retry'] && flags['retry']) return null
     delete flags['retry']
     delete flags['yes']
-    for (const [name, value] of Object.entries(added)) if (value) add(name, value)
+    for (const [name, value] of Object.entries(added)) {
+      if (value) add(name, value)
+      else delete flags[name]
+    }
     return new LockstepCommand(this.commandName as CommandName, flags, args)
   }
 

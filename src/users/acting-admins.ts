@@ -21,7 +21,7 @@ import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
 import {
   describeMissingOrLocked,
   lacksUser,
-  mayTryAdmin,
+  mayTryLogin,
   requireAdmin,
 } from '../hsm/listed-users.js'
 import { formatTarget, type Target } from '../hsm/target.js'
@@ -120,7 +120,7 @@ export class ActingAdmins {
     all: readonly UserListing[],
   ): RequiredSigners[] {
     const { admin } = this.clusterOf(listing.target)
-    const fault = !mayTryAdmin(listing, admin) && describeMissingOrLocked([listing], admin)
+    const fault = !mayTryLogin(listing, admin) && describeMissingOrLocked([listing], admin)
     const step = fault && this.#otherAdminStep(user, all)
     if (fault && step) {
       const code = lacksUser(listing.users, admin) ? 'USER_NOT_FOUND' : 'ADMIN_REFUSED'
@@ -196,7 +196,8 @@ export class ActingAdmins {
     const { family, operator } = this.clones
     const admin = actingAdminFor(family, user, listings)
     if (!admin || this.options.admin) return null
-    return rerunStep(operator, 'To log in as another admin', { admin })
+    // The usual admin's password would cost the other one a failed login.
+    return rerunStep(operator, 'To log in as another admin', { admin, 'admin-password': false })
   }
 
   #withState(target: Target): AdminLoginCluster {

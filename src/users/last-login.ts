@@ -5,11 +5,11 @@ import { hasCode, LockstepError, orError } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Operator } from '../common/operator.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
-import { isOneLoginFromLock } from '../hsm/listed-users.js'
+import { mayLockAtNextFailure } from '../hsm/listed-users.js'
 import { formatTarget } from '../hsm/target.js'
 
 /**
- * Asks a person if one more failed login would lock the user on the target of this listing.
+ * Asks a person if one more failed login may lock the user on the target of this listing.
  * @throws {LockstepError} `APPROVAL_NEEDED` if the answer is no, or there is no terminal
  */
 export async function confirmLastLogin(
@@ -17,15 +17,15 @@ export async function confirmLastLogin(
   { target, users }: UserListing,
   user: HsmUserRef,
 ): Promise<void> {
-  if (!isOneLoginFromLock(findUser(users, user))) return
-  const risk = `more failed login locks ${formatUser(user)} on ${formatTarget(target)}`
+  if (!mayLockAtNextFailure(findUser(users, user))) return
+  const risk = `more failed login may lock ${formatUser(user)} on ${formatTarget(target)}`
   const answer = operator.askYesNo && (await orError(operator.askYesNo(`One ${risk}. Log in?`)))
   if (answer === true) return
   if (hasCode(answer, 'INTERRUPTED')) throw answer
   throw new LockstepError(
     'APPROVAL_NEEDED',
     `one ${risk}, so lockstep didn't log in`,
-    'If you are sure of the password, answer yes in a terminal. Otherwise set it again, with "users set-password".',
+    'If you are sure of the password, answer yes in a terminal.',
   )
 }
 

@@ -33,6 +33,22 @@ test('for one HSM that is down, the step skips only that, and the repair is left
   expect(commandsIn(next)).toEqual(['lockstep repair payments'])
 })
 
+test("a command that can't skip an HSM that is down says to wait, and doesn't name the failover", async () => {
+  const world = await rotated({ hooks: true })
+  world.hsms.setReachable(world.hsms.in(US)[1]?.hsmId ?? '', false)
+  const run = world.run((family) => {
+    family.operator.rerun = () => null
+    return change(family, 'rotate', { confirm: world.confirm })
+  })
+  expect(commandsIn((await errorOf(run)).remedy)).toEqual([])
+})
+
+test("if no Region's HSMs answer, the step is a command that tries them again", async () => {
+  const world = await rotated()
+  for (const region of [US, EU, AP]) world.hsms.setReachable(region, false)
+  expect(commandsIn((await world.run(checkFamily)).next)).toEqual(['lockstep check payments'])
+})
+
 test('no failover is suggested for a Region that only has an HSM that is starting', async () => {
   const world = await rotated({ hooks: true })
   world.hsms.add(A, 'CREATE_IN_PROGRESS')

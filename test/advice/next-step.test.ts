@@ -214,12 +214,12 @@ test('a locked user comes before a missing backup, which is the step after that'
 })
 
 test("--verbose adds each finding's own remedy, and still ends with the one step", async () => {
-  const world = new World({ secrets: 'none' })
+  const world = await rotated({ clusters: [...SIX_HSMS.slice(0, 2), { region: AP, hsms: 0 }] })
+  world.hsms.allBackups = []
+  world.hsms.lock(USER, EU)
   const [plain, verbose] = [await screenOfCheck(world), await screenOfCheck(world, true)]
-  expect([textOf(plain).includes(TYPE_IT), textOf(verbose).includes(TYPE_IT)]).toEqual([
-    false,
-    true,
-  ])
+  expect(textOf(plain)).not.toContain('restore-backup')
+  expect(textOf(verbose)).toContain('restore-backup')
   expect(verbose.slice(-2)).toEqual(plain.slice(-2))
 })
 

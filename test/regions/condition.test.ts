@@ -40,6 +40,23 @@ test.each<[string, (world: World) => void]>([
   expect(commandsIn(status.next)).toEqual([commandsIn(check.next)[0]])
 })
 
+test("CMU's count of failed logins stops no Region whose HSMs still accept the login", async () => {
+  const world = await rotated({ utility: 'cmu', hooks: true })
+  for (const { hsm } of world.hsms.in(US)) {
+    const user = hsm.findByName(USER)
+    if (user) hsm.put({ ...user, failures: 5 })
+  }
+  world.hooks.length = 0
+  await world.change('repair', { dryRun: true })
+  expect(
+    world.plans
+      .at(-1)
+      ?.stages.flat()
+      .filter(({ stops }) => stops),
+  ).toEqual([])
+  expect((await world.run(checkFamily)).state).toBe('ready')
+})
+
 function failAfterChange(world: World): Promise<unknown> {
   world.calls.at({ name: 'after-change', region: US }, 'deny')
   return world.change('repair', { restart: true })

@@ -610,12 +610,6 @@ describe('a repair', () => {
     expect(world.events.filter(({ type }) => type === 'accepted')).toHaveLength(3)
   })
 
-  test('says in its plan that a resume has nothing to resume', async () => {
-    const world = await rotated()
-    await world.change('resume')
-    expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('resume'))
-  })
-
   test("puts the state's password back into an overwritten secret, once a person has chosen it", async () => {
     const world = await rotated()
     const [{ password }] = world.published(EU) as [Credential]

@@ -74,13 +74,25 @@ test("the step of users unlock skips an HSM that doesn't answer", async () => {
   expect(await wrongHsms()).not.toContain(HSMS[0])
 })
 
-test("--yes doesn't answer the question before the admin's last login", async () => {
-  await start(CMU, { 0: [{ ...ADMIN, password: 'TEST-outdated-1', failures: 4 }] })
+test.each([
+  4, 5,
+])("after %i failed logins, --yes doesn't answer the question before the admin's next one", async (failures) => {
+  await start(CMU, { 0: [{ ...ADMIN, password: 'TEST-outdated-1', failures }] })
   askYesNo.mockResolvedValueOnce(false)
   const { exitCode } = await run(`users:unlock --user app --yes ${CLUSTERS}`)
-  expect(askYesNo.mock.calls).toEqual([[expect.stringContaining('locks CO:admin')]])
+  expect(askYesNo.mock.calls).toEqual([[expect.stringContaining('may lock CO:admin')]])
   const { hsms } = await fleet.state()
-  expect([exitCode, hsms[0]?.users.find(({ name }) => name === 'admin')?.failures]).toEqual([3, 4])
+  const admin = hsms[0]?.users.find(({ name }) => name === 'admin')
+  expect([exitCode, admin?.failures]).toEqual([3, failures])
+})
+
+test("a step that names another admin doesn't repeat the usual admin's password", async () => {
+  const second = { type: 'CO', name: 'second', password: 'TEST-second-1' }
+  const locked = { ...ADMIN, failures: 5 }
+  await start(CLI, { 0: [locked, second], 1: [locked, second], 2: [second], 3: [second] })
+  const { stderr } = await run(`users:unlock --user app --admin-password prompt ${CLUSTERS}`)
+  expect(onlyCommandOf(stderr)).toMatch(/--admin second$/)
+  expect(onlyCommandOf(stderr)).not.toContain('--admin-password')
 })
 
 test('a wrong passphrase is asked for again, and after three it is reported once', async () => {

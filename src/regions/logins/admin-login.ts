@@ -7,7 +7,7 @@ import type { AdminCredential, AdminRefusal } from '../../family/admin-passwords
 import type { OpenFamily } from '../../family/family.js'
 import { asksForPassphrase } from '../../family/settings.js'
 import { type HsmSession, readListings } from '../../hsm/hsm-client.js'
-import { mayTryAdmin } from '../../hsm/listed-users.js'
+import { mayTryLogin } from '../../hsm/listed-users.js'
 import type { Target } from '../../hsm/target.js'
 import {
   addAdminRefusal,
@@ -46,7 +46,7 @@ export async function logInAdmin(
 
   const refusals: AdminRefusal[] = []
   for await (const credential of adminCredentials(scope, cluster, adminState)) {
-    if (!listings.every((listing) => mayTryAdmin(listing, credential.user))) continue
+    if (!listings.every((listing) => mayTryLogin(listing, credential.user))) continue
     if (!mayTry(scope, cluster, adminState, credential)) continue
 
     const refusal = await logInOnEach(scope, session, targets, credential)

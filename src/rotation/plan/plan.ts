@@ -365,7 +365,9 @@ function remedyForUnreachableHsms(
   const active = cluster ? activeHsms(cluster, request.skip) : []
   if (hsmIds.length === 0 || hsmIds.length >= active.length) return null
   const purpose = `If the other HSMs work, go on without ${formatList(hsmIds)}`
-  return rerunStep(family.operator, purpose, { skip: hsmIds })
+  // A job and `rotate admin` take no --skip.
+  const wait = { instruction: 'Try again when every HSM answers.' }
+  return rerunStep(family.operator, purpose, { skip: hsmIds }) ?? wait
 }
 
 function hasActiveHsm({ clusters }: Region): boolean {

@@ -162,7 +162,7 @@ function rowsBelowTable({ region, state, blocker }: RegionSummary, plan: PlanSum
     ]
   const isChanged = plan.stages.flat().some((change) => change.region === region)
   if (isChanged || plan.blocker !== null) return []
-  return [['Left alone', `${region} keeps its password, and its applications aren't touched`]]
+  return [['Left alone', `${region}, as long as it accepts its password`]]
 }
 
 function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
