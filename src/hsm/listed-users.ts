@@ -61,7 +61,7 @@ export function lockedAdminError(target: Target, admin: HsmUserRef): LockstepErr
   return new LockstepError(
     'ADMIN_REFUSED',
     `${formatUser(admin)} is locked on ${formatTarget(target)}`,
-    'Another admin must unlock this admin, with "users unlock --admin". If you have set second-admin, "rotate admin" does that.',
+    'Only another admin can unlock this one. "users list" shows whether there is one, and what to run.',
   )
 }
 
@@ -155,19 +155,19 @@ export function requireListed(listings: readonly UserListing[], user: HsmUserRef
 }
 
 /**
- * Describes the first target on which a user is missing or locked, or returns null. Treat this like
- * a refused login: a login to a cluster may succeed although one of its HSMs would refuse it.
+ * Describes on which targets a user is missing or locked, or returns null.
  */
 export function describeMissingOrLocked(
   listings: readonly UserListing[],
   user: HsmUserRef,
 ): string | null {
-  for (const listing of listings) {
-    const where = formatTarget(listing.target)
-    if (lacksUser(listing.users, user)) return `${formatUser(user)} is missing on ${where}`
-    if (isLocked(findUser(listing.users, user))) return `${formatUser(user)} is locked on ${where}`
-  }
-  return null
+  const unusable = listings.filter((listing) => !canLogIn(listing, user))
+  const byFault = groupBy(unusable, ({ users }) => (lacksUser(users, user) ? 'missing' : 'locked'))
+  const faults = [...byFault].map(
+    ([fault, alike]) =>
+      `${fault} on ${formatList(alike.map(({ target }) => formatTarget(target)))}`,
+  )
+  return faults.length === 0 ? null : `${formatUser(user)} is ${faults.join(', and ')}`
 }
 
 /** Tells whether a user is locked on all of these targets, so that no password can be tested. */

@@ -109,8 +109,9 @@ async function planWrites(
     signers.push(...admins.requireAdmin(listing, quorum.change, user, having))
   }
   await admins.checkStates(writtenTargets({ to }))
+  const stopFirst = `To change the password, first stop the applications of ${user.name}. They block the change, and would lock the user with another password.`
   const notes = [
-    `To change the password, first stop the applications of ${user.name}. They block the change, and would lock the user with another password.`,
+    ...(user.type === 'CU' ? [stopFirst] : []),
     ...describeAdminSource(clones, user, writtenTargets({ to })),
     ...describeOmitted(clones, request),
     ...describeRequiredSigners(signers, 1),

@@ -121,6 +121,13 @@ describe('logins', () => {
     expect((await check(new World({ secrets: 'none' }))).state).toBe('unknown')
   })
 
+  test('a lock is reported with every HSM that has it', async () => {
+    const world = await rotated({ utility: 'cmu', clusters: [{ region: US, hsms: 2 }] })
+    world.hsms.lock(USER, US)
+    const [finding] = (await check(world)).findings
+    for (const { hsmId } of world.hsms.in(US)) expect(JSON.stringify(finding)).toContain(hsmId)
+  })
+
   test("a Region whose admin is locked or missing works, but isn't ready", async () => {
     const world = await rotated()
     world.hsms.lock(ADMIN, EU)

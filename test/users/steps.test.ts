@@ -156,6 +156,13 @@ describe('an admin for whom CMU counts five failed logins', () => {
     expect(report.state).toBe('not-ready')
   })
 
+  test("is called locked once a change's login has failed, and no typo is suspected", async () => {
+    const world = newWorld()
+    world.hsms.lock(ADMIN)
+    const error = await errorOf(world.change('rotate'))
+    expect(error.message).toContain('CO:admin is locked on')
+  })
+
   test('is still tried by a change, in case the HSM allows more', async () => {
     const world = newWorld()
     Object.assign(world.hsms.in(EU)[0]?.hsm.findByName(ADMIN) ?? {}, { failures: 5 })

@@ -4,11 +4,12 @@ import type { Step } from '../../advice/step.js'
 import { stepForOutdatedAdmin, stepForRefusedAdmin } from '../../advice/user-steps.js'
 import { formatCluster } from '../../clusters/cluster.js'
 import { LockstepError, Message, orError } from '../../common/errors.js'
-import { formatUser } from '../../common/hsm-user.js'
+import { findUser, formatUser } from '../../common/hsm-user.js'
 import { rerunStep } from '../../common/operator.js'
 import { MistypedPassword } from '../../common/second-try.js'
 import type { AdminRefusal } from '../../family/admin-passwords.js'
 import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/hsm-client.js'
+import { isLocked, lockedAdminError } from '../../hsm/listed-users.js'
 import { formatTarget, type Target } from '../../hsm/target.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesCredential } from '../slots.js'
@@ -43,6 +44,8 @@ export async function refusedAdminError(
     (one) => one.target.id !== refusal.target.id && includesCredential([one], refusal),
   )
   const message = describeRefusal(refusal)
+  if (!accepted && !adminState && (await isLockedNow(session, refusal)))
+    return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !accepted) {
     const again = rerunStep(operator, 'To type it again')
     return new MistypedPassword('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
@@ -78,6 +81,12 @@ export function describeAdminRefusal(cluster: AdminLoginCluster): string {
 
 function describeRefusal(refusal: AdminRefusal): Message {
   return describeFailedLogins(formatTarget(refusal.target), refusal.user, [refusal])
+}
+
+/** A locked admin's login fails like that of a wrong password, so only a listing tells them apart. */
+async function isLockedNow(session: HsmSession, { target, user }: AdminRefusal): Promise<boolean> {
+  const listed = await orError(readListings(session, [target]))
+  return !(listed instanceof LockstepError) && isLocked(findUser(listed[0]?.users ?? [], user))
 }
 
 /** A person types the same password again if it's right, and the first target's is outdated. */

@@ -30,7 +30,8 @@ type Listings = UserReport['listings']
 /**
  * Renders a row for each user and a column for each cluster. HSMs that disagree are named below.
  */
-export function renderUsers({ listings, differing, errors, steps }: UserReport): Line[] {
+export function renderUsers(report: UserReport): Line[] {
+  const { listings, differing, errors, steps } = report
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
   const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
@@ -61,7 +62,7 @@ export function renderUsers({ listings, differing, errors, steps }: UserReport):
     ...renderTable(['  USER', ...titles], rows),
     '',
     ...renderErrors(errors, 'Not listed'),
-    verdictOnUsers(differing, errors.length === 0),
+    verdictOnUsers(report),
     ...columns(details),
     ...steps.flatMap((one) => [
       '',
@@ -101,15 +102,13 @@ function renderErrors(errors: readonly LockstepError[], label: string): Line[] {
   ]
 }
 
-function verdictOnUsers({ length }: readonly string[], isComplete: boolean): Line {
-  if (length === 0 && !isComplete)
+function verdictOnUsers({ differing, errors, steps }: UserReport): Line {
+  const passwords = 'Only "users verify" can tell whether passwords differ.'
+  if (differing.length === 0 && errors.length > 0)
     return marked('unknown', "The listed HSMs have the same users, but others weren't compared.")
-  if (length === 0)
-    return marked(
-      'ok',
-      'These HSMs list the same users. Only "users verify" can tell whether their passwords differ.',
-    )
-  return marked('warning', `Found ${counted(length, 'missing, locked or differing user')}.`)
+  if (differing.length === 0) return marked('ok', `These HSMs list the same users. ${passwords}`)
+  const found = `Found ${counted(differing.length, 'missing, locked or differing user')}.`
+  return marked('warning', steps.length > 0 ? found : `${found} ${passwords}`)
 }
 
 /** Returns the table cell of each user of a cluster, keyed by `canonicalUser`. */
