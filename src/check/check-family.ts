@@ -297,7 +297,7 @@ function checkState(family: OpenFamily, status: Status, findings: Findings): voi
     findings.note(
       'PASSWORD_UNKNOWN',
       "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
-      'A rotation stores a new password, and a repair stores the current one.',
+      '"rotate start" stores a new password, and "repair" stores the current one.',
     )
   if (regions.length === 1)
     findings.note(

@@ -214,11 +214,13 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
   const quorum = await session.quorum(cluster.targets[0])
   const listings = health.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
   const locked = listings.find(({ users }) => isLocked(findUser(users, cluster.admin)))
-  if (locked) throw lockedAdminError(locked.target, cluster.admin)
+  // A login tells better than CMU's count whether the admin is locked.
+  const logsIn = cluster.state && options.adminLogin
+  if (locked && !logsIn) throw lockedAdminError(locked.target, cluster.admin)
   for (const listing of listings)
     requireAdmin(listing, cluster.admin, quorum.change, health.family.settings.signers)
   const { family } = health
-  if (cluster.state && options.adminLogin) {
+  if (logsIn) {
     const scope = adminScopeOf(family, cluster, options.retry)
     const credential = await logInAdmin(
       scope,
@@ -266,7 +268,7 @@ async function checkRotatedAdmin(
     findings.note(
       'BEHIND',
       `the admin's current password wasn't set on ${where}`,
-      'The next rotation of the admins sets it there.',
+      '"rotate admin" sets it there.',
     )
 }
 

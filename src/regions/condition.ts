@@ -8,7 +8,7 @@ import type { Credential } from '../common/password.js'
 import { Skip } from '../common/skip.js'
 import type { FamilySettings } from '../family/settings.js'
 import type { UserListing } from '../hsm/hsm-client.js'
-import { mayTryLogin } from '../hsm/listed-users.js'
+import { canLogIn, mayTryLogin } from '../hsm/listed-users.js'
 import { countsAsStopped } from '../state/document.js'
 import { wasRefused } from '../state/refusals.js'
 import { publishedCredentials, type Region } from './region.js'
@@ -94,13 +94,15 @@ function countRefusing(
   { state }: Region,
   cluster: Cluster,
   credential: Credential,
-  { listings = [], skip = Skip.NOTHING }: Evidence,
+  { listings = [], skip = Skip.NOTHING, contact }: Evidence,
 ): 'none' | 'some' | 'all' {
+  // A lock that is only inferred from CMU's count holds until a login is accepted.
+  const isUsable = contact === 'accepted' ? mayTryLogin : canLogIn
   function refuses(hsmId: HsmId): boolean {
     const scope = { clusterId: cluster.clusterId, hsmIds: [hsmId] }
     if (wasRefused(state.document, scope, credential)) return true
     const own = listings.filter(({ target }) => target.hsms.some((hsm) => hsm.hsmId === hsmId))
-    return own.some((listing) => !mayTryLogin(listing, credential.user))
+    return own.some((listing) => !isUsable(listing, credential.user))
   }
 
   const hsms = activeHsms(cluster, skip)

@@ -23,6 +23,8 @@ export interface ListedRegion {
   readonly region: Region
   readonly clusters: readonly ActiveClusterWithState[]
   readonly listings: readonly UserListing[]
+  /** Set once every target has accepted the applications' passwords, after these listings. */
+  readonly contact?: 'accepted' | undefined
 }
 
 /** What a kind of change has to go by. */
@@ -125,10 +127,11 @@ export type ChangeScope = Pick<Situation, 'family' | 'request'>
  */
 export function conditionInChange(
   { family, request }: ChangeScope,
-  { region, listings }: ListedRegion,
+  { region, listings, contact }: ListedRegion,
   credentials?: readonly Credential[],
 ): Condition {
-  return conditionOf(family.settings, region, { listings, skip: request.skip, credentials })
+  const seen = { listings, contact, skip: request.skip, credentials }
+  return conditionOf(family.settings, region, seen)
 }
 
 /** Tells whether applications that have the `current` passwords must stop before `next` is set. */

@@ -47,14 +47,22 @@ test("CMU's count of failed logins stops no Region whose HSMs still accept the l
     if (user) hsm.put({ ...user, failures: 5 })
   }
   world.hooks.length = 0
-  await world.change('repair', { dryRun: true })
-  expect(
-    world.plans
-      .at(-1)
-      ?.stages.flat()
-      .filter(({ stops }) => stops),
-  ).toEqual([])
+  await world.change('repair')
+  expect(world.hooks).toEqual([])
+})
+
+test("CMU's count of failed logins lets check pass, if the HSMs still accept the login", async () => {
+  const world = await rotated({ utility: 'cmu' })
+  Object.assign(world.hsms.in(US)[0]?.hsm.findByName(USER) ?? {}, { failures: 5 })
   expect((await world.run(checkFamily)).state).toBe('ready')
+})
+
+test("a plan names the stop of a Region whose user is locked by CMU's count", async () => {
+  const world = await rotated({ utility: 'cmu', hooks: true })
+  world.hsms.lock(USER, EU)
+  await world.change('repair')
+  const planned = world.plans.at(-1)?.stages.flat() ?? []
+  expect(planned.filter(({ stops }) => stops).map(({ region }) => region)).toEqual([EU])
 })
 
 function failAfterChange(world: World): Promise<unknown> {

@@ -147,11 +147,11 @@ describe("an admin's password that one HSM refuses", () => {
 })
 
 describe('an admin for whom CMU counts five failed logins', () => {
-  test('makes the family not ready', async () => {
+  test.each([false, true])('makes the family not ready (admin login: %s)', async (adminLogin) => {
     const world = newWorld()
     await world.change('rotate')
     world.hsms.lock(ADMIN, EU)
-    const report = await world.run((family) => checkFamily(family, {}))
+    const report = await world.run((family) => checkFamily(family, { adminLogin }))
     expect(JSON.stringify(report)).toContain('CO:admin is locked on')
     expect(report.state).toBe('not-ready')
   })

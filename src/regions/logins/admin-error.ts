@@ -44,7 +44,7 @@ export async function refusedAdminError(
     (one) => one.target.id !== refusal.target.id && includesCredential([one], refusal),
   )
   const message = describeRefusal(refusal)
-  if (!accepted && !adminState && (await isLockedNow(session, refusal)))
+  if (!adminState && (await isLockedNow(session, refusal)))
     return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !accepted) {
     const again = rerunStep(operator, 'To type it again')
@@ -83,7 +83,10 @@ function describeRefusal(refusal: AdminRefusal): Message {
   return describeFailedLogins(formatTarget(refusal.target), refusal.user, [refusal])
 }
 
-/** A locked admin's login fails like that of a wrong password, so only a listing tells them apart. */
+/**
+ * A locked admin's login fails like one with a wrong password, so only a listing tells them apart.
+ * If an HSM allows more failed logins than we believe, the next run tries the admin again.
+ */
 async function isLockedNow(session: HsmSession, { target, user }: AdminRefusal): Promise<boolean> {
   const listed = await orError(readListings(session, [target]))
   return !(listed instanceof LockstepError) && isLocked(findUser(listed[0]?.users ?? [], user))

@@ -175,8 +175,9 @@ function goalOf(
   // Without a secret, applications get an adopted password only through the hooks. So they must
   // stop and restart even if the HSMs have that password already.
   const delivered = publishedCredentials(settings, region)
-  const needsDelivery = delivered.length > 0 && mustStop(plan, planned, delivered, credentials)
-  const losesService = needsDelivery || mustStop(plan, planned, published.credentials, credentials)
+  const tried = published.isAccepted ? { ...planned, contact: 'accepted' as const } : planned
+  const needsDelivery = delivered.length > 0 && mustStop(plan, tried, delivered, credentials)
+  const losesService = needsDelivery || mustStop(plan, tried, published.credentials, credentials)
   // A login can replace a write only if the utility addresses single HSMs. A login on a whole
   // cluster doesn't show that each of its HSMs has the password.
   const trusted =
