@@ -85,11 +85,22 @@ export async function checkLogins(
 /**
  * Returns the clusters to log in on. If AWS is working on a cluster, a repair couldn't change it.
  * That adds a finding, but the cluster's active HSMs are still tried, since they may work.
+ * @throws {LockstepError} `USAGE` if every HSM of a cluster is skipped
  */
 async function clustersToTry({ health, sessions }: LoginContext): Promise<ActiveCluster[]> {
   const { members } = health.family.settings
   const { skip } = health
   const clusters = health.clusters ?? []
+  const skipped = clusters.find(
+    ({ hsms }) => hsms.length > 0 && hsms.every(({ hsmId }) => skip.hsms.includes(hsmId)),
+  )
+  if (skipped) {
+    const message = `you have skipped every HSM of ${formatCluster(skipped)}`
+    throw new LockstepError('USAGE', message, {
+      instruction: 'To check its HSMs too:',
+      command: health.family.command('check', { skip: skip.regions }),
+    })
+  }
   const active = activeClusters(members, clusters, sessions.client.utility, skip)
   const isChangeable =
     (await health.findings.tryOrAdd(() => requireChangeable(members, clusters, skip))) !== null

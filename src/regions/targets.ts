@@ -66,7 +66,9 @@ export function requireChangeable(
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
       `${formatCluster(cluster)} has no HSM to work with`,
-      'If it is a cold standby, list it under "cold" in lockstep.yaml.',
+      cluster.hsms.length > 0
+        ? 'Skip fewer of its HSMs.'
+        : 'If it is a cold standby, list it under "cold" in lockstep.yaml.',
     )
   }
 }

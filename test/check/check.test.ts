@@ -121,6 +121,13 @@ describe('logins', () => {
     expect((await check(new World({ secrets: 'none' }))).state).toBe('unknown')
   })
 
+  test('if every HSM of a cluster is skipped, the step skips none', async () => {
+    const world = await rotated()
+    const skip = skipping(...world.hsms.in(EU).map(({ hsmId }) => hsmId))
+    const { state, next } = await check(world, { skip })
+    expect([state, commandsIn(next)]).toEqual(['unknown', ['lockstep check payments']])
+  })
+
   test('a lock is reported with every HSM that has it', async () => {
     const world = await rotated({ utility: 'cmu', clusters: [{ region: US, hsms: 2 }] })
     world.hsms.lock(USER, US)
