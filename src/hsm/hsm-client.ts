@@ -261,7 +261,7 @@ export type CommandResult =
   /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
   /**
-   * The command failed for a reason that callers act on. For a write, the reason is only a remedy.
+   * The command failed for a reason that callers act on. For a write, the reason is only a hint.
    */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
   /** The command failed, for any other reason. */

@@ -33,9 +33,9 @@ export function oneForEachSlot(
 /** Returns the slots for which these credentials have no password. */
 export function emptySlots(
   settings: FamilySettings,
-  logins: readonly Pick<Credential, 'user'>[],
+  credentials: readonly Pick<Credential, 'user'>[],
 ): UserSlot[] {
-  return slotsOf(settings).filter((slot) => credentialFor(slot, logins) === undefined)
+  return slotsOf(settings).filter((slot) => credentialFor(slot, credentials) === undefined)
 }
 
 /**

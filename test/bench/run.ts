@@ -216,7 +216,7 @@ async function timeScript(fleet: RunningFleet): Promise<number> {
   return ms
 }
 
-/** The source's Region goes unreachable, and the four other HSMs must then accept what was published. */
+/** The source's Region becomes unreachable, and the four other HSMs must then accept what was published. */
 async function timeFailover(fleet: RunningFleet): Promise<number> {
   const { password } = await readSecretValue(fleet, 'us-east-1', 'hsm/family0')
   await fleet.fault('region-lost', '--region=us-east-1')

@@ -22,7 +22,7 @@ const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 const CONNECT_MS = 120_000
 const RESPONSE_MS = 30_000
 /** A login for a user that doesn't exist, so that it can't lock a real user. */
-const DUMMY_CREDENTIAL = 'loginHSM CU lockstep_no_such_user -hpswd'
+const DUMMY_LOGIN = 'loginHSM CU lockstep_no_such_user -hpswd'
 
 /** The client for CMU. It starts one `cloudhsm_mgmt_util` process for each session. */
 export class CmuClient implements HsmClient {
@@ -53,7 +53,7 @@ export class CmuClient implements HsmClient {
     const { dialog } = await this.#connect([target], signal)
     const { prompt } = await dialog
       .read([target], () =>
-        dialog.enter({ line: DUMMY_CREDENTIAL }, ['password', 'global', 'retryIgnoreAbort']),
+        dialog.enter({ line: DUMMY_LOGIN }, ['password', 'global', 'retryIgnoreAbort']),
       )
       .finally(() => dialog.close())
     this.#asksForPasswords = prompt === 'password'

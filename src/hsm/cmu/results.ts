@@ -81,7 +81,7 @@ export function parseResult(
  * @param asked whether the password was typed
  * @throws {UnexpectedOutput} if the reply names another server
  */
-export function parseCredential(reply: string, server: ServerName, asked: boolean): CommandResult {
+export function parseLogin(reply: string, server: ServerName, asked: boolean): CommandResult {
   const answer = parseResult(reply, 'loginHSM', server)
   if (answer.kind === 'done' || isBusyResult(answer) || !asked) return answer
   return { kind: 'refused', reason: 'login-refused', text: answer.text }

@@ -15,7 +15,7 @@ import {
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target } from '../target.js'
 import { requireOneWord } from '../typable.js'
-import { parseCredential, parseResult, parseSyncUser } from './results.js'
+import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
 import type { CmuDialog, Servers } from './servers.js'
 import {
@@ -89,7 +89,7 @@ export class CmuSession implements UtilitySession {
       questions.push({ prompts: ['filename'], answer: () => this.#folder.sign(token, signed) })
     }
     return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
-      parseCredential(text, this.servers.nameOf(target), answered > 0),
+      parseLogin(text, this.servers.nameOf(target), answered > 0),
     )
   }
 

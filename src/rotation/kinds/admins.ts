@@ -108,7 +108,7 @@ async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedCrede
 
 /**
  * Returns an admin's credential that works on a cluster. A cold cluster has no HSM to try it on. Its
- * login is returned untried, so that it's stored before `admin-password` changes.
+ * credential is returned untried, so that it's stored before `admin-password` changes.
  */
 async function findCredential(
   { family, sessions, guard }: LoginSituation,

@@ -37,7 +37,7 @@ export function setPasswords(
   })
 }
 
-/** Tells whether a session's connection has ended or fallen unreachable, so that a new one may work. */
+/** Tells whether a session's connection has ended or fallen silent, so that a new one may work. */
 function hasLostConnection(error: LockstepError): boolean {
   return error instanceof HsmFailure && ['disconnected', 'not-responding'].includes(error.kind)
 }
