@@ -2,7 +2,6 @@
 // change only if a failover can't help.
 
 import { formatList } from '../common/text.js'
-import { CONDITIONS } from '../regions/condition.js'
 import { verifiedCredentials } from '../regions/keys.js'
 import { regionsWhere } from '../regions/status.js'
 import { canRotate, keepPasswordSetByHand, rotate, typeCurrentPassword } from './changes.js'
@@ -63,9 +62,8 @@ function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): St
 
 /** The other alternating user probably owns the keys. With its password, lockstep can share them. */
 function stepForKeyless(inputs: StepInputs): Step | null {
-  const { family, regions, skip, status } = inputs
+  const { family, regions, skip, status, isAnyBroken } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
-  const isAnyBroken = status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair)
   if (keyless.length === 0 || isAnyBroken) return null
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))

@@ -5,7 +5,7 @@ import type { RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { EvidenceByRegion } from '../regions/condition.js'
-import { isRefusing } from '../regions/condition.js'
+import { CONDITIONS, isRefusing } from '../regions/condition.js'
 import { historyOf, type Region, type RegionsByName, readableRegions } from '../regions/region.js'
 import { describeFamily, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
@@ -75,6 +75,8 @@ export interface StepInputs extends RunFacts {
   readonly refusing: readonly RegionName[]
   /** The Regions that may be lost. */
   readonly unreachable: readonly RegionName[]
+  /** Whether any Region's condition calls for a repair. */
+  readonly isAnyBroken: boolean
   readonly needs: readonly Need[]
 }
 
@@ -96,6 +98,7 @@ export function stepInputs(
     status,
     refusing: regionsWhere(status, isRefusing),
     unreachable: regionsWhere(status, (condition) => condition === 'unreachable'),
+    isAnyBroken: status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair),
     needs: facts.needs ?? [],
   }
 }

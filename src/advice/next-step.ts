@@ -4,7 +4,6 @@
 import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { CONDITIONS } from '../regions/condition.js'
 import type { RegionsByName } from '../regions/region.js'
 import { unlessExpired } from '../state/document.js'
 import { CHECK_NETWORK, FAILOVER_COST, stepAfterFailover } from './after-failover.js'
@@ -63,9 +62,8 @@ function neededChange(inputs: StepInputs): ChangeStep | null {
  * down: any other change would have to wait, while a failover starts that Region at once.
  */
 function stepForLostRegion(inputs: StepInputs): Step | null {
-  const { family, skip, status, unreachable, change } = inputs
+  const { family, skip, unreachable, isAnyBroken, change } = inputs
   const needed = neededChange(inputs)
-  const isAnyBroken = status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair)
   const isStuck = needed !== null && skip.regions.length > 0 && isAnyBroken
   if (unreachable.length === 0 && !isStuck) return null
 

@@ -6,6 +6,7 @@ import { findUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
+import { findSkippedCluster } from '../family/skip.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
 import {
@@ -91,9 +92,7 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
   const { members } = health.family.settings
   const { skip } = health
   const clusters = health.clusters ?? []
-  const skipped = clusters.find(
-    ({ hsms }) => hsms.length > 0 && hsms.every(({ hsmId }) => skip.hsms.includes(hsmId)),
-  )
+  const skipped = findSkippedCluster(clusters, skip)
   if (skipped) {
     const message = `you have skipped every HSM of ${formatCluster(skipped)}`
     throw new LockstepError('USAGE', message, {

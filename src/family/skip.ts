@@ -52,15 +52,20 @@ export function requireKnownHsms(skip: Skip, known: readonly HsmId[]): void {
   )
 }
 
+/** Returns the first cluster that has HSMs, all of which `--skip` names. */
+export function findSkippedCluster(clusters: readonly Cluster[], skip: Skip): Cluster | undefined {
+  return clusters.find(
+    ({ hsms }) => hsms.length > 0 && hsms.every(({ hsmId }) => skip.hsms.includes(hsmId)),
+  )
+}
+
 /** @throws {LockstepError} `USAGE` if `--skip` names all HSMs of a cluster */
 export function requireHsmsLeft(clusters: readonly Cluster[], skip: Skip): void {
-  for (const cluster of clusters) {
-    if (cluster.hsms.length === 0 || cluster.hsms.some(({ hsmId }) => !skip.hsms.includes(hsmId)))
-      continue
-    throw new LockstepError(
-      'USAGE',
-      `can't skip all HSMs of ${formatCluster(cluster)}`,
-      `Wait until one of them answers. If ${cluster.region} is lost, fail over.`,
-    )
-  }
+  const cluster = findSkippedCluster(clusters, skip)
+  if (cluster === undefined) return
+  throw new LockstepError(
+    'USAGE',
+    `can't skip all HSMs of ${formatCluster(cluster)}`,
+    `Wait until one of them answers. If ${cluster.region} is lost, fail over.`,
+  )
 }

@@ -17,7 +17,7 @@ import {
 } from '../family/given-passwords.js'
 import { isLockedEverywhere } from '../hsm/listed-users.js'
 import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
-import { credentialsSetByHand, publishedCredentials } from '../regions/region.js'
+import { credentialsSetByHand, publishedAnywhere } from '../regions/region.js'
 import {
   credentialFor,
   credentialsOf,
@@ -40,7 +40,8 @@ import {
 
 /** Returns the passwords that the Regions have published, in the order of the Regions. */
 export function publishedInSituation({ family, regions }: Situation): Credential[] {
-  return regions.flatMap(({ region }) => publishedCredentials(family.settings, region))
+  const read = regions.map(({ region }) => region)
+  return publishedAnywhere(family.settings, read)
 }
 
 /**
