@@ -62,9 +62,9 @@ function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): St
 
 /** The other alternating user probably owns the keys. With its password, lockstep can share them. */
 function stepForKeyless(inputs: StepInputs): Step | null {
-  const { family, regions, skip, status, isAnyBroken } = inputs
+  const { family, regions, skip, status, isAnyBroken, needs } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
-  if (keyless.length === 0 || isAnyBroken) return null
+  if (keyless.length + needs.length === 0 || isAnyBroken) return null
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>
@@ -73,7 +73,7 @@ function stepForKeyless(inputs: StepInputs): Step | null {
           verifiedCredentials(family.settings, state.document, clusterId).length > 1,
       ),
     )
-  if (hasBothPasswords) {
+  if (hasBothPasswords && needs.length === 0) {
     return {
       instruction: "Share the other user's keys, and then fail over again:",
       command: family.command('keys sync', { from: keyless, to: keyless, skip: skip.names }),

@@ -134,6 +134,12 @@ export function readinessOf(findings: readonly Finding[]): Readiness {
   return findings.some(({ severity }) => severity === 'unknown') ? 'unknown' : 'ready'
 }
 
+/** Returns the findings of several results, such as a repair and the check after it, each only once. */
+export function mergeFindings(results: readonly { findings: readonly Finding[] }[]): Finding[] {
+  const all = results.flatMap(({ findings }) => findings)
+  return [...new Map(all.map((one) => [`${one.region} ${one.message}`, one])).values()]
+}
+
 /** Sorts errors first and notes last. */
 export function worstFirst(findings: readonly Finding[]): Finding[] {
   const order = ['error', 'unknown', 'note']

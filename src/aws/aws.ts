@@ -54,10 +54,11 @@ export interface Aws {
    */
   variablesForHook(scope: AwsScope): Promise<NodeJS.ProcessEnv>
   /**
-   * Signs in again if the credentials that `variablesForHook` would give last less than 30 minutes.
+   * Signs in again if the credentials last less than 30 minutes.
+   * @returns the milliseconds that are left if that brings no new ones, and otherwise Infinity
    * @throws {LockstepError} one of the `AWS_` codes. The earlier credentials then stay in use.
    */
-  renewForHooks(scope: AwsScope): Promise<void>
+  renewCredentials(scope: AwsScope): Promise<number>
   /** Runs `work`, and meanwhile lets no interruption cut a slow request short. */
   uninterrupted<T>(work: () => Promise<T>): Promise<T>
 }

@@ -22,6 +22,7 @@ const UNKNOWN_KEYS =
   /UnrecognizedClient|InvalidClientTokenId|RegionDisabled|AuthFailure|OptInRequired/
 const NO_CONNECTION =
   /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
+const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded/
 const UNTRUSTED = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 const OUT_OF_DATE = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)/
 
@@ -75,6 +76,12 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
   }
   if (isOutage(error)) return failure('AWS_UNREACHABLE', `${region} doesn't answer ${action}`)
   return failure('AWS_FAILED', `${action} failed in ${region}`)
+}
+
+/** Tells whether an error of `awsError` may pass by itself, as an outage or throttling does. */
+export function isTransient({ code, cause }: LockstepError): boolean {
+  const isThrottled = THROTTLED.test((cause as SdkError | undefined)?.name ?? '')
+  return code === 'AWS_UNREACHABLE' || isThrottled || cause instanceof ProxyError
 }
 
 /** Tells whether an error of the SDK is an outage, or a fault of this host's proxy or CA bundle. */

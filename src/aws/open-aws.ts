@@ -127,8 +127,8 @@ class SdkAws implements Aws {
     return (await this.#load()).signIn.variablesForHook(scope)
   }
 
-  async renewForHooks(scope: AwsScope): Promise<void> {
-    return (await this.#load()).signIn.renewForHooks(scope)
+  async renewCredentials(scope: AwsScope): Promise<number> {
+    return (await this.#load()).signIn.renewCredentials(scope)
   }
 
   async #signedOptions(service: Service, scope: AwsScope) {

@@ -102,7 +102,8 @@ export class SignIn {
     if (!this.#isGivenToHooks(scope)) return {}
     const needsPerson = !scope.roleArn && this.#mfaTimes.has(profileName(scope))
     // An earlier hook of the stage may have taken long.
-    const canSignIn = !needsPerson && (await orError(this.renewForHooks(scope))) === undefined
+    const canSignIn =
+      !needsPerson && !((await orError(this.renewCredentials(scope))) instanceof LockstepError)
     const credentials = await this.credentialsFor(scope)
     // Some profiles only ever give short credentials. With the profile itself, a hook renews them.
     if (canSignIn && !scope.roleArn && expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, credentials))
@@ -119,14 +120,20 @@ export class SignIn {
     }
   }
 
-  /** See `Aws.renewForHooks`. */
-  async renewForHooks(scope: AwsScope): Promise<void> {
-    if (!this.#isGivenToHooks(scope)) return
-    if (!expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, await this.credentialsFor(scope))) return
+  /** See `Aws.renewCredentials`. */
+  async renewCredentials(scope: AwsScope): Promise<number> {
+    const old = await this.credentialsFor(scope)
+    if (!expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, old)) return Infinity
     const mfaTime = this.#mfaTimes.get(profileName(scope)) ?? 0
-    if (scope.roleArn === undefined && Date.now() - mfaTime < MFA_IS_RECENT_MS) return
-    const credentials = Promise.resolve(await this.#signIn(scope))
-    this.#sessions.set(sessionKey(scope), { region: scope.region, credentials })
+    if (scope.roleArn === undefined && Date.now() - mfaTime < MFA_IS_RECENT_MS) return Infinity
+    const fresh = await this.#signIn(scope)
+    this.#sessions.set(sessionKey(scope), {
+      region: scope.region,
+      credentials: Promise.resolve(fresh),
+    })
+    const end = Number(fresh.expiration)
+    const isSame = fresh.accessKeyId === old.accessKeyId && end === Number(old.expiration)
+    return isSame ? end - Date.now() : Infinity
   }
 
   /** Tells whether a hook would find a different identity, or need an MFA code. */

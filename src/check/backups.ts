@@ -56,29 +56,14 @@ async function findRestorePoint(
       "If the backup was deleted less than seven days ago, AWS's restore-backup brings it back. Otherwise use copy-backup-to-region, and create a new cluster from the copy.",
     )
   }
-  const warning = isCold && backup?.createdAt && describeIfOutdated(health, backup.createdAt)
-  if (warning) {
+  if (isCold && backup?.createdAt && family.clock.now() - Date.parse(backup.createdAt) > OLD_MS) {
     findings.note(
       'OLD_BACKUP',
-      `${where} ${warning}`,
+      `${where} would lack the keys that were made since ${formatDay(backup.createdAt)}`,
       'docs/disaster-recovery.md says how to keep a cold Region up to date.',
     )
   }
   return backup ? { scope, cluster, backup } : null
-}
-
-/**
- * Says what a cluster would lack if it started from a backup of this time, or returns null if the
- * backup is recent. Only its date is known, since nothing can list a backup's keys.
- */
-function describeIfOutdated({ family, region }: RegionHealth, createdAt: string): string | null {
-  const made = Date.parse(createdAt)
-  const firstRotation = region?.state.document.decisions.find(({ kind }) => kind === 'rotate')
-  if (family.settings.alternate && firstRotation && made < Date.parse(firstRotation.at))
-    return 'needs a newer backup: its own is from before the first rotation shared the keys, so applications may see no key there'
-  if (family.clock.now() - made > OLD_MS)
-    return `would lack the keys that were made since ${formatDay(createdAt)}`
-  return null
 }
 
 /**

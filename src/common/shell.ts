@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { tryOrNull } from './errors.js'
 import { errnoOf } from './files.js'
 import { packagePath } from './package-path.js'
 import { Secret } from './secret.js'
@@ -19,6 +20,9 @@ export const terminalDescriptors = new Set<number>()
  * How long to wait for the last output, if an application in the background keeps the pipe open.
  */
 const LAST_OUTPUT_MS = 1000
+
+/** How long a command may take to end after SIGTERM. */
+const KILL_AFTER_MS = 10_000
 
 /**
  * Bash code that puts a real pipe before the command's input and after its output. Node connects a
@@ -67,8 +71,13 @@ export interface ShellOptions {
   onOutput?(text: Uint8Array | string): void
   /** Whether Bash only reads the command, to find syntax errors, and runs nothing. */
   readonly onlyParse?: boolean
-  /** The shell gets SIGTERM when this aborts. */
+  /** The shell gets SIGTERM when this aborts, and SIGKILL if that doesn't end it. */
   readonly signal?: AbortSignal
+  /**
+   * Whether the shell gets a process group of its own, so that `signal` also ends the programs that
+   * it runs. They can't use the terminal then, for example to ask for a password.
+   */
+  readonly hasOwnGroup?: boolean
 }
 
 export interface ShellResult {
@@ -86,7 +95,7 @@ export interface ShellResult {
  * isn't used, because it would wait until that application closes its output.
  */
 export async function runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-  const { variables, cwd, input, output = 'stdout', onOutput, onlyParse, signal } = options
+  const { variables, cwd, input, output = 'stdout', onOutput, onlyParse, hasOwnGroup } = options
   if (!existsSync(BASH))
     return { error: `needs ${BASH}, which this host lacks`, output: Buffer.alloc(0) }
   const script = wrapperScript(onlyParse ? ONLY_PARSE : STOP_AT_ERRORS, REDIRECTIONS[output])
@@ -96,7 +105,7 @@ export async function runShell(command: string, options: ShellOptions): Promise<
   const child = spawnWithoutTerminals(BASH, args, ['pipe', 'pipe'], {
     env: withOwnProgram({ ...process.env, ...variables }),
     cwd,
-    signal,
+    detached: hasOwnGroup,
   })
   // A command doesn't have to read its input.
   child.stdin?.on('error', () => undefined).end(input instanceof Secret ? input.reveal() : input)
@@ -107,10 +116,15 @@ export async function runShell(command: string, options: ShellOptions): Promise<
     if (onOutput) onOutput(chunk)
     else chunks.push(chunk)
   })
-  const error = await waitForExit(child)
+  const error = await waitForExit(child, options)
   if (child.stdout) await releasePipe(child.stdout)
   if (isLineOpen) onOutput?.('\n')
   return { error, output: Buffer.concat(chunks) }
+}
+
+/** Tells whether this process has a terminal, even if its streams are redirected. */
+export function hasControllingTerminal(): boolean {
+  return tryOrNull(() => closeSync(openSync('/dev/tty', 'r'))) !== null
 }
 
 /**
@@ -135,14 +149,33 @@ function wrapperScript(mode: string, redirection: string): string {
   return `${ignoreHangup}; ${REAL_PIPES}; ${start}`
 }
 
-async function waitForExit(child: ChildProcess): Promise<string | null> {
+async function waitForExit(child: ChildProcess, options: ShellOptions): Promise<string | null> {
   try {
-    const [code, signal] = await once(child, 'exit')
+    await once(child, 'spawn')
+  } catch (error) {
+    return `couldn't be started (${errnoOf(error)})`
+  }
+  try {
+    const [code, signal] = await once(child, 'exit', { signal: options.signal })
     if (code === 0) return null
     return code === null ? `was killed by ${signal}` : `exited with code ${code}`
-  } catch (error) {
-    return child.killed ? 'was stopped' : `couldn't be started (${errnoOf(error)})`
+  } catch {
+    await terminate(child, options)
+    return 'was stopped'
   }
+}
+
+async function terminate(child: ChildProcess, { hasOwnGroup }: ShellOptions): Promise<void> {
+  function send(signal: NodeJS.Signals): void {
+    if (hasOwnGroup) tryOrNull(() => process.kill(-Number(child.pid), signal))
+    else child.kill(signal)
+  }
+
+  send('SIGTERM')
+  // A group counts as ended once its output is closed. Zombies can keep the group itself alive.
+  const ended = once(child, hasOwnGroup ? 'close' : 'exit')
+  await Promise.race([ended, sleep(KILL_AFTER_MS, null, { ref: false })])
+  send('SIGKILL')
 }
 
 /**

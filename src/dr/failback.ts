@@ -1,7 +1,6 @@
 import { LockstepCommand } from '../advice/command.js'
 import { endingOf, Failure } from '../advice/ending.js'
-import type { Finding } from '../advice/findings.js'
-import { Findings } from '../advice/findings.js'
+import { type Finding, Findings, mergeFindings } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import { checkFamily, type FamilyCheck } from '../check/check-family.js'
 import { isoTime } from '../common/clock.js'
@@ -81,7 +80,7 @@ async function checkAfter(
     ...unchecked,
     outcome: check.state === 'ready' && change?.outcome !== 'partial' ? 'done' : 'partial',
     regions: check.regions.map((one) => ({ ...one, workedAt: one.works ? checkedAt : null })),
-    findings: [...check.findings, ...notesOn(family, check)],
+    findings: [...mergeFindings([change ?? unchecked, check]), ...notesOn(family, check)],
     // A check says nothing about what was skipped.
     next: check.state === 'ready' ? unchecked.next : check.next,
     check,

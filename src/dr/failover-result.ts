@@ -4,6 +4,7 @@ import type { RunFacts } from '../advice/facts.js'
 import {
   type Finding,
   Findings,
+  mergeFindings,
   uncuredByChange,
   withNextStep,
   worstFirst,
@@ -57,7 +58,7 @@ export function concludeFailover(facts: FailoverFacts, suggested: readonly Regio
     lost,
     regions,
     needsCluster,
-    findings: [...worstFirst(regions.flatMap(({ findings }) => findings)), ...notes],
+    findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notes],
     change,
     delivery: change?.delivery,
   }
@@ -76,6 +77,7 @@ function outcomeOf(
   if (unfinished !== undefined) return changed ? 'partial' : unfinished
   if (starts.length > started.length) return request.dryRun ? 'planned' : 'declined'
   if (needsCluster || started.some(({ error }) => error)) return 'partial'
+  if (repairs.some(({ findings }) => findings.length > 0)) return 'partial'
   const running = checked.filter(({ hsmCount }) => hsmCount !== 0)
   const allWork = running.length > 0 && running.every((one) => checkedCondition(one) === 'works')
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
@@ -88,8 +90,7 @@ function notesOn({ family, regions }: FailoverFacts, lost: readonly RegionName[]
   notes.note('NOT_CHECKED', `keys weren't compared${why}`)
   for (const { region, started, backupAt } of regions) {
     if (!started || backupAt === null) continue
-    const what = family.settings.alternate ? 'keys and shares' : 'keys'
-    const message = `${region} has only the ${what} of its backup from ${formatMinute(backupAt)}`
+    const message = `${region} has only the keys of its backup from ${formatMinute(backupAt)}`
     notes.note('NOT_CHECKED', message)
   }
   noteUnseenCopy(family.settings, notes)
@@ -120,6 +121,7 @@ function stepFacts(
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
     seen: evidenceOfChecks(checked),
+    needs: findings.flatMap(({ needs }) => (needs === 'rotation' ? { needs } : [])),
     urgentRemedy: canSkip ? joinSteps({ instruction }, remedy) : remedy,
     failover: {
       isDone: outcome === 'done',

@@ -16,9 +16,14 @@ import type { Operator } from '../common/operator.js'
 import type { RepeatedFlags } from '../common/repeated-flags.js'
 import { asVariables, NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import type { Secret } from '../common/secret.js'
-import { runShell, type ShellOptions, type ShellResult } from '../common/shell.js'
+import {
+  hasControllingTerminal,
+  runShell,
+  type ShellOptions,
+  type ShellResult,
+} from '../common/shell.js'
 import { type ShieldedOperator, withShield } from '../common/shield.js'
-import { firstLine } from '../common/text.js'
+import { firstLine, formatDuration } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { SignatureCollector } from '../hsm/approvals/collector.js'
 import { withApprovals } from '../hsm/approvals/session.js'
@@ -47,11 +52,26 @@ import {
   withSignIn,
 } from './settings.js'
 
-/** What a hook is told about the change, in its `LOCKSTEP_` environment variables. */
+/** The change for which a hook runs. The hook learns of it from its `LOCKSTEP_` variables. */
 export interface HookScope {
   readonly region: RegionName
   readonly users: readonly HsmUserRef[]
   readonly generation: string
+  /** Whether a scheduler has started the run, so that no person watches it even in a terminal. */
+  readonly isJob: boolean
+}
+
+/** Thrown for a hook that has run, and has failed or was ended. */
+export class HookFailure extends LockstepError {
+  constructor(
+    headline: string,
+    readonly tookMs: number,
+    readonly hasTimedOut: boolean,
+  ) {
+    const remedy =
+      'Look at its own output, and fix the cause before you go on, since it will run again.'
+    super('HOOK_FAILED', headline, remedy)
+  }
 }
 
 /** A family's connections to the outside world, which tests replace. */
@@ -261,11 +281,11 @@ export class OpenFamily {
   }
 
   /**
-   * Runs a hook for one Region if the settings have it, and waits for it without a time limit. The
-   * hook acts in that Region's account.
-   * @throws {LockstepError} `HOOK_FAILED`, or one of the `AWS_` codes
+   * Runs a hook for one Region if the settings have it. The hook acts in that Region's account.
+   * If no person watches, it's ended after `hook-timeout`. A signal ends only `before-change`.
+   * @throws {LockstepError} a `HookFailure`, or one of the `AWS_` codes
    */
-  async runHook(name: HookName, { region, users, generation }: HookScope): Promise<void> {
+  async runHook(name: HookName, { region, users, generation, isJob }: HookScope): Promise<void> {
     const command = this.settings.hooks[name]
     if (command === undefined) return
     const variables = {
@@ -277,17 +297,29 @@ export class OpenFamily {
       LOCKSTEP_USERS: users.map(formatUser).join(' '),
       LOCKSTEP_GENERATION: generation,
     }
+    const { hookTimeoutMs } = this.settings
+    const isWatched = !isJob && hasControllingTerminal()
+    const timeout = isWatched ? null : AbortSignal.timeout(hookTimeoutMs)
+    const interrupt = name === 'before-change' ? this.operator.signal : null
+    const startedAt = this.clock.now()
     const { error } = await this.runCommand(command, {
       variables,
       output: 'both',
       onOutput: (text) => this.operator.showHookOutput?.(text),
+      signal: AbortSignal.any([timeout, interrupt].filter((signal) => signal !== null)),
+      // Ending the group of `after-change` would kill the applications that it has started.
+      hasOwnGroup: !isWatched && name === 'before-change',
     })
-    if (error !== null)
-      throw new LockstepError(
-        'HOOK_FAILED',
-        `the hook ${name} ${error} in ${region}`,
-        'Look at its own output, and fix the cause before you go on, since it will run again.',
-      )
+    if (error === null) return
+    const hasTimedOut = timeout?.aborted ?? false
+    const what = hasTimedOut
+      ? `exceeded its hook-timeout of ${formatDuration(hookTimeoutMs)}`
+      : error
+    throw new HookFailure(
+      `the hook ${name} ${what} in ${region}`,
+      this.clock.now() - startedAt,
+      hasTimedOut,
+    )
   }
 
   /**

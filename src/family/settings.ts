@@ -82,6 +82,7 @@ export interface FamilySettings extends Installation {
   readonly everyMs?: number | undefined
   readonly notify?: readonly Receiver[] | undefined
   readonly bakeTimeMs: number
+  readonly hookTimeoutMs: number
   readonly waitForLogoutMs: number
   readonly signers: Signers
   readonly responseTimeoutMs?: number | undefined

@@ -24,6 +24,8 @@ export interface ChangeRules {
    * undone has succeeded, and a broken hook doesn't keep it from starting stopped applications.
    */
   readonly onlyRestoresService: boolean
+  /** With `alternate`, whether it also sets the other user on a cluster from a backup. */
+  readonly setsInactiveUser: boolean
   /** Whether it takes another run's leases without `--take-over` or a question. */
   readonly takesLeases: boolean
   /** Whether `--take-over` lets it replace a damaged state. */

@@ -142,7 +142,7 @@ export interface StageRegion {
 /**
  * How a change of passwords has ended. An error before anything has changed is thrown instead. It's
  * `partial` if it has skipped a Region or an HSM, has left a Region pending or changing, or has
- * findings: one for each cluster on which an alternating user sees no key.
+ * findings: one for each cluster on which an alternating user may lack keys.
  */
 export interface ChangeResult extends Ending {
   /** The plan of a dry run. Missing for any other outcome. */

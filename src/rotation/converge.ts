@@ -14,10 +14,17 @@ import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { renewCredentials, startApplications, stopApplications } from './phases/applications.js'
 import { buildGoals } from './phases/build-goals.js'
-import { bake, evidenceOfRun, noteFailure, requireStillWorking } from './phases/contact.js'
+import {
+  bake,
+  evidenceOfRun,
+  hasFreshLogin,
+  noteFailure,
+  requireStillWorking,
+} from './phases/contact.js'
 import type { RegionGoal } from './phases/goal.js'
-import { shareKeys } from './phases/keys.js'
+import { setInactiveUsers, shareKeys } from './phases/keys.js'
 import { Leases } from './phases/leases.js'
+import { Retries } from './phases/retries.js'
 import {
   beginStage,
   inPhase,
@@ -56,9 +63,12 @@ export interface ConvergeResult
  * @throws {LockstepError} if it stops before the change has begun. Later errors are returned.
  */
 export async function converge(plan: Plan, given: GivenPasswords): Promise<ConvergeResult> {
-  const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs)
+  const retries = new Retries(plan.family)
+  const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs, retries)
   try {
-    const run = await inPhase(plan, { phase: 'prepare' }, () => prepare(plan, given, leases))
+    const run = await inPhase(plan, { phase: 'prepare' }, () =>
+      prepare(plan, given, leases, retries),
+    )
     const pause = (await orError(carryOut(run))) ?? null
     const unreleased = await recordRelease(run, pause)
     const [notRecorded = null] = unreleased.values()
@@ -82,7 +92,12 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
  * Takes the leases, decides what to set, and logs the admins in. These phases can fail without
  * stopping an application or changing an HSM, so they come first.
  */
-async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promise<Run> {
+async function prepare(
+  plan: Plan,
+  given: GivenPasswords,
+  leases: Leases,
+  retries: Retries,
+): Promise<Run> {
   const { family, kind, request, sessions } = plan
   const { rules, Writer } = kind
   const { settings } = family
@@ -112,13 +127,13 @@ async function prepare(plan: Plan, given: GivenPasswords, leases: Leases): Promi
   for (const { region } of change.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
-  await renewCredentials({ family, rules }, stages[0] ?? [])
-  const writer = new Writer(family, stages.flat(), sessions, guard, leases)
+  const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
   await writer.logInAdmins(clustersOf(stages.flat()))
+  await renewCredentials({ family, rules }, stages[0] ?? [])
   await leases.confirm(regionNames(plan.regions))
   requireNoBlockerElsewhere(request, stages[0] ?? [])
   const progress = newProgress(plan, change.acceptedAtStart)
-  return { ...plan, ...change, rules, leases, guard, writer, stages, progress }
+  return { ...plan, ...change, rules, leases, retries, guard, writer, stages, progress }
 }
 
 /**
@@ -175,20 +190,21 @@ function requireNoBlockerElsewhere(request: ChangeRequest, goals: readonly Regio
  */
 async function prepareLaterStage(stage: StageRun): Promise<void> {
   const { family, goals, writer, sessions, leases } = stage
-  // Ask AWS before the HSMs. If a Region is lost, AWS times out much sooner than its HSMs do.
-  await leases.confirmAllNow()
-  await requireStillWorking(stage, stage.progress.ended)
-  await renewCredentials(stage, goals)
-  try {
-    await waitForAll<unknown>([
-      refreshClusters(stage),
-      sessions.closeBroken(clustersOf(goals), family.clock),
-    ])
-    await writer.logInAdmins(clustersOf(goals))
-  } catch (error) {
+  function failStage(error: unknown): never {
     noteFailure(stage, error)
     throw error
   }
+
+  // Ask AWS before the HSMs. If a Region is lost, AWS times out much sooner than its HSMs do.
+  await leases.confirmAllNow()
+  const earlier = stage.progress.ended.filter((goal) => !hasFreshLogin(stage, goal))
+  await waitForAll<unknown>([
+    requireStillWorking(stage, earlier),
+    refreshClusters(stage).catch(failStage),
+    sessions.closeBroken(clustersOf(goals), family.clock),
+  ])
+  await writer.logInAdmins(clustersOf(goals)).catch(failStage)
+  await renewCredentials(stage, goals)
   // The admin's login may have waited a long time for a signature, so check the leases again.
   await leases.confirm(regionNames(stage.regions))
 }
@@ -200,6 +216,8 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
 async function stopAndSet(stage: StageRun): Promise<void> {
   await recordBegin(stage)
   await stopAndTestSessions(stage, stage.goals)
+  // This comes first, since a cluster that is verified no longer counts as started from a backup.
+  await setInactiveUsers(stage)
   const failure = await orError(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
   await shareKeys(stage)
@@ -239,7 +257,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
-  await recordStop(running)
+  await recordStop(stage, running)
   await stopAndTestSessions(stage, running)
   await setPasswords(stage)
 }

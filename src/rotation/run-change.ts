@@ -164,6 +164,7 @@ function resultOf(plan: Plan, converged: ConvergeResult): ChangeResult {
   const status = describeFamily(family, regions, request.skip, seen)
   const next = nextStep(family, regions, request.skip, {
     seen,
+    needs: findings.flatMap(({ needs }) => (needs === 'rotation' ? { needs } : [])),
     otherRemedy: findings[0]?.remedy ?? null,
     ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })

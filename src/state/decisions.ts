@@ -18,7 +18,7 @@ interface DecisionRules {
   readonly whyJobsStop: string | null
   /** Whether `bake-time` applies to the changes that set its generation, a resume or repair too. */
   readonly bakes: boolean
-  /** With `alternate`, whether the next user must see every key before applications get it. */
+  /** With `alternate`, whether a key that can't be shared keeps applications from switching users. */
   readonly needsSameKeys: boolean
 }
 
@@ -30,7 +30,7 @@ export const DECISION_RULES: Record<DecisionKind, DecisionRules> = {
     canBeRolledBack: false,
     whyJobsStop: null,
     bakes: true,
-    needsSameKeys: true,
+    needsSameKeys: false,
   },
   rotate: {
     passwordName: 'new',

@@ -195,6 +195,11 @@ export function newGeneration(
   }
 }
 
+/** Returns the history with one more generation, which no decision chooses. */
+export function withGeneration(history: History, generation: Generation): History {
+  return mergeHistories([history, { generations: [generation], decisions: [] }])
+}
+
 /**
  * Returns the history with a new decision for this generation, or unchanged if the generation is
  * desired already. The decision is dated after all others, even if this host's clock is behind,

@@ -91,7 +91,7 @@ test("a check names the failover for a Region whose HSMs don't answer", async ()
 
 test('if a Region is stopped while another is skipped, the status names the failover', async () => {
   const world = await rotated({ hooks: true })
-  world.calls.at({ name: 'after-change', region: EU }, 'deny')
+  world.calls.failAfterChange(EU)
   await world.change('rotate')
   const { next } = await world.run((family) => readStatus(family, skipping(US)))
   expect(commandsIn(next)).toEqual([FAILOVER, 'lockstep rotate resume payments'])
@@ -112,14 +112,14 @@ test.each([
   ['after-change', [FAILOVER, 'lockstep repair payments --restart']],
 ])('a rehearsal that pauses in %s is repeated only with the skipped Region', async (name, commands) => {
   const world = await rotated({ hooks: true })
-  world.calls.at({ name }, 'deny')
+  world.calls.at({ name }, 'deny', 'always')
   const { next } = await world.change('repair', { restart: true, skip: skipping(US) })
   expect(commandsIn(next)).toEqual(commands)
 })
 
 test('a failback that leaves its Region stopped names a way to start it without the lost one', async () => {
   const world = await rotated({ ...TWO_REGIONS, hooks: true })
-  world.calls.at({ name: 'after-change', region: EU }, 'deny')
+  world.calls.failAfterChange(EU)
   await world.change('rotate')
   world.setLost(US)
   world.calls.at({ name: 'setPassword', region: EU }, () => world.hsms.setReachable(EU, false))

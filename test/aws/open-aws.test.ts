@@ -281,7 +281,7 @@ describe('the credentials of a hook', () => {
     const requests = serveSts('eu-west-1', inMinutes(15))
     const scope = { ...EU, ...identity }
     await aws.secretsManager(scope)
-    await aws.renewForHooks(scope)
+    await aws.renewCredentials(scope)
     expect(await keyInHook(await aws.variablesForHook(scope), scope)).toBe('eu-west-1')
     expect(requests).toHaveLength(1)
   })
@@ -298,8 +298,15 @@ describe('the credentials of a hook', () => {
     [31, 1],
   ])('if they last %d minutes, a stage begins with sign-in number %d', async (minutes, signIns) => {
     const requests = serveSts('eu-west-1', inMinutes(minutes))
-    await aws.renewForHooks({ ...EU, roleArn: ROLE })
+    await aws.renewCredentials({ ...EU, roleArn: ROLE })
     expect(requests).toHaveLength(signIns)
+  })
+
+  test("keys in the environment can't be renewed, but a role that they have assumed outlasts them", async () => {
+    process.env['AWS_CREDENTIAL_EXPIRATION'] = new Date(Date.now() + 600_000).toISOString()
+    serveSts('eu-west-1', inMinutes(60))
+    expect(await aws.renewCredentials(EU)).toBeLessThanOrEqual(600_000)
+    expect(await aws.renewCredentials({ ...EU, roleArn: ROLE })).toBe(Infinity)
   })
 
   test('a hook gets the profile itself if that gives only short credentials', async () => {
@@ -321,7 +328,7 @@ describe('the credentials of a hook', () => {
     await keyAt(scope)
     nock.cleanAll()
     failSts('eu-west-1', 403, 'ExpiredToken')
-    expect((await errorOf(aws.renewForHooks(scope))).code).toBe('AWS_SIGN_IN_FAILED')
+    expect((await errorOf(aws.renewCredentials(scope))).code).toBe('AWS_SIGN_IN_FAILED')
     expect(await aws.variablesForHook(scope)).toMatchObject({ AWS_ACCESS_KEY_ID: 'eu-west-1' })
   })
 })

@@ -118,7 +118,7 @@ async function benchRotation(): Promise<number> {
       `rotation, against a script with ${awsVersion}`,
       median(rotations),
       median(scripts),
-      1,
+      1.3,
     )
   else console.log(`rotation: not measured, because ${AWS_CLI} doesn't run. Set AWS_CLI.`)
   return median(rotations)

@@ -326,7 +326,7 @@ describe('readiness', () => {
 
   test("after a failed delivery, a check doesn't say that the stopped Region works, nor that it saw the applications' copy", async () => {
     const world = await rotated({ secrets: 'none', hooks: true, settings: { stages: [[US]] } })
-    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.failAfterChange(US)
     await world.change('rotate')
     const result = await check(world)
     expect([result.regions[0]?.condition, ...works(result)]).toEqual(['stopped', false, true, true])
@@ -419,19 +419,6 @@ describe.each([
     const world = await rotated(layout)
     await world.time.pass(100 * DAY_MS)
     expect(summary(await check(world))).toEqual(['ready', `note OLD_BACKUP ${EU}`])
-  })
-
-  test('with alternating users, the check asks for a backup from after the first rotation', async () => {
-    const world = await rotated({ ...layout, alternate: true })
-    const [note] = (await check(world)).findings.filter(({ code }) => code === 'OLD_BACKUP')
-    expect(note?.message.headline).toMatch(/needs a newer backup.* may see no key/)
-
-    await world.time.pass(DAY_MS)
-    const createdAt = world.time.now() / 1000
-    world.hsms.allBackups = world.hsms.allBackups.map((backup) => ({ ...backup, createdAt }))
-    await world.time.pass(DAY_MS)
-    await world.change('rotate')
-    expect(summary(await check(world))).toEqual(['ready'])
   })
 
   test.each([

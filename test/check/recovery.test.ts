@@ -221,6 +221,7 @@ describe('dr failover', () => {
     world.hsms.add(B)
     world.hsms.shareKeys([], B)
     world.hsms.deleteUser(INACTIVE, B)
+    world.calls.at({ name: 'shareKey' }, 'deny')
     for (const _ of ['repairs', 'only logs in']) {
       const { outcome, regions } = await loseSource(world)
       expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
@@ -509,7 +510,7 @@ describe('dr failback', () => {
     const world = await rotated({ hooks: true })
     await killInStage(world, US)
     await loseSource(world)
-    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.failAfterChange(US)
     const { change } = await returnSource(world, true)
     expect(commandsIn(change?.next ?? [])).toEqual([`lockstep dr failback payments --to ${US}`])
   })

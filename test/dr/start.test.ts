@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { stepLines } from '../../src/advice/step.js'
+import type { Credential } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import type { StartPlan } from '../../src/dr/start-plan.js'
@@ -10,7 +11,7 @@ import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers } from '../world/each-call.js'
-import { AP, B, EU, type Layout, US, USER } from '../world/layout.js'
+import { AP, B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -144,16 +145,32 @@ describe('dr failover --start', () => {
     expect(step).toBe(`lockstep repair payments --current-password prompt --skip ${US}`)
   })
 
-  test("if the backup lacks an alternating user's shares, the rotation that it names makes the Region work", async () => {
+  test("the inactive alternating user loses the backup's password, and shares its keys, after one question", async () => {
     const world = await rotated({
       ...COLD,
       alternate: true,
       keys: [{ label: 'signing', owner: USER }],
     })
-    const [step] = commandsIn((await begin(world).result()).next)
-    expect(step).toBe(`lockstep rotate start payments --skip ${US}`)
+    await world.change('rotate')
+    const [{ password }] = world.published(US) as [Credential]
+    await world.change('rotate')
+    expect((await begin(world, { confirm: onlyStarts }).result()).outcome).toBe('done')
+    expect([world.hsms.accept(USER, password, EU), world.hsms.hasKey(INACTIVE, EU)]).toEqual([
+      true,
+      true,
+    ])
+  })
+
+  test("if that user can't be set, applications start, and the rotation that it names completes the failover", async () => {
+    const keys = [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }]
+    const world = await rotated({ ...COLD, alternate: true, hooks: true, keys })
+    world.calls.at({ name: 'setPassword', user: USER }, 'deny')
+    const { outcome, next } = await begin(world).result()
+    expect([outcome, world.runs(EU)]).toEqual(['partial', true])
+    expect(commandsIn(next)).toEqual([`lockstep rotate start payments --skip ${US}`])
     await world.change('rotate', { skip: skipping(US) })
     expect((await begin(world).result()).outcome).toBe('done')
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
   })
 
   test("if lockstep has both alternating users' passwords there, it names the sync that shares the keys", async () => {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
 import { PASSWORDS, ROTATE, Site, TO_NEW } from './site.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'
@@ -35,6 +36,47 @@ test('a hook that fails in its middle pauses the rotation before the next Region
   expect((await runOnFleet(site.host(), `rotate:start ${TO_NEW}`)).exitCode).toBe(4)
   expect(await read(site, 'hooks.txt')).toBe('stop us-east-1\n')
   expect((await site.passwords()).hsms).toEqual(['new', 'old'])
+})
+
+test('hook-timeout ends after-change for good, but not the application that it has started', async () => {
+  const hook = 'sleep 600 &\necho $! >> pids\nwait'
+  await using site = await Site.open('cloudhsm-cli', { 'after-change': hook, 'hook-timeout': '1s' })
+
+  const { exitCode, stderr } = await site.start(ROTATE, { detached: true }).ended
+  const pids = (await read(site, 'pids')).trim().split('\n')
+  const programs = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8')))
+  for (const pid of pids) process.kill(Number(pid))
+  expect([exitCode, programs]).toEqual([4, [expect.stringContaining('sleep')]])
+  expect(stderr).toContain('hook-timeout')
+})
+
+test('in a job, hook-timeout ends before-change even in a terminal, and the stage is undone', async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    every: '90d',
+    'hook-timeout': '1s',
+    'before-change': 'sleep 600',
+    'after-change': 'echo start >> hooks.txt',
+  })
+  const screen = lockstepOnScreen(['rotate', 'start', '--due', '--yes'], site.host())
+  expect([await screen.ended, await read(site, 'hooks.txt')]).toEqual([4, 'start\n'])
+  expect(screen.text()).toContain('may still stop applications')
+  expect((await site.passwords()).hsms).toEqual(['old', 'old'])
+})
+
+test("a person's hook can ask on the terminal, although lockstep's output goes to a pipe", async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    'before-change':
+      'echo "Word for $LOCKSTEP_REGION?" > /dev/tty; head -n 1 /dev/tty >> hooks.txt',
+    'after-change': 'true',
+  })
+  const screen = lockstepOnScreen(ROTATE.split(' '), site.host(), '"$@" 2>&1 | tee log')
+  for (const region of ['us-east-1', 'eu-west-1']) {
+    await screen.until(new RegExp(`Word for ${region}`))
+    screen.type('please\r')
+  }
+  await screen.ended
+  expect(await read(site, 'hooks.txt')).toBe('please\nplease\n')
+  expect((await site.passwords()).hsms).toEqual(['new', 'new'])
 })
 
 function read(site: Site, name: string): Promise<string> {

@@ -68,10 +68,13 @@ test.each([
 test.each([
   'HUP',
   'INT',
-])('after SIG%s during before-change, applications start again without a write', async (signal) => {
-  // `kill 0` signals the whole process group, as a terminal does. A hook ignores a hangup, but
-  // Ctrl-C ends it.
-  const hooks = { 'before-change': `${STOP}; kill -${signal} 0`, 'after-change': START }
+  'TERM',
+])('SIG%s to lockstep ends before-change with its programs, and applications start again', async (signal) => {
+  // after-change gets the lock only once the program that before-change waits for has ended.
+  const hooks = {
+    'before-change': `${STOP}; flock lock sh -c "kill -${signal} $PPID; sleep 600"; echo late >> timeline`,
+    'after-change': `flock lock ${START}`,
+  }
   await using site = await Site.open('cloudhsm-cli', hooks)
 
   await expectCleanPause(site, await site.start(`${ROTATE} --json`, { detached: true }).ended)
@@ -81,7 +84,7 @@ test.each([
 })
 
 test('a Ctrl-C that a wrapper passes on too counts only once', async () => {
-  const hooks = { 'before-change': `${STOP}; kill -INT 0`, 'after-change': START }
+  const hooks = { 'before-change': `${STOP}; kill -INT $PPID 0`, 'after-change': START }
   await using site = await Site.open('cloudhsm-cli', hooks)
   const { child, ended } = site.start(`${ROTATE} --json`, { detached: true, env: STOPPED_TIMER })
   // Wait until lockstep has seen the first signal, or the two could arrive as one.

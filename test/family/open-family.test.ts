@@ -234,7 +234,12 @@ describe('an open family', () => {
       printed += text
     }
     const error = await errorOf(
-      family.runHook('after-change', { region: EU, users: [LOGIN.user], generation: 'g' }),
+      family.runHook('after-change', {
+        region: EU,
+        users: [LOGIN.user],
+        generation: 'g',
+        isJob: false,
+      }),
     )
 
     expect(error.code).toBe('HOOK_FAILED')
@@ -262,7 +267,12 @@ describe('password get', () => {
     const hook = 'cd / && lockstep password get --to "file:$OLDPWD/out" > /dev/null'
     const family = await open({ 'state-key': 'env:KEY', 'after-change': hook })
     await family.stateOf(EU).write(await family.stateOf(EU).read(), stateText)
-    await family.runHook('after-change', { region: EU, users: [], generation: generation.id })
+    await family.runHook('after-change', {
+      region: EU,
+      users: [],
+      generation: generation.id,
+      isJob: false,
+    })
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
     expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o600)
   })

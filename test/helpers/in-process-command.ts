@@ -1,6 +1,7 @@
 import { jest } from '@jest/globals'
 import { type Command, Config, settings } from '@oclif/core'
 import { captureOutput } from '@oclif/test'
+import { Retries } from '../../src/rotation/phases/retries.js'
 import { useCheapPassphrases } from './cheap-passphrases.js'
 import type { ProgramOptions } from './lockstep.js'
 import { projectPath } from './project.js'
@@ -9,6 +10,12 @@ import { projectPath } from './project.js'
 settings.enableAutoTranspile = false
 const config = await Config.load(projectPath())
 useCheapPassphrases()
+
+// These commands run on the real clock, so a hook that fails is repeated without a pause.
+const { pauseAfter } = Retries.prototype
+Retries.prototype.pauseAfter = function (error) {
+  return pauseAfter.call(this, error, 0)
+}
 
 /** Runs a command in this process. The line begins with its ID, such as `rotate:start`. */
 export function run(line: string, ...more: string[]) {

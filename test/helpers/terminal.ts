@@ -16,14 +16,18 @@ interface Screen {
   readonly ended: Promise<number>
 }
 
-/** Starts the real program on a pseudo-terminal. */
+/**
+ * Starts the real program on a pseudo-terminal.
+ * @param line the shell's command, in which `"$@"` is the program with its arguments
+ */
 export function lockstepOnScreen(
   args: readonly string[],
   { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'> = {},
+  line = 'exec "$@"',
 ): Screen {
   const size = { cols: 100, rows: 40 }
   const terminal = new headless.Terminal({ ...size, allowProposedApi: true })
-  const pty = spawn(process.execPath, [...LOCKSTEP, ...args], {
+  const pty = spawn('/bin/sh', ['-c', line, 'sh', process.execPath, ...LOCKSTEP, ...args], {
     ...size,
     cwd,
     env: { PATH: process.env['PATH'], TERM: 'xterm-256color', LANG: 'C.UTF-8', ...env },

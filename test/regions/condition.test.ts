@@ -66,7 +66,7 @@ test("a plan names the stop of a Region whose user is locked by CMU's count", as
 })
 
 function failAfterChange(world: World): Promise<unknown> {
-  world.calls.at({ name: 'after-change', region: US }, 'deny')
+  world.calls.failAfterChange(US)
   return world.change('repair', { restart: true })
 }
 

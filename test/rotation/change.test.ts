@@ -159,7 +159,7 @@ describe('a rotation', () => {
 
   test('whose after-change failed is finished by a resume, without another password', async () => {
     const world = new World({ hooks: true })
-    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.failAfterChange(US)
     const paused = await world.change('rotate')
     expect(paused.error?.code).toBe('HOOK_FAILED')
     expect((await errorOf(world.change('rotate'))).code).toBe('UNFINISHED_CHANGE')
@@ -795,6 +795,7 @@ describe('with alternate', () => {
     })
     const { error } = await world.change('rotate')
     expect([error?.code, error?.message.includes('signing')]).toEqual(['KEYS_MISSING', false])
+    expect(error?.message).toContain('of third')
     expect((await world.change('repair')).error?.code).toBe('KEYS_MISSING')
     expect([world.published(US)[0]?.user.name, working(world)]).toEqual([USER, ALL])
   })
@@ -828,11 +829,11 @@ describe('with alternate', () => {
     expect([outcome, commandsIn(next)[0]]).toEqual(['paused', 'lockstep check payments'])
   })
 
-  test("a password that is refused for a listing of keys isn't tried again, and blocks no resume", async () => {
+  test("a password that is refused for a listing of keys isn't tried again, and blocks no repair", async () => {
     const world = new World({ alternate: true, keys })
     const listing = { name: 'login', user: USER, region: EU }
     world.calls.at(listing, () => world.hsms.setPassword(USER, OTHER, EU), 2)
-    expect((await world.change('rotate')).error?.code).toBe('LOGIN_REFUSED')
+    expect((await world.change('rotate')).outcome).toBe('partial')
     expect((await world.change('repair')).outcome).toBe('done')
     expect([failedLogins(world), working(world)]).toEqual([1, ALL])
   })

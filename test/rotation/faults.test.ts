@@ -362,7 +362,7 @@ describe('a signal', () => {
 
 test("one Region's failed after-change neither keeps the others stopped, nor waits for the bake time", async () => {
   const world = new World({ hooks: true, settings: { stages: [ALL], bakeTimeMs: 600_000 } })
-  world.calls.at({ name: 'after-change' }, 'partial')
+  world.calls.failAfterChange(US, 'partial')
   const rotation = world.startChange('rotate')
   await world.time.pass(30_000)
   expect(rotation.end).toMatchObject({

@@ -55,7 +55,7 @@ test.each([
   await world.change(name, { pauseBefore: EU })
   expect((await historyOf(world)).at(-1)).toContain('unfinished')
   for (const next of ['resume', 'repair'] as const) {
-    world.calls.at({ name: 'after-change', region: EU }, 'deny')
+    world.calls.failAfterChange(EU)
     await world.change(next, { restart: true })
     expect(world.state(EU)?.changing?.kind).toBe(name)
   }
@@ -91,7 +91,7 @@ test('without a rollback, the next step brings back a password that a secret sti
 
 test("an unfinished repair doesn't make the last rotation unfinished, or suggest rolling it back", async () => {
   const world = await rotated({ hooks: true })
-  world.calls.at({ name: 'after-change', region: US }, 'deny')
+  world.calls.failAfterChange(US)
   const result = await world.change('repair', { restart: true })
   expect(world.state(US)?.changing?.kind).toBe('repair')
   expect(

@@ -85,7 +85,7 @@ describe('--due', () => {
 
   test('a job repeats a failed after-change without another new password', async () => {
     const world = await due({ hooks: true })
-    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.failAfterChange(US)
     expect(await runJobs(world, 2)).toEqual(['paused', 'done'])
     expect([...world.applications.running.keys()]).toEqual([US, EU, AP])
     expect(passwordsSet(world)).toBe(1)
@@ -176,7 +176,7 @@ describe('--due', () => {
   test("without a secret, a job doesn't stop the Regions that work to finish one that is stopped", async () => {
     const world = await due({ hooks: true, secrets: 'none' })
     world.calls.at({ name: 'before-change', region: AP }, 'deny')
-    world.calls.at({ name: 'after-change', region: AP }, 'deny')
+    world.calls.failAfterChange(AP)
     expect(await runJobs(world, 2)).toEqual(['paused', 'blocked'])
     expect([US, EU, AP].map((region) => world.state(region)?.changing?.stopped)).toEqual([
       undefined,
@@ -238,7 +238,7 @@ describe('--all', () => {
     const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
     await run()
     await world.time.pass(DAY)
-    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.failAfterChange(US)
     world.calls.all.length = 0
     expect(outcomesOf(await run({ due: true }))).toEqual(['paused', 'blocked'])
     // Without --due, the first family fails at its unfinished change, and does nothing.
@@ -251,7 +251,7 @@ describe('--all', () => {
     const { world, run } = manyFamilies({ a: [0], b: [0] }, { hooks: true })
     await run()
     await world.time.pass(DAY)
-    world.calls.at({ name: 'after-change' }, 'deny')
+    world.calls.failAfterChange(US)
     await run({ due: true }, ['b'])
     expect(outcomesOf(await run({ due: true }))).toEqual(['blocked', 'done'])
     expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'not-due'])
@@ -266,7 +266,8 @@ describe('--all', () => {
   test('a family that is under way pauses before its next stage once another is left stopped', async () => {
     const settings = { stages: [[US]], bakeTimeMs: 10 * MINUTE }
     const { world, run } = manyFamilies({ a: [0], b: [1, 4] }, { hooks: true, settings })
-    world.calls.at({ name: 'after-change' }, 'deny')
+    // The second call is the other family's.
+    for (const nth of [1, 3, 4]) world.calls.at({ name: 'after-change' }, 'deny', nth)
     const [a, b] = await run()
     expect([a?.error?.code, b?.error?.code]).toEqual(['HOOK_FAILED', 'UNFINISHED_CHANGE'])
     expect(world.hsms.accept('b', FIRST_PASSWORD, EU)).toBe(true)

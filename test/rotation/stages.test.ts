@@ -3,9 +3,11 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import type { OpenFamily } from '../../src/family/family.js'
+import { includesCredentials } from '../../src/regions/slots.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
+import { isHook } from '../world/calls.js'
 import { change } from '../world/changes.js'
 import { A, AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
@@ -24,10 +26,11 @@ function running(world: World): string[] {
   return ALL.filter((region) => world.runs(region))
 }
 
-describe("the hooks' credentials", () => {
+describe('the AWS credentials', () => {
   function expireIn(region: string, family: OpenFamily): void {
-    family.aws.renewForHooks = async (scope) => {
+    family.aws.renewCredentials = async (scope) => {
       if (scope.region === region) throw new LockstepError('AWS_SIGN_IN_FAILED', 'expired')
+      return Infinity
     }
   }
 
@@ -41,9 +44,29 @@ describe("the hooks' credentials", () => {
     expect([stops(world), running(world)]).toEqual([[US], ALL])
   })
 
+  test.each<[number, Layout, string | undefined]>([
+    [14, { hooks: true }, 'AWS_SIGN_IN_FAILED'],
+    [14, {}, 'AWS_SIGN_IN_FAILED'],
+    [16, { hooks: true }, undefined],
+    [14, { hooks: true, alternate: true }, undefined],
+  ])('with %d minutes left for good, and %j, the error is %s', async (minutes, layout, code) => {
+    const world = await rotated(layout)
+    const before = world.published(EU)
+    const { error } = await world.run((family) => {
+      family.aws.renewCredentials = async ({ region }) =>
+        region === EU ? minutes * MINUTE : Infinity
+      return change(family, 'rotate', { confirm: world.confirm })
+    })
+    expect([error?.code, includesCredentials(before, world.published(EU))]).toEqual([
+      code,
+      code !== undefined,
+    ])
+    if (code) expect(stops(world)).not.toContain(EU)
+  })
+
   test('a stopped Region is started with those that are left', async () => {
     const world = await rotated({ hooks: true })
-    world.calls.at({ name: 'after-change', region: AP }, 'deny')
+    world.calls.failAfterChange(AP)
     await world.change('rotate')
     await world.run((family) => {
       expireIn(AP, family)
@@ -98,7 +121,7 @@ describe('the stages', () => {
 
   test('a stopped Region comes first, and then one that refuses its password', async () => {
     const world = await rotated({ hooks: true })
-    world.calls.at({ name: 'after-change' }, 'deny', 3)
+    world.calls.failAfterChange(AP)
     await world.change('rotate')
     world.hsms.lock(USER, EU)
     world.hooks.length = 0
@@ -208,6 +231,7 @@ describe('the canary', () => {
     [3, ALL],
   ])('if the first Region locks its user only during stage %d, the rotation pauses after that', async (nth, stopped) => {
     const world = new World({ hooks: true })
+    world.calls.latencyMs = (call) => (isHook(call) ? 2500 : 50)
     world.calls.at({ name: 'before-change' }, () => world.hsms.lock(USER, US), nth)
     const { error, working } = await world.change('rotate')
     expect([error?.code, stops(world), working]).toEqual(['LOGIN_REFUSED', stopped, [EU, AP]])
@@ -231,11 +255,21 @@ describe('the canary', () => {
 })
 
 describe('the last contact', () => {
+  test("a login that is under five seconds old isn't repeated before a stage, but at the end", async () => {
+    const world = await rotated({ hooks: true })
+    await world.change('rotate')
+    const calls = world.calls.matching({ region: US }).map(({ name }) => name)
+    expect(
+      calls.slice(calls.indexOf('after-change')).filter((name) => name === 'login'),
+    ).toHaveLength(2)
+  })
+
   test.each([
     [2, [US, EU]],
     [3, ALL],
   ])("if the first Region's HSMs stop answering during stage %d, the rotation pauses after that", async (nth, stopped) => {
     const world = new World({ hooks: true })
+    world.calls.latencyMs = (call) => (isHook(call) ? 2500 : 50)
     world.calls.at({ name: 'before-change' }, () => world.hsms.setReachable(US, false), nth)
     const { error, working, next } = await world.change('rotate')
     expect([error?.code, stops(world), working]).toEqual(['HSM_UNREACHABLE', stopped, [EU, AP]])

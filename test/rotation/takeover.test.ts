@@ -4,6 +4,7 @@ import { Skip } from '../../src/common/skip.js'
 import { UTILITIES } from '../../src/common/utility.js'
 import { readableRegions, readRegions } from '../../src/regions/region.js'
 import { Leases } from '../../src/rotation/phases/leases.js'
+import { Retries } from '../../src/rotation/phases/retries.js'
 import { errorOf } from '../helpers/errors.js'
 import { skipping } from '../helpers/skip.js'
 import { HSM_WRITES, isHook } from '../world/calls.js'
@@ -56,7 +57,7 @@ test('a run that is taken over late in its bake time logs in no more', async () 
 test("a lease isn't trusted if its confirmation has grown old while another Region's was awaited", async () => {
   const world = await rotated(TWO_REGIONS)
   const frozen = world.start(async (family) => {
-    const leases = new Leases(family, RESPONSE_TIMEOUT_MS)
+    const leases = new Leases(family, RESPONSE_TIMEOUT_MS, new Retries(family))
     await leases.take(readableRegions(await readRegions(family, Skip.NOTHING)))
     await family.clock.wait(LONGER_THAN_TRUSTED_MS)
     // The source's Region answers first, and the run freezes until it has the clone's answer.

@@ -25,6 +25,8 @@ export interface Call extends Subject {
   readonly pid: number
   /** Milliseconds since 1970. */
   readonly sentAt: number
+  /** When the run has stopped waiting for it. */
+  endedAt?: number
   fault?: Fault | undefined
   /** The answer, once the call has arrived: `done`, an HSM's reason, or the name of AWS's error. */
   outcome?: string
@@ -43,7 +45,7 @@ export const FAULTS = [
   'suspend',
   /** The operator presses Ctrl-C while the call is on its way. That also ends a hook halfway. */
   'signal',
-  /** The terminal is closed while the call is on its way. A hook goes on. */
+  /** The terminal is closed while the call is on its way. Only `after-change` goes on. */
   'hangup',
   /** The answer is a failure: AWS denies access, the HSMs refuse, or the hook exits with 1. */
   'deny',
@@ -119,6 +121,11 @@ export class Calls {
     }
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
+  }
+
+  /** Makes `after-change` fail as often as one run calls it for a Region. */
+  failAfterChange(region: string, fault: Fault = 'deny'): void {
+    for (const nth of [1, 2, 3]) this.at({ name: 'after-change', region }, fault, nth)
   }
 
   /** Records a call that is being sent, and gives it its fault. */

@@ -28,6 +28,8 @@ export class Cloud {
   provisionMs = 6 * 60_000
   /** Gets each HSM that `CreateHsm` has made, then and once it's ACTIVE. */
   onHsmChanged = (_hsm: PlacedHsm): void => undefined
+  /** Each Region's fault that passes by itself, and when it does. */
+  readonly #disturbances = new Map<string, { kind: 'outage' | 'throttling'; until: number }>()
 
   constructor(
     private readonly time: VirtualTime,
@@ -50,6 +52,12 @@ export class Cloud {
   versionsOf(region: string, name: string): unknown[] {
     const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
     return versions.all.map(({ value }) => value)
+  }
+
+  /** Lets every call to AWS in these Regions fail for a while. Their HSMs keep working. */
+  disturb(regions: readonly string[], kind: 'outage' | 'throttling', ms: number): void {
+    for (const region of regions)
+      this.#disturbances.set(region, { kind, until: this.time.now() + ms })
   }
 
   /** Overwrites a secret, as another tool would. */
@@ -80,7 +88,7 @@ export class Cloud {
       enabledRegions: async () => this.regions,
       isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,
       variablesForHook: async () => ({}),
-      renewForHooks: async () => {},
+      renewCredentials: async () => Infinity,
       uninterrupted: (work) => work(),
     }
   }
@@ -122,8 +130,12 @@ export class Cloud {
     })
   }
 
-  #answer(call: Call, region: string, input: Fields): object {
+  #answer(call: Call, region: string, input: Fields): object | null {
+    const { kind, until = 0 } = this.#disturbances.get(region) ?? {}
+    const isDisturbed = this.time.now() < until
+    if (isDisturbed && kind === 'outage') return null
     try {
+      if (isDisturbed) throw new AwsError('ThrottlingException', 'Rate exceeded')
       if (call.fault === 'deny')
         throw new AwsError('AccessDeniedException', `not authorized to perform: ${call.name}`)
       call.outcome = 'done'

@@ -144,6 +144,7 @@ export function settingsOf(layout: Layout): FamilySettings {
       'after-change': hooks ? 'after-change' : undefined,
     },
     bakeTimeMs: 0,
+    hookTimeoutMs: 90 * 60_000,
     waitForLogoutMs: 0,
     signers: {
       approvers: layout.quorum ? APPROVERS.map(signerOf) : [],

@@ -152,6 +152,7 @@ export class Process<Result = unknown> implements Clock, Operator {
     const answer = /before|late/.test(fault) ? null : arrive()
     if (fault === 'suspend' && this.state === 'running') this.state = 'suspended'
     if (this.state !== 'running') await this.#whileStopped()
+    call.endedAt = time.now()
     call.isAnswered = answer !== null && !fault.startsWith('drop')
     if (fault === 'unsure-late') return unsure
     return call.isAnswered ? answer : null

@@ -254,7 +254,8 @@ export class World {
     const wasInterrupted = process.signal.aborted
     const succeeded = await process.call({ name, region }, (call) => {
       if (call.fault === 'deny') return false
-      const isKilled = !wasInterrupted && process.signal.reason === 'SIGINT'
+      const isKilled =
+        options.signal?.aborted || (!wasInterrupted && process.signal.reason === 'SIGINT')
       if (isKilled || call.fault === 'partial') {
         // Halfway through either hook, applications are stopped.
         if (this.settings.hooks['before-change']) this.applications.stop(region)

@@ -45,6 +45,7 @@ export function toSettings(name: string, entry: FamilyEntry, file: string): Fami
     everyMs: entry.every,
     notify: entry.notify?.map((text) => toReceiver(text, scope)),
     bakeTimeMs: entry['bake-time'],
+    hookTimeoutMs: entry['hook-timeout'],
     waitForLogoutMs: entry['wait-for-logout'],
     signers: {
       approvers: toSigners(entry.approvers, scope),

@@ -137,6 +137,10 @@ export const familySchema = z.strictObject({
   'after-change': text
     .optional()
     .describe("A Bash command that starts one Region's applications, or restarts them."),
+  'hook-timeout': duration
+    .refine((ms) => ms > 0 && ms <= UNIT_MS.d, 'must be between 1s and 1d')
+    .prefault('90m')
+    .describe('How long one call of a hook may take in a job, or without a terminal.'),
   stages: z
     .array(
       z
@@ -150,7 +154,7 @@ export const familySchema = z.strictObject({
     ),
   'bake-time': wait.prefault('0s').describe('How long to wait after each stage, up to `1h`.'),
   'wait-for-logout': wait
-    .prefault('0s')
+    .prefault('15s')
     .describe('How long to keep trying while a user is logged in, up to `1h`.'),
   'response-timeout': wait
     .refine((ms) => ms > 0, "can't be zero")

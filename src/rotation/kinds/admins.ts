@@ -10,7 +10,7 @@ import { firstAdminCredential, requireAdmins } from '../../regions/logins/admin-
 import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
 import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
-import { desiredGeneration, isKnown, mergeHistories, newGeneration } from '../../state/history.js'
+import { desiredGeneration, isKnown, newGeneration, withGeneration } from '../../state/history.js'
 import type { ChangeRequest, ChangeResult } from '../change.js'
 import type { ChangeKind } from '../change-kind.js'
 import { AdminWriter } from '../phases/admin-writer.js'
@@ -38,6 +38,7 @@ const ADMINS_KIND: ChangeKind = {
     bakes: false,
     applicationsStop: 'where-replaced',
     onlyRestoresService: false,
+    setsInactiveUser: false,
     takesLeases: false,
     replacesDamagedState: true,
     // Running it again finishes it.
@@ -137,7 +138,7 @@ function choose(situation: Situation, _: GivenPasswords, confirmed: readonly Cre
     history =
       history.decisions.length === 0
         ? withOwnDecision(situation, history, adopted, { kind: 'adopt' })
-        : mergeHistories([history, { generations: [adopted], decisions: [] }])
+        : withGeneration(history, adopted)
   }
   return desiredEverywhere(situation, withOwnDecision(situation, history, next, { kind: 'rotate' }))
 }

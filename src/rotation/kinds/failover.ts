@@ -38,6 +38,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
       bakes: false,
       applicationsStop: 'where-broken',
       onlyRestoresService: true,
+      setsInactiveUser: true,
       takesLeases: true,
       // It stores passwords only in the Regions where it sets them, so the state would stay empty.
       replacesDamagedState: false,

@@ -51,6 +51,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
       bakes: true,
       applicationsStop: 'where-replaced',
       onlyRestoresService: false,
+      setsInactiveUser: true,
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,

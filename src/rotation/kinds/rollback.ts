@@ -37,6 +37,7 @@ export function rollbackKind(): ChangeKind {
       bakes: false,
       applicationsStop: 'where-replaced',
       onlyRestoresService: false,
+      setsInactiveUser: false,
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,

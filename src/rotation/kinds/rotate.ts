@@ -47,6 +47,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
       bakes: true,
       applicationsStop: 'where-replaced',
       onlyRestoresService: false,
+      setsInactiveUser: false,
       takesLeases: false,
       replacesDamagedState: true,
       // Otherwise, retrying a failed `rotate start` would generate yet another password.

@@ -1,41 +1,66 @@
 // Stops and starts a stage's applications.
 
-import { hasCode, orError, throwIfInterrupted } from '../../common/errors.js'
+import { describeOrigin } from '../../aws/errors.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../../common/errors.js'
+import { formatDuration } from '../../common/text.js'
+import { HookFailure } from '../../family/family.js'
 import type { HookName } from '../../family/settings.js'
 import { isStopped } from '../../regions/condition.js'
+import { credentialFor, emptySlots, slotsOf } from '../../regions/slots.js'
 import { regionNames } from '../plan/stages.js'
-import { logInAgain } from './contact.js'
+import { logInAgain, requireUnlocked } from './contact.js'
 import type { RegionGoal } from './goal.js'
-import { wasStopped } from './goal.js'
-import { noteKeyless } from './keys.js'
+import { shareKeysAgain } from './keys.js'
 import { publish } from './publish.js'
+import { KEEP_TRYING_MS } from './retries.js'
 import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
 
 /** How much later than its hook lockstep may get a signal that was sent to both. */
 const SIGNAL_LAG_MS = 250
 
+/** How long to wait before each repetition of an `after-change` that has failed. */
+const HOOK_PAUSES_MS = [2_000, 10_000]
+
+/** No working Region is stopped with AWS credentials that end sooner, and can't be renewed. */
+const MIN_CREDENTIALS_MS = 15 * 60_000
+
 /**
- * Before a stage, makes sure that its hooks get AWS credentials that don't expire soon.
- * @throws {LockstepError} if the sign-in fails, unless applications are waiting for this stage. The
- * credentials that are left may then be enough to start them.
+ * Before a stage, makes sure that lockstep and its hooks have AWS credentials that don't expire soon.
+ * @throws {LockstepError} `AWS_SIGN_IN_FAILED`. But if applications are waiting for this stage, a
+ * failed sign-in is ignored, since the credentials that are left may be enough to start them.
  */
 export async function renewCredentials(
   { family, rules }: Pick<StageRun, 'family' | 'rules'>,
   goals: readonly RegionGoal[],
 ): Promise<void> {
-  if (family.settings.hooks['after-change'] === undefined) return
   const isUrgent = rules.onlyRestoresService || goals.some(isStopped)
+  const stopsWorking = goals.some(
+    (goal) => goal.stops && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
+  )
+  if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
   for (const { region } of goals) {
-    const error = await orError(family.aws.renewForHooks(family.scopeOf(region.name)))
-    if (error && !isUrgent) throw error
+    const scope = family.scopeOf(region.name)
+    const leftMs = await orError(family.aws.renewCredentials(scope))
+    if (leftMs instanceof LockstepError) {
+      if (!isUrgent) throw leftMs
+    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !rules.onlyRestoresService) {
+      throw new LockstepError(
+        'AWS_SIGN_IN_FAILED',
+        new Message(
+          `your AWS credentials end in ${formatDuration(leftMs)}, too soon to stop ${region.name}`,
+          describeOrigin(scope),
+        ),
+        "lockstep can't renew them, so sign in to AWS again.",
+      )
+    }
   }
 }
 
 /**
  * Runs `before-change` in turn for those of these Regions that are marked as stopped.
  * @returns whether it has run at all
- * @throws {LockstepError} at the first Region for which it fails
+ * @throws {LockstepError} at the first Region for which it fails, except in a failover
  */
 export async function stopApplications(
   stage: StageRun,
@@ -46,13 +71,15 @@ export async function stopApplications(
   for (const goal of toStop) {
     const error = await orError(runHook(stage, 'before-change', goal))
     if (error === undefined) continue
-    // Ctrl-C reaches the hook too, and then nothing is wrong with the hook.
-    if (error.code === 'HOOK_FAILED') throwIfInterrupted(family.operator.signal)
-    // The hook may need a lost Region, for example to move the traffic there. That must not keep
-    // applications from starting that are stopped already.
-    const wasStoppedAlready = rules.onlyRestoresService && wasStopped(goal)
-    if (!wasStoppedAlready || error.code !== 'HOOK_FAILED') throw error
-    const message = `${error.text.headline}. The applications there were stopped already, so lockstep goes on.`
+    if (!(error instanceof HookFailure)) throw error
+    if (error.hasTimedOut || family.operator.signal.aborted) {
+      const message = `before-change was ended, but what it has begun may still stop applications in ${goal.region.name}.`
+      family.operator.report({ type: 'warning', message })
+    }
+    throwIfInterrupted(family.operator.signal)
+    // The hook may need a lost Region, for example to move the traffic there.
+    if (!rules.onlyRestoresService) throw error
+    const message = `${error.text.headline}. That Region doesn't work anyway, so lockstep goes on.`
     family.operator.report({ type: 'warning', message })
   }
   return toStop.length > 0
@@ -64,24 +91,48 @@ export async function stopApplications(
  * @param toPublish the Regions whose secrets may need a write
  */
 export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
-  const { goals, rules, progress } = stage
+  const { family, goals, rules, retries, progress } = stage
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
   for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
+  // A hook that keeps failing must not hold up the other Regions, so they have all had a call by now.
+  for (const goal of stopped) await repeatFailedHook(stage, goal)
+  for (const { region } of goals) retries.urgent.delete(region.name)
 
   // Applications that have restarted with an old password lock their user. Logging in again reveals
   // that before the next stage begins.
-  const withHsms = goals.filter(({ clusters }) => clusters.length > 0)
-  const toTry = withHsms.filter(
+  const testable = goals.filter(
+    ({ clusters, credentials }) =>
+      clusters.length > 0 && emptySlots(family.settings, credentials).length === 0,
+  )
+  const toTry = testable.filter(
     (goal) => rules.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
-  await inEachRegion(stage, withHsms, null, async (goal) => {
+  await inEachRegion(stage, testable, null, async (goal) => {
     // Every Region that has got this far has just accepted a login, here or after its write.
-    const error = await orError(noteKeyless(stage, goal))
+    const error = await orError(shareKeysAgain(stage, goal))
     progress.lastContact.set(goal.region.name, error ?? null)
     if (error) throw error
   })
+}
+
+/** Repeats a Region's `after-change` while it fails, unless that has taken too long. */
+async function repeatFailedHook(stage: StageRun, goal: RegionGoal): Promise<void> {
+  let spentMs = 0
+  for (const pauseMs of HOOK_PAUSES_MS) {
+    const error = stage.failures.get(goal)
+    if (!(error instanceof HookFailure) || error.hasTimedOut) return
+    spentMs += error.tookMs + pauseMs
+    if (spentMs > KEEP_TRYING_MS) return
+    await stage.retries.pauseAfter(error, pauseMs)
+    stage.failures.delete(goal)
+    await inEachRegion(stage, [goal], null, async () => {
+      // The hook may have failed because applications with an old password have locked their user.
+      await requireUnlocked(stage, goal)
+      await restart(stage, goal)
+    })
+  }
 }
 
 async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
@@ -91,9 +142,10 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   if (!progress.needNoRestart.has(region)) {
     // Applications can lock their user as they start, so only a later login shows that they work.
     progress.lastContact.delete(region)
+    const { wasInterrupted } = family.operator
     let error = await orError(runHook(stage, 'after-change', goal))
     // Ctrl-C reaches the hook too, and has probably ended it.
-    if (hasCode(error, 'HOOK_FAILED') && family.operator.wasInterrupted)
+    if (error instanceof HookFailure && family.operator.wasInterrupted && !wasInterrupted)
       error = await orError(runHook(stage, 'after-change', goal))
     if (error) throw error
     progress.needNoRestart.add(region)
@@ -102,18 +154,30 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
 }
 
 async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promise<void> {
-  const { family, leases } = stage
+  const { family, request, leases, retries } = stage
   if (family.settings.hooks[name] === undefined) return
   const region = goal.region.name
-  const users = goal.credentials.map(({ user }) => user)
+  const scope = {
+    region,
+    users: slotsOf(family.settings).map(
+      (slot) => credentialFor(slot, goal.credentials)?.user ?? slot[0],
+    ),
+    // Without a stored password, `password get` must fail in the hook, and not give a wrong one.
+    generation: goal.isUnstored ? 'none' : goal.generation.id,
+    isJob: request.attempt !== undefined,
+  }
   // Stop nothing for a stage that can't go on. But start a Region whatever has become of the others.
   await leases.confirm(name === 'before-change' ? regionNames(stage.goals) : [region])
   stage.progress.needNoRestart.delete(region)
-  await inPhase(stage, { phase: name, region }, () =>
-    family.runHook(name, { region, users, generation: goal.generation.id }),
-  ).catch(async (error) => {
+  try {
+    // Signing in for the hook may need AWS.
+    await retries.keepTrying(region, async (isRepeated) => {
+      if (isRepeated) await leases.confirm([region])
+      await inPhase(stage, { phase: name, region }, () => family.runHook(name, scope))
+    })
+  } catch (error) {
     // If a signal has ended the hook, the caller must learn of that signal.
     await family.clock.wait(SIGNAL_LAG_MS)
     throw error
-  })
+  }
 }

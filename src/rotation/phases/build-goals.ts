@@ -4,11 +4,10 @@
 import { waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
-import type { FamilySettings } from '../../family/settings.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import { isRefusing, isStopped } from '../../regions/condition.js'
 import type { LoginGuard, LoginResult } from '../../regions/logins/login-guard.js'
-import { publishedCredentials } from '../../regions/region.js'
+import { credentialsSetByHand, publishedCredentials } from '../../regions/region.js'
 import {
   credentialsOf,
   emptySlots,
@@ -23,7 +22,10 @@ import {
   generationWith,
   type History,
   isKnown,
+  newGeneration,
+  withGeneration,
 } from '../../state/history.js'
+import { inactiveToSet } from '../plan/inactive-user.js'
 import type { Plan, RegionPlan } from '../plan/plan.js'
 import {
   type Choice,
@@ -84,7 +86,7 @@ export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promi
   // The plan has asked this too, but a secret may have changed while a person was reading it.
   kind.requireReady(plan, given)
   const confirmed = await kind.confirmCurrent(plan, given)
-  const choice = { ...kind.choose(plan, given, confirmed), confirmed }
+  let choice = { ...kind.choose(plan, given, confirmed), confirmed }
   const tried = await waitForAll(
     plan.regions.map(async (planned) => ({
       planned,
@@ -99,8 +101,10 @@ export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promi
   for (const { planned, published } of tried) {
     const generation = choice.byRegion.get(planned.region.name)
     const wasExamined = planned.expected.length > 0
-    if (generation && wasExamined && !kind.leavesAlone(plan, planned))
+    if (generation && wasExamined && !kind.leavesAlone(plan, planned)) {
+      choice = { ...choice, history: withOwnPasswords(plan, planned, published, choice.history) }
       goals.push(goalOf(plan, planned, generation, published, choice))
+    }
     if (published.isAccepted && planned.clusters.length > 0)
       acceptedAtStart.push(planned.region.name)
   }
@@ -160,6 +164,22 @@ async function tryLogins(
   return { credentials, isAccepted, results }
 }
 
+/**
+ * Adds the passwords that a Region had before lockstep, if they differ from the other Regions', so
+ * that its stage can be undone. A password that a person has set since then isn't added: it would
+ * count as known, and a rollback would replace it without asking.
+ */
+function withOwnPasswords(
+  { family: { settings, clock } }: LeasedPlan,
+  { region, clusters }: RegionPlan,
+  { credentials, isAccepted }: PublishedCredentials,
+  history: History,
+): History {
+  if (!isAccepted || clusters.length === 0 || generationWith(history, credentials)) return history
+  if (credentialsSetByHand(settings, region, history).length > 0) return history
+  return withGeneration(history, newGeneration(credentials, 'given', clock.now()))
+}
+
 function goalOf(
   plan: LeasedPlan,
   planned: RegionPlan,
@@ -192,7 +212,8 @@ function goalOf(
     published: published.credentials,
     publishedId: publishedGenerationId(plan, planned, published, choice),
     before,
-    hadWorkingLogin: clusters.length === 0 || hadWorkingLogin(settings, published),
+    wasRefusing: published.results.some(({ accepted }) => accepted.length === 0),
+    inactiveToSet: inactiveToSet(plan, rules, planned, credentials),
     stops: rules.applicationsStop === 'everywhere' || (rules.hasApplications && losesService),
     accepted: acceptedIn(planned, published, choice),
     needsOnlyLogin: (target, credential) =>
@@ -218,11 +239,6 @@ function acceptedIn(
       .map((credential) => ({ clusterId, credential })),
   )
   return [...ofApplications, ...others]
-}
-
-function hadWorkingLogin(settings: FamilySettings, { results }: PublishedCredentials): boolean {
-  const tried = results.map(({ credential }) => credential)
-  return emptySlots(settings, tried).length === 0 && results.every((one) => one.accepted.length > 0)
 }
 
 /**

@@ -13,6 +13,9 @@ import { waitFor } from './waits.js'
 
 const BAKE_LOGIN_EVERY_MS = 60_000
 
+/** Between two stages, a login that is younger than this isn't repeated. */
+const LOGIN_IS_FRESH_MS = 5_000
+
 /** The errors of a contact that has shown nothing about the password. */
 const NO_ANSWER: readonly ErrorCode[] = [
   'HSM_UNREACHABLE',
@@ -31,7 +34,7 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
   if (goal.clusters.length === 0) return
   const [clusters] = await Promise.all([
     listActiveClusters(run, goal),
-    sessions.closeBroken(goal.clusters, family.clock),
+    sessions.closeBroken(goal.clusters, family.clock, 'user'),
   ])
   const result = await orError(waitForAll(clusters.map((cluster) => writer.verifyAgain(cluster))))
   const error = result instanceof LockstepError ? result : null
@@ -45,6 +48,13 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
  */
 export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
   await waitForAll(goals.map((goal) => logInAgain(run, goal)))
+}
+
+/** Tells whether a Region has just accepted its passwords, and nothing has cast doubt on that. */
+export function hasFreshLogin({ family, writer, progress }: Run, goal: RegionGoal): boolean {
+  const at = writer.verifiedAt(goal.clusters.flatMap(({ targets }) => targets)) ?? 0
+  const isFresh = family.clock.now() - at < LOGIN_IS_FRESH_MS
+  return isFresh && progress.lastContact.get(goal.region.name) === null
 }
 
 /**
@@ -72,7 +82,7 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
 }
 
 /** Logs in again, but lets a Region pass that doesn't answer just now. */
-async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
+export async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
   // A run that has taken over may have set another password, and the login would count as failed.
   const unconfirmed = await orError(stage.leases.confirm([goal.region.name]))
   if (unconfirmed?.code === 'IN_USE') throw unconfirmed

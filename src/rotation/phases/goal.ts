@@ -4,6 +4,7 @@ import type { Target } from '../../hsm/target.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import type { ChangingKind, Generation, RegionState } from '../../state/document.js'
 import { countsAsStopped } from '../../state/document.js'
+import type { InactiveUser } from '../plan/inactive-user.js'
 import type { ListedRegion } from '../situation.js'
 
 /** A Region's goal: the passwords that the run must set there, and what it found at the start. */
@@ -13,6 +14,13 @@ export interface RegionGoal extends ListedRegion {
   readonly generation: Generation
   /** The generation's passwords. */
   readonly credentials: readonly Credential[]
+  /**
+   * Set for an undo that only starts applications whose passwords the state lacks. `credentials` are
+   * then those passwords, as far as the run knows them, and `generation` is that of the failed stage.
+   */
+  readonly isUnstored?: true
+  /** With `alternate`, what to set for the other user on clusters that have started from a backup. */
+  readonly inactiveToSet: readonly InactiveUser[]
   /** What the state calls this change while it's unfinished. */
   readonly changingKind: ChangingKind
   /** The passwords that the Region's applications had when the run began. */
@@ -21,11 +29,8 @@ export interface RegionGoal extends ListedRegion {
   readonly publishedId: string | null
   /** The Region's state before this run marked its clusters as unknown. */
   readonly before: RegionState
-  /**
-   * Whether applications could run with the `published` passwords when the run began: on each cluster,
-   * at least one target accepted them.
-   */
-  readonly hadWorkingLogin: boolean
+  /** Whether a whole cluster refused one of the `published` passwords when the run began. */
+  readonly wasRefusing: boolean
   /** Whether the Region's applications must stop before the passwords are set. */
   readonly stops: boolean
   /** The passwords that a whole cluster accepted at the start of the run. */

@@ -15,7 +15,7 @@ import {
   type TokenKey,
   type WriteOptions,
 } from '../../hsm/hsm-client.js'
-import { lacksUser } from '../../hsm/listed-users.js'
+import { lacksUser, requireRotatable } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target, type TargetId } from '../../hsm/target.js'
 import { type FailedLogin, refusedError } from '../../regions/logins/login.js'
@@ -27,6 +27,7 @@ import { wasVerified } from '../../state/history.js'
 import { wasRefused } from '../../state/refusals.js'
 import type { RegionGoal } from './goal.js'
 import type { Leases } from './leases.js'
+import type { Retries } from './retries.js'
 import { waitFor } from './waits.js'
 
 const LOGOUT_POLL_MS = 5_000
@@ -69,6 +70,7 @@ export class HsmWriter {
     protected readonly sessions: SessionPool,
     protected readonly guard: LoginGuard,
     private readonly leases: Leases,
+    private readonly retries: Retries,
   ) {}
 
   /**
@@ -135,6 +137,15 @@ export class HsmWriter {
     if (first === undefined) return
     await this.setTargets({ ...first, targets: this.firstTargets(first) })
     await waitForAll(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
+  }
+
+  /** Sets and verifies a password that isn't part of the cluster's goal. */
+  async setOtherUser(cluster: ActiveClusterWithState, credential: Credential): Promise<void> {
+    const session = await this.#logInAdmin(cluster)
+    for (const target of cluster.targets) {
+      requireRotatable({ target, users: await session.listUsers(target) }, credential.user)
+      await this.changePassword({ session, cluster, target, credential })
+    }
   }
 
   /** Returns the targets of these clusters that haven't accepted all their passwords yet. */
@@ -378,7 +389,11 @@ export class HsmWriter {
   async #logInAdmin(cluster: ActiveClusterWithState): Promise<HsmSession> {
     const session = await this.#adminSession(cluster)
     if (this.#loggedIn.has(session)) return session
-    await this.guard.logInAdmin(session, cluster)
+    // This reads `admin-state` from AWS. A try that failed may have left the admin logged in.
+    await this.retries.keepTrying(cluster.region, async (isRepeated) => {
+      if (isRepeated) await session.logout()
+      await this.guard.logInAdmin(session, cluster)
+    })
     // `syncUser` needs the admin on both of its HSMs.
     const origin = this.#syncSourceOf(cluster)
     if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])

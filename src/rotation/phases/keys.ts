@@ -1,92 +1,164 @@
 // With `alternate`, applications switch to another user, who needs the same keys.
 
+import { Findings } from '../../advice/findings.js'
 import { formatCluster } from '../../clusters/cluster.js'
-import { Listing, LockstepError, Message, Quotation, waitForAll } from '../../common/errors.js'
-import { formatUser, sameUser } from '../../common/hsm-user.js'
+import {
+  hasCode,
+  LockstepError,
+  Message,
+  orError,
+  Quotation,
+  waitForAll,
+} from '../../common/errors.js'
+import { formatUser } from '../../common/hsm-user.js'
 import type { Credential } from '../../common/password.js'
-import { counted } from '../../common/text.js'
-import { formatKey, isPublic } from '../../regions/keys.js'
+import { counted, formatList } from '../../common/text.js'
+import { keysDetail } from '../../regions/key-findings.js'
+import { isPublic, verifiedCredentials } from '../../regions/keys.js'
 import { noKeysError } from '../../regions/logins/login.js'
 import { shareOwnKeys } from '../../regions/share-keys.js'
-import { credentialsOf } from '../../regions/slots.js'
+import { credentialFor, credentialsOf } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
-import { generationById } from '../../state/history.js'
+import { isUnfinished, rollbackToSuggest } from '../../state/history.js'
+import { wasRefused } from '../../state/refusals.js'
 import type { RegionGoal } from './goal.js'
-import type { StageRun } from './run.js'
+import { inPhase, isBeingChanged, type StageRun } from './run.js'
+import { reconnect } from './set.js'
+import { recordInactive } from './state-writes.js'
 
 /**
- * With `alternate`, makes sure that each Region's next user sees every key that the applications'
- * present user sees. It shares the keys that the present user owns.
- * @throws {LockstepError} `KEYS_MISSING` for a key that it can't share
+ * Sets the inactive user's password on the clusters that have started from a backup. Applications
+ * don't need that to log in, so a failure is only a finding.
  */
-export async function shareKeys(stage: StageRun): Promise<void> {
-  const { family, history, goals } = stage
-  const last = history.decisions.at(-1)
-  if (!family.settings.alternate || !rulesOfLastDecision(history).needsSameKeys) return
-  // If a Region's secret is empty, its applications get their credential in another way. Assume that
-  // they have the previous generation's user.
-  const [previous] = credentialsOf(family.settings, generationById(history, last?.previous))
-  await waitForAll(
-    goals.map(async ({ clusters, credentials: [next], published: [published = previous] }) => {
-      if (published === undefined || next === undefined || sameUser(published.user, next.user))
-        return
-      for (const cluster of clusters) await shareOnCluster(stage, cluster, published, next)
-    }),
-  )
-}
-
-/**
- * With `alternate`, adds a finding to the run's progress for each cluster on which the user sees no
- * key at all. The run goes on.
- */
-export async function noteKeyless(
-  { family, writer, progress }: StageRun,
-  { region, clusters, credentials }: RegionGoal,
-): Promise<void> {
-  if (!family.settings.alternate) return
-  for (const cluster of clusters.filter(({ clusterId }) => !progress.bothSeeKeys.has(clusterId))) {
-    for (const credential of credentials) {
-      if (!(await writer.listKeys(cluster, credential)).every(isPublic)) continue
-      const { code, text: message, remedy } = noKeysError(formatUser(credential.user), cluster)
-      progress.findings.push({ code, severity: 'error', region: region.name, message, remedy })
+export async function setInactiveUsers(stage: StageRun): Promise<void> {
+  for (const goal of stage.goals) {
+    for (const inactive of goal.inactiveToSet) {
+      const { cluster, credential } = inactive
+      const set = () => stage.writer.setOtherUser(cluster, credential)
+      const error = await orError(inPhase(stage, { phase: 'set' }, set))
+      if (error === undefined) {
+        await recordInactive(stage, goal, inactive)
+        continue
+      }
+      if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
+      noteKeysAtRisk(stage, cluster, error)
+      await reconnect(stage)
     }
   }
 }
 
+/**
+ * Shares the former user's keys before applications get the next user. Only a rotation stops if that
+ * fails. Other changes are urgent, and `shareKeysAgain` reports what is left.
+ * @throws {LockstepError} `KEYS_MISSING` for a key that a rotation can't share
+ */
+export async function shareKeys(stage: StageRun): Promise<void> {
+  const { history, rules, goals } = stage
+  const isRotation = rulesOfLastDecision(history).needsSameKeys && !rules.onlyRestoresService
+  async function shareIn(goal: RegionGoal): Promise<void> {
+    const isSwitching = !goal.credentials.some(({ user }) => credentialFor([user], goal.published))
+    for (const cluster of goal.clusters) {
+      const error = await shareOnCluster(stage, goal, cluster)
+      // Rotating is the way out if the former user is locked, so that must not stop it.
+      if (error && isRotation && isSwitching && error.code !== 'LOGIN_REFUSED') throw error
+    }
+  }
+  await waitForAll(goals.map(shareIn))
+}
+
+/**
+ * Shares the keys that applications have made as the former user while `after-change` ran, and adds a
+ * finding for each cluster on which they may lack a key.
+ * @throws {LockstepError} if a cluster doesn't answer, or refuses the applications' password
+ */
+export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const { family, writer, progress } = stage
+  const [next] = goal.credentials
+  if (!family.settings.alternate || next === undefined) return
+  for (const cluster of goal.clusters) {
+    const error = await shareOnCluster(stage, goal, cluster)
+    if (error && !hasCode(error, 'KEYS_MISSING', 'LOGIN_REFUSED')) throw error
+    if (error) noteKeysAtRisk(stage, cluster, error)
+    else if (!progress.bothSeeKeys.has(cluster.clusterId)) {
+      const keys = await writer.listKeys(cluster, next)
+      if (keys.every(isPublic))
+        noteKeysAtRisk(stage, cluster, noKeysError(formatUser(next.user), cluster))
+    }
+  }
+}
+
+/**
+ * Returns the credential of the user whose keys must be shared on a cluster, if there is one. A run
+ * that finishes an earlier change shares in every Region, since it can't know how far that has got.
+ */
+function formerCredential(
+  { family: { settings }, history, stages }: StageRun,
+  goal: RegionGoal,
+  { clusterId, state: { document } }: ActiveClusterWithState,
+): Credential | undefined {
+  const isResuming = stages.flat().some(({ before }) => isUnfinished(before))
+  const isNeeded = isResuming || isBeingChanged(goal) || goal.inactiveToSet.length > 0
+  if (!settings.alternate || !isNeeded) return undefined
+  const candidates = [
+    ...goal.published,
+    ...verifiedCredentials(settings, document, clusterId),
+    ...credentialsOf(settings, rollbackToSuggest(history)),
+  ].filter(({ user }) => !credentialFor([user], goal.credentials))
+  return candidates.find((one) => !wasRefused(document, { clusterId }, one)) ?? candidates[0]
+}
+
+/**
+ * Shares the former user's keys on one cluster, and returns why that has failed, or null.
+ * @throws {LockstepError} if the stage can't go on, for example because the next user is refused
+ */
 async function shareOnCluster(
   stage: StageRun,
+  goal: RegionGoal,
   cluster: ActiveClusterWithState,
-  published: Credential,
-  next: Credential,
-): Promise<void> {
+): Promise<LockstepError | null> {
   const { family, guard, writer, leases, progress } = stage
-  // If the cluster refuses the applications' present password, they have no keys to lose there.
-  if (!(await guard.tryPassword(cluster, published)).isAccepted) return
-  const { needed, unshared, refusals } = await shareOwnKeys(
-    { cluster, credential: published },
-    {
-      operator: family.operator,
-      guard,
-      user: next.user,
-      listTheirs: () => writer.listKeys(cluster, next),
-      beforeSend: () => leases.confirm([cluster.region]),
-    },
-  )
-  if (unshared.length > 0) {
-    const message = new Message(
-      `can't share ${counted(unshared.length, 'key')} with ${formatUser(next.user)} on ${formatCluster(cluster)}`,
-      new Listing(
-        `Applications still use ${formatUser(published.user)}, which sees`,
-        unshared.map(formatKey),
-      ),
-      ...refusals.map((words) => new Quotation(words)),
-    )
-    throw new LockstepError(
-      'KEYS_MISSING',
-      message,
-      `Only a key's owner can share it. Ask the owner to share each with ${next.user.name}, on every cluster.`,
-    )
+  const [next] = goal.credentials
+  const credential = formerCredential(stage, goal, cluster)
+  if (next === undefined || credential === undefined) return null
+  const sharing = {
+    operator: family.operator,
+    guard,
+    user: next.user,
+    listTheirs: () => writer.listKeys(cluster, next),
+    beforeSend: () => leases.confirm([cluster.region]),
   }
-  if (needed.length > 0) progress.bothSeeKeys.add(cluster.clusterId)
+  const result = await orError(shareOwnKeys({ cluster, credential }, sharing))
+  if (result instanceof LockstepError) {
+    const isNextRefused = writer.verifiedAt(cluster.targets) === null
+    if (isNextRefused || hasCode(result, 'IN_USE', 'INTERRUPTED')) throw result
+    return result
+  }
+
+  const { needed, unshared, refusals } = result
+  if (needed.length > unshared.length) progress.bothSeeKeys.add(cluster.clusterId)
+  if (unshared.length === 0) return null
+  const owners = new Set(unshared.map(({ owner }) => owner ?? 'another user'))
+  const message = new Message(
+    `lockstep can't share ${counted(unshared.length, 'key')} of ${formatList([...owners])} with ${next.user.name} on ${formatCluster(cluster)}`,
+    keysDetail(unshared),
+    ...refusals.map((words) => new Quotation(words)),
+  )
+  return new LockstepError('KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
+}
+
+/** @param error `KEYS_MISSING`, or else why lockstep can't act as the inactive user */
+function noteKeysAtRisk(
+  { progress }: StageRun,
+  { region }: ActiveClusterWithState,
+  error: LockstepError,
+): void {
+  const findings = new Findings(region)
+  if (error.code === 'KEYS_MISSING') findings.addError(error, 'error')
+  else {
+    // A rotation gives that user a new password, and returns the applications to it.
+    const message = error.text.withDetails("So lockstep couldn't share the other user's keys.")
+    findings.add('error', 'KEYS_MISSING', message, { needs: 'rotation' })
+  }
+  progress.findings.push(...findings.all)
 }

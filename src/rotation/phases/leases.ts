@@ -11,6 +11,7 @@ import type { Region } from '../../regions/region.js'
 import type { RegionState } from '../../state/document.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { inFlightOnTaking, withInFlightWrite } from '../plan/in-flight-writes.js'
+import type { Retries } from './retries.js'
 
 /**
  * A lease lasts this long plus the response timeout, so that its holder's commands have timed out
@@ -36,6 +37,7 @@ export class Leases {
   constructor(
     private readonly family: OpenFamily,
     private readonly responseTimeoutMs: number,
+    private readonly retries: Retries,
   ) {}
 
   /**
@@ -60,6 +62,15 @@ export class Leases {
    * @throws {LockstepError} `IN_USE`, `INTERRUPTED`, or the error of a Region that doesn't answer
    */
   async confirm(regions: readonly RegionName[]): Promise<void> {
+    const { retries } = this
+    const urgent = regions.filter((region) => retries.urgent.has(region))
+    await waitForAll(
+      urgent.map((one) => retries.keepTrying(one, () => this.#confirmTogether([one]))),
+    )
+    await this.#confirmTogether(regions)
+  }
+
+  async #confirmTogether(regions: readonly RegionName[]): Promise<void> {
     const { clock } = this.family
     const leases = regions.map((region) => this.#leaseOf(region))
     // A confirmation's age counts from when its request was sent. So it can be too old by the time
@@ -100,7 +111,11 @@ export class Leases {
 
   /** Writes `inFlight` in those of these Regions in which a write got no answer. */
   async recordInFlightWrites(regions: readonly RegionName[]): Promise<void> {
-    await waitForAll(regions.map((region) => this.#leaseOf(region).recordInFlightWrite()))
+    await waitForAll(
+      regions.map((region) =>
+        this.retries.keepTrying(region, () => this.#leaseOf(region).recordInFlightWrite()),
+      ),
+    )
   }
 
   /**

@@ -6,7 +6,7 @@ import type { PublishedSecret } from '../../regions/secrets/published-secret.js'
 import { credentialFor, includesCredentials } from '../../regions/slots.js'
 import type { RegionGoal } from './goal.js'
 import type { StageRun } from './run.js'
-import { changingTo } from './state-writes.js'
+import { recordPublish } from './state-writes.js'
 import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000
@@ -14,20 +14,23 @@ const POLL_MS = 500
 
 /** Writes the passwords that were set in a Region to its applications' secrets. */
 export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const { region, generation, credentials, published } = goal
+  const { retries, leases, progress } = stage
+  const { region, credentials, published } = goal
   // Another tool may have edited a secret's other keys since the run began.
-  await waitForAll(region.secrets.map((secret) => secret.refresh()))
+  const refresh = () => waitForAll(region.secrets.map((secret) => secret.refresh()))
+  await retries.keepTrying(region.name, refresh)
   const outdated = region.secrets.filter((secret) => !secret.hasOneOf(credentials))
   if (outdated.length === 0 && includesCredentials(published, credentials)) return
 
-  // Write the state before the secrets. If this run is killed in between, `stopped` makes the next
-  // run restart the applications. Admins have no applications to restart.
-  await region.state.update((draft) => {
-    draft.lastPublished = generation.id
-    draft.changing = changingTo(goal, { stopped: stage.rules.hasApplications })
+  await recordPublish(stage, goal)
+  progress.needNoRestart.delete(region.name)
+  await retries.keepTrying(region.name, async (isRepeated) => {
+    // A put that got no answer may have arrived all the same.
+    if (isRepeated) await refresh()
+    await waitForAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
   })
-  stage.progress.needNoRestart.delete(region.name)
-  await waitForAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
+  // Or it may still arrive, after the change has ended here.
+  await leases.recordInFlightWrites([region.name])
 }
 
 async function publishSecret(
@@ -37,7 +40,7 @@ async function publishSecret(
 ): Promise<void> {
   const { name, scope, label } = published.secret
   const credential = credentialFor(published.slot, credentials)
-  if (credential === undefined) return
+  if (credential === undefined || published.hasOneOf(credentials)) return
   await leases.confirm([scope.region])
   try {
     const leftovers = await published.put(credential)

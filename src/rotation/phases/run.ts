@@ -13,6 +13,7 @@ import type { RunGoals } from './build-goals.js'
 import type { RegionGoal } from './goal.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
+import type { Retries } from './retries.js'
 
 /**
  * A change that is under way, with everything that its phases share. It lacks the plan's
@@ -25,6 +26,7 @@ export interface Run
   /** All Regions of the plan, also those that the change leaves alone. */
   readonly regions: readonly ListedRegion[]
   readonly leases: Leases
+  readonly retries: Retries
   readonly guard: LoginGuard
   readonly writer: HsmWriter
   /** The stages in their order, each with one goal for each of its Regions. */
@@ -52,7 +54,7 @@ interface RunProgress {
   readonly lastContact: Map<RegionName, LockstepError | null>
   /** The clusters on which both alternating users see keys, so that no further listing is needed. */
   readonly bothSeeKeys: Set<ClusterId>
-  /** A finding for each cluster on which an alternating user sees no key. */
+  /** A finding for each cluster on which an alternating user may lack keys. */
   readonly findings: Finding[]
 }
 

@@ -82,11 +82,13 @@ export async function reconnect(
  * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM, or AWS's error
  */
 export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWithState[]> {
-  const { family, request, sessions, goals } = stage
+  const { family, request, sessions, goals, retries } = stage
   await waitForAll(
     goals.map(async (goal) => {
       const { region } = goal
-      region.clusters = await family.listClusters(region.name)
+      region.clusters = await retries.keepTrying(region.name, () =>
+        family.listClusters(region.name),
+      )
       goal.clusters = changeableClusters(
         family.settings,
         region,

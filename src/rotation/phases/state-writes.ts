@@ -1,6 +1,6 @@
-// How a run records its progress in the Regions' states, in the order of its phases. (The leases,
-// `publish` and refused logins write there too.) Each write uses up a version of the state's
-// secret, and AWS allows about 100 versions a day.
+// How a run records its progress in the Regions' states, in the order of its phases. (The leases and
+// refused logins write there too.) Each write uses up a version of the state's secret, and AWS
+// allows about 100 versions a day.
 
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import { isoTime } from '../../common/clock.js'
@@ -18,6 +18,7 @@ import {
   pruneHistory,
 } from '../../state/history.js'
 import { forgetRefusal } from '../../state/refusals.js'
+import type { InactiveUser } from '../plan/inactive-user.js'
 import type { RegionGoal } from './goal.js'
 import type { Run, StageRun } from './run.js'
 
@@ -31,7 +32,7 @@ export async function recordDecision(run: Run): Promise<void> {
     ({ before, publishedId }) =>
       !hasSameDecision(before, run.history) || before.lastPublished !== publishedId,
   )
-  await updateEach(outdated, (draft, goal) => storeDecision(draft, run, goal))
+  await updateEach(run, outdated, (draft, goal) => storeDecision(draft, run, goal))
 }
 
 /**
@@ -39,15 +40,45 @@ export async function recordDecision(run: Run): Promise<void> {
  * set as unknown.
  */
 export function recordBegin(stage: StageRun): Promise<void> {
-  return updateEach(stage.goals, (draft, goal) => beginChange(draft, stage, goal))
+  if (stage.goals.some(({ stops }) => stops)) markUrgent(stage, stage.goals)
+  return updateEach(stage, stage.goals, (draft, goal) => beginChange(draft, stage, goal))
 }
 
 /**
  * Records that these Regions' applications, which were left running at first, are about to stop.
  */
-export function recordStop(goals: readonly RegionGoal[]): Promise<void> {
-  return updateEach(goals, (draft, goal) => {
+export function recordStop(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  markUrgent(stage, stage.goals)
+  return updateEach(stage, goals, (draft, goal) => {
     draft.changing = changingTo(goal, { stopped: true })
+  })
+}
+
+/** Records the password that a started cluster has accepted for the inactive alternating user. */
+export function recordInactive(
+  stage: StageRun,
+  goal: RegionGoal,
+  { cluster, credential }: InactiveUser,
+): Promise<void> {
+  return updateEach(stage, [goal], (draft) => {
+    const verified = cluster.isWhole ? generationWith(draft, [credential]) : undefined
+    setUserRecord(draft, cluster.clusterId, credential.user, {
+      generation: verified?.id ?? null,
+      refused: [],
+    })
+  })
+}
+
+/**
+ * Records that a Region's secrets are about to be written. If this run is killed then, `stopped`
+ * makes the next run restart the applications. Admins have no applications to restart.
+ */
+export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const stopped = stage.rules.hasApplications
+  if (stopped) markUrgent(stage, [goal])
+  return updateEach(stage, [goal], (draft) => {
+    draft.lastPublished = goal.generation.id
+    draft.changing = changingTo(goal, { stopped })
   })
 }
 
@@ -56,18 +87,18 @@ export function recordStop(goals: readonly RegionGoal[]): Promise<void> {
  * counts as stopped, so a failover leaves it alone.
  */
 export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
-  return goal.region.state.update((draft) => {
+  return updateEach(stage, [goal], (draft) => {
     markVerified(draft, stage, goal)
-    draft.lastPublished = goal.generation.id
+    if (!goal.isUnstored) draft.lastPublished = goal.generation.id
     draft.changing = changingTo(goal, { stopped: false })
   })
 }
 
 /** Writes what was seen in these Regions, and ends the change there. */
 export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
-  return updateEach(goals, (draft, goal) => {
+  return updateEach(stage, goals, (draft, goal) => {
     markVerified(draft, stage, goal)
-    draft.lastPublished = goal.generation.id
+    if (!goal.isUnstored) draft.lastPublished = goal.generation.id
     draft.changing = null
     // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
     // its count of attempts until then.
@@ -102,15 +133,27 @@ export function recordRelease(
 }
 
 /** Returns the state's `changing` for a Region that is on its way to a goal. */
-export function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
+function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
   return { kind: goal.changingKind, generation: goal.generation.id, stopped }
 }
 
+function markUrgent({ retries }: Run, goals: readonly RegionGoal[]): void {
+  for (const { region } of goals) retries.urgent.add(region.name)
+}
+
+/** A write of the state fails by itself if the lease is lost, so it's always safe to repeat. */
 async function updateEach(
+  { retries }: Run,
   goals: readonly RegionGoal[],
   change: (draft: RegionState, goal: RegionGoal) => void,
 ): Promise<void> {
-  await waitForAll(goals.map((goal) => goal.region.state.update((draft) => change(draft, goal))))
+  await waitForAll(
+    goals.map((goal) =>
+      retries.keepTrying(goal.region.name, () =>
+        goal.region.state.update((draft) => change(draft, goal)),
+      ),
+    ),
+  )
 }
 
 function storeDecision(draft: RegionState, { history }: Run, goal: RegionGoal): void {
@@ -132,9 +175,12 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
     setUserRecord(draft, clusterId, credential.user, { generation })
   }
   writer.markUnknown(draft, goal)
+  for (const { cluster, credential } of goal.inactiveToSet)
+    setUserRecord(draft, cluster.clusterId, credential.user, { generation: null })
 }
 
 function markVerified(draft: RegionState, { writer, history }: StageRun, goal: RegionGoal): void {
+  if (goal.isUnstored) return
   const generation = goal.generation.id
   // Forget all refusals only if the desired generation was set. After an undo, the new password's
   // refusals must stay, or each further run could add a failed login.

@@ -54,7 +54,9 @@ async function prepareUndo(
   stage: StageRun,
 ): Promise<{ goals: RegionGoal[]; errors: LockstepError[] }> {
   const { family, leases } = stage
-  const allowed = stage.goals.flatMap((goal) => undoGoalOf(stage, goal) ?? [])
+  const allowed = stage.goals
+    .filter(isStopped)
+    .flatMap((goal) => undoGoalOf(stage, goal) ?? restartGoalOf(stage, goal) ?? [])
   async function secure(region: RegionName): Promise<void> {
     await leases.confirm([region])
     await leases.recordInFlightWrites([region])
@@ -94,16 +96,17 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   const generation = wasStopped(goal)
     ? fallbackGeneration(document)
     : generationById(history, document.lastPublished)
-  if (!isStopped(goal) || generation === undefined) return null
+  if (generation === undefined) return null
   const credentials = credentialsOf(family.settings, generation)
   const isSame = generation.id === goal.generation.id
 
   // An undo must neither replace a password that a person has set, nor start applications whose
   // password didn't work before the stage. If the stage was setting the old password in a Region
   // that an earlier run had stopped, an undo would only repeat what has just failed.
+  const wasTried = goal.listings.length === 0 || goal.published.length === credentials.length
   const canReturn = wasStopped(goal)
     ? !isSame && goal.published.every((credential) => isKnown(history, credential))
-    : goal.hadWorkingLogin && includesCredentials(credentials, goal.published)
+    : wasTried && !goal.wasRefusing && includesCredentials(credentials, goal.published)
   if (!canReturn || emptySlots(family.settings, credentials).length > 0) return null
 
   function mayHaveChanged(target: Target, credential: Credential): boolean {
@@ -117,7 +120,13 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   }
   const needsOnlyLogin = (target: Target, credential: Credential) =>
     !mayHaveChanged(target, credential)
-  return { ...goal, generation, credentials, stops: true, needsOnlyLogin }
+  return { ...goal, generation, credentials, stops: true, needsOnlyLogin, inactiveToSet: [] }
+}
+
+/** If no HSM has changed, applications can start again even though the state lacks their password. */
+function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
+  if (goal.wasRefusing || mayBeWritten(stage, goal)) return null
+  return { ...goal, isUnstored: true, credentials: goal.published, needsOnlyLogin: () => true }
 }
 
 /**
@@ -125,11 +134,11 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
  * the login afterward fails, they keep running, but the Region's change stays unfinished.
  */
 async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
-  const { family, sessions, guard, leases, progress } = failed
+  const { family, sessions, guard, leases, retries, progress } = failed
   // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
   await awaitInFlightWrites(failed, [goal])
 
-  const writer = new HsmWriter(family, [goal], sessions, guard, leases)
+  const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries)
   writer.stopCopying()
   const stage = beginStage(failed, [goal], writer)
   async function relist(): Promise<ActiveClusterWithState[]> {
@@ -149,7 +158,7 @@ async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
     !needsWrite &&
     !wasStopped(goal) &&
     goal.region.secrets.every((secret) => secret.hasOneOf(goal.credentials))
-  await startApplications(stage, isIntact ? [] : [goal])
+  await startApplications(stage, isIntact || goal.isUnstored ? [] : [goal])
   if (progress.needNoRestart.has(goal.region.name)) progress.undone.push(goal.region.name)
   const [error] = stage.failures.values()
   if (error) throw error

@@ -27,6 +27,7 @@ import {
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { storedHistory } from '../situation.js'
 import { safeFrom } from './in-flight-writes.js'
+import { inactiveToSet } from './inactive-user.js'
 import {
   expectedStages,
   outdatedSecrets,
@@ -50,6 +51,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     ({ region }) => unlessExpired(region.state.document.lease, clock.now())?.holder ?? [],
   )
   const stages = blocker ? [] : expectedStages(plan)
+  const inactive = stages
+    .flat()
+    .flatMap((one) => inactiveToSet(plan, kind.rules, one, one.expected))
   return {
     family: settings.name,
     kind: kind.name,
@@ -57,7 +61,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     storedIn: `${settings.state.kind}:${settings.state.value}`,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     utility: plan.sessions.client.utility,
-    users: [...new Set(users.map(formatUser))],
+    users: [...new Set([...users, ...inactive.map((one) => one.credential.user)].map(formatUser))],
     password: passwordToSet(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
     setsKnownPassword: blocker === null && kind.rules.password !== 'new',
@@ -188,9 +192,9 @@ function describeWait(plan: Plan): string | null {
   return `${note} "rotate resume" would finish that run's change without waiting.`
 }
 
-function notesOnKeys({ family, choice, regions }: Plan, changed: readonly RegionPlan[]): string[] {
+function notesOnKeys({ family }: Plan, changed: readonly RegionPlan[]): string[] {
   const { settings } = family
-  if (!settings.alternate || !rulesOfLastDecision(choice.history).needsSameKeys) return []
+  if (!settings.alternate) return []
   const switching = changed.filter(
     ({ region, clusters, expected }) =>
       clusters.length > 0 &&
@@ -199,14 +203,8 @@ function notesOnKeys({ family, choice, regions }: Plan, changed: readonly Region
   const names = new Set(
     switching.flatMap(({ expected }) => expected.map(({ user }) => formatUser(user))),
   )
-  const cold = regionNames(regions.filter(({ clusters }) => clusters.length === 0))
-  const backups =
-    cold.length > 0
-      ? ` The backup in ${formatList(cold)} lacks those shares until you replace it.`
-      : ''
   return [...names].map(
-    (name) =>
-      `If ${name} lacks keys that the other user owns, lockstep shares them (key share).${backups}`,
+    (name) => `If ${name} lacks keys that the other user owns, lockstep shares them (key share).`,
   )
 }
 
@@ -224,6 +222,8 @@ function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
   const { region, clusters, listings, expected } = planned
   const notes: string[] = []
   if (region.state.damage) notes.push(`lockstep will replace its damaged state in ${region.name}.`)
+  if (region.state.document.lease && isStopped(planned) && family.settings.hooks['before-change'])
+    notes.push(`The other run's before-change may still stop applications in ${region.name}.`)
   for (const secret of region.secrets) {
     const outside = secret.describeOutsideReplicas(family.settings)
     if (outside) notes.push(`${outside}.`)

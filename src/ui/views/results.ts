@@ -10,6 +10,7 @@ import type { RegionStatus } from '../../regions/status.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import { type Line, labeled, marked, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
+import { renderFindings, withOwnRemedies } from './check.js'
 import type { EndingView } from './ending.js'
 import { nameOf, renderStatus, verdictOn } from './status.js'
 
@@ -35,11 +36,13 @@ export function changeView(verbose = false): EndingView<Ending | ChangeResult> {
   }
 }
 
-/** Renders why a change has paused or is blocked. Empty for any other outcome. */
+/** Renders why a change has paused or is blocked, or else its findings. */
 export function detailsOfChange(result: ChangeResult, isOneOfSeveral: boolean): Line[] {
-  const { family, outcome, error, reason, status } = result
+  const { family, outcome, error, reason, status, findings, next } = result
   const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
   if (error !== null) return [...heading, ...renderPause(result, error)]
+  if (findings.length > 0)
+    return [...heading, ...renderFindings(withOwnRemedies(findings, next, false))]
   if (outcome !== 'blocked') return []
   const stopped = formatList(
     status.regions.filter((one) => one.stopped).map(({ region }) => region),
@@ -108,7 +111,7 @@ function verdictAfterPause(
 
 /**
  * Returns the headline of a change that has ended or wasn't needed, and null for any other. It reports a
- * failure if a user sees no keys, because applications can't work then, even though the login succeeded.
+ * failure if a user may lack keys, because applications can't work then, even though the login succeeded.
  */
 function verdictOnChange(result: Ending | ChangeResult): Verdict | null {
   const { family, outcome, reason, error, changed, findings } = result
@@ -119,6 +122,6 @@ function verdictOnChange(result: Ending | ChangeResult): Verdict | null {
   if (findings.length === 0) return verdictOn(result.status)
   return {
     tone: 'failed',
-    text: `The password of ${family} is set, but ${formatList(findings.map(({ message }) => message.headline))}`,
+    text: `The password of ${family} is set, but its applications may lack keys`,
   }
 }

@@ -1,0 +1,57 @@
+import { hsmIdsOf } from '../../clusters/cluster.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { Credential } from '../../common/password.js'
+import { publishedCredentials } from '../../regions/region.js'
+import { credentialFor, credentialsOf } from '../../regions/slots.js'
+import type { ActiveClusterWithState } from '../../regions/targets.js'
+import { type RegionState, userRecord } from '../../state/document.js'
+import { generationById } from '../../state/history.js'
+import { wasRefused } from '../../state/refusals.js'
+import type { ChangeRules } from '../change-rules.js'
+import { type ListedRegion, type Situation, storedHistory } from '../situation.js'
+
+/** A password to set on one cluster, for the alternating user that applications don't get. */
+export interface InactiveUser {
+  readonly cluster: ActiveClusterWithState
+  readonly credential: Credential
+}
+
+/**
+ * Returns the inactive user's newest password for each cluster that has started from a backup, and so
+ * has a retired one. Other clusters are left out, since a person may have replaced that password
+ * there after a leak.
+ * @param active what the change gives to the applications
+ */
+export function inactiveToSet(
+  situation: Situation,
+  rules: ChangeRules,
+  { region, clusters }: ListedRegion,
+  active: readonly Credential[],
+): InactiveUser[] {
+  const { settings } = situation.family
+  if (!settings.alternate || !rules.setsInactiveUser) return []
+  const history = storedHistory(situation)
+  const credential = history.decisions
+    .flatMap(({ generation }) => credentialsOf(settings, generationById(history, generation)))
+    .findLast(({ user }) => !credentialFor([user], active))
+  if (credential === undefined) return []
+
+  const state = region.state.document
+  const inUse = credentialFor([credential.user], publishedCredentials(settings, region))
+  return clusters
+    .filter((cluster) => isFromBackup(state, cluster, credential.user))
+    .filter(({ clusterId }) => !inUse || wasRefused(state, { clusterId }, inUse))
+    .map((cluster) => ({ cluster, credential }))
+}
+
+/** Tells whether the state has verified none of a cluster's HSMs, and can't vouch for this user there. */
+function isFromBackup(
+  state: RegionState,
+  { clusterId, role, targets }: ActiveClusterWithState,
+  user: HsmUserRef,
+): boolean {
+  const verified = state.clusters[clusterId]?.hsms ?? []
+  if (hsmIdsOf(targets).some((hsmId) => verified.includes(hsmId))) return false
+  // A cluster that was never cold keeps its passwords, even if AWS has replaced all its HSMs.
+  return role === 'cold' || userRecord(state, clusterId, user).generation === null
+}

@@ -1,0 +1,170 @@
+// While a run has a Region stopped, it keeps trying to start it.
+
+import { describe, expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import { errorOf } from '../helpers/errors.js'
+import { isHook } from '../world/calls.js'
+import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
+import { EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
+import { BEGINNING } from '../world/virtual-time.js'
+import { rotated, World } from '../world/world.js'
+
+const MINUTE = 60_000
+const HOOKS: Layout = { ...TWO_REGIONS, hooks: true }
+const OWN_PASSWORD = new Secret('only-in-europe')
+
+describe('a fault of AWS', () => {
+  test.each<['outage' | 'throttling', Layout]>([
+    ['outage', { utility: 'cmu' }],
+    ['throttling', { secrets: 'none' }],
+  ])('four minutes of %s from any call on leave no Region stopped (%j)', async (kind, layout) => {
+    await atEachCall({ ...HOOKS, ...layout }, async (world, nth) => {
+      world.calls.latencyMs = (call) => (isHook(call) ? 6000 : 50)
+      world.calls.at({}, () => world.cloud.disturb([US, EU], kind, 4 * MINUTE), nth)
+      await world.startChange('rotate').stopped()
+      const stopped = [US, EU].filter(
+        (one) => !world.runs(one) || world.state(one)?.changing?.stopped,
+      )
+      expect({ nth, stopped }).toEqual({ nth, stopped: [] })
+    })
+  })
+
+  test('if it passes, the rotation goes on, with a warning for each repetition', async () => {
+    const world = await rotated(HOOKS)
+    world.calls.at({ name: 'before-change' }, () => world.cloud.disturb([US], 'outage', 8000))
+    expect((await world.change('rotate')).outcome).toBe('done')
+    const failed = world.calls.all.filter(({ isAnswered }) => !isAnswered)
+    expect([failed.length, world.events.filter(({ type }) => type === 'warning').length]).toEqual([
+      4, 4,
+    ])
+  })
+
+  test.each([
+    ['before-change', 5],
+    ['listUsers', 0],
+  ])('if it lasts from %s on, the run gives up after %d minutes', async (name, minutes) => {
+    const world = new World(HOOKS)
+    world.calls.at({ name }, () => world.cloud.disturb([US], 'outage', 60 * MINUTE))
+    await world.startChange('rotate').stopped()
+    expect(Math.round((world.time.now() - BEGINNING) / MINUTE)).toBe(minutes)
+  })
+
+  test("a put that is repeated doesn't overwrite another run's rollback", async () => {
+    const world = new World(HOOKS)
+    const rotation = world.startChange('rotate')
+    const put = { name: 'PutSecretValue', secret: world.secretOf(), pid: rotation.pid }
+    let mend = () => {}
+    world.calls.at({ name: 'before-change' }, () => {
+      mend = world.calls.at(put, 'drop-before', 'always')
+    })
+    await world.time.pass(MINUTE)
+    await world.change('rollback', { takeOver: true })
+    mend()
+    expect((await errorOf(rotation.result())).code).toBe('IN_USE')
+    expect([world.hsms.accept(USER, FIRST_PASSWORD), world.works(US)]).toEqual([true, true])
+  })
+
+  test('a rollback waits for a put that got no answer, although its repetition has succeeded', async () => {
+    const world = new World(HOOKS)
+    const put = { name: 'PutSecretValue', secret: world.secretOf() }
+    world.calls.at({ name: 'before-change' }, () => world.calls.at(put, 'drop-late'))
+    expect((await world.change('rotate')).outcome).toBe('done')
+    await world.change('rollback')
+    await world.time.pass(MINUTE)
+    expect(world.works(US)).toBe(true)
+  })
+})
+
+describe('an after-change that fails', () => {
+  test("is repeated after the stage's other Regions have had their call, however long that takes", async () => {
+    const world = new World({ ...HOOKS, settings: { stages: [[US, EU]] } })
+    world.calls.latencyMs = (call) => (isHook(call) && call.region === EU ? 6 * MINUTE : 50)
+    for (const nth of [1, 2]) world.calls.at({ name: 'after-change', region: US }, 'partial', nth)
+    expect([(await world.change('rotate')).outcome, world.runs(US)]).toEqual(['done', true])
+    expect(restarts(world)).toEqual([US, EU, US, US])
+  })
+
+  test.each([
+    [0, 3],
+    [3, 2],
+    [5, 1],
+  ])('always, after %d minutes, is called %d times', async (minutes, calls) => {
+    const world = new World(HOOKS)
+    world.calls.latencyMs = (call) => (isHook(call) ? minutes * MINUTE : 50)
+    world.calls.at({ name: 'after-change' }, 'deny', 'always')
+    expect([(await world.change('rotate')).stopped, restarts(world).length]).toEqual([[US], calls])
+  })
+
+  test.each<[string, (world: World) => void, string, number]>([
+    [
+      "isn't repeated if the user is locked",
+      (world) => world.hsms.lock(USER, US),
+      'LOGIN_REFUSED',
+      1,
+    ],
+    [
+      'is repeated if no HSM answers',
+      (world) => world.hsms.setReachable(US, false),
+      'HSM_UNREACHABLE',
+      2,
+    ],
+  ])('%s', async (_, trouble, code, calls) => {
+    const world = new World(HOOKS)
+    world.calls.at({ name: 'after-change' }, (call) => {
+      call.fault = 'partial'
+      trouble(world)
+    })
+    expect([(await world.change('rotate')).error?.code, restarts(world).length]).toEqual([
+      code,
+      calls,
+    ])
+  })
+})
+
+test('a failover repairs a Region although its before-change fails', async () => {
+  const world = await rotated(HOOKS)
+  world.hsms.lock(USER, EU)
+  world.calls.at({ name: 'before-change' }, 'partial')
+  const { outcome } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm }),
+  )
+  expect([outcome, world.runs(EU)]).toEqual(['done', true])
+})
+
+describe('a Region whose password the state lacks', () => {
+  test('gets the one back that it had before lockstep', async () => {
+    const world = withOwnPassword(new World(HOOKS))
+    world.applications.startStray(EU, world.published(EU))
+    expect((await world.change('rotate')).undone).toEqual([EU])
+    expect([world.runs(EU), world.hsms.accept(USER, OWN_PASSWORD, EU)]).toEqual([true, true])
+  })
+
+  test('starts with one that a person has set, which still stops a rollback', async () => {
+    const world = withOwnPassword(await rotated(HOOKS))
+    world.calls.at({ name: 'before-change', region: EU }, 'partial')
+    expect(await world.change('rotate')).toMatchObject({ undone: [EU], working: [US, EU] })
+    expect([world.runs(EU), world.hsms.accept(USER, OWN_PASSWORD, EU)]).toEqual([true, true])
+    expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
+  })
+
+  test("starts although lockstep has never seen one, and isn't said to work", async () => {
+    const world = new World({ ...HOOKS, secrets: 'none' })
+    world.calls.at({ name: 'before-change' }, 'signal')
+    expect(await world.change('rotate')).toMatchObject({ stopped: [], working: [] })
+    expect([world.hooks, world.hsms.accept(USER, FIRST_PASSWORD)]).toEqual([
+      [`after-change ${US}`],
+      true,
+    ])
+  })
+})
+
+function withOwnPassword(world: World): World {
+  world.hsms.setPassword(USER, OWN_PASSWORD, EU)
+  world.overwriteSecret(EU, OWN_PASSWORD)
+  return world
+}
+
+function restarts(world: World): unknown[] {
+  return world.calls.matching({ name: 'after-change' }).map(({ region }) => region)
+}

@@ -1,0 +1,107 @@
+// Every switch between alternating users shares the keys, or says that it couldn't.
+
+import { expect, test } from '@jest/globals'
+import { Secret } from '../../src/common/secret.js'
+import { commandsIn } from '../helpers/screens.js'
+import { keysSeenBy } from '../scenarios/keys.js'
+import { TWO_REGIONS } from '../world/each-call.js'
+import { B, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
+import { rotated, World } from '../world/world.js'
+
+const ALTERNATING: Layout = {
+  ...TWO_REGIONS,
+  alternate: true,
+  hooks: 'only-after',
+  keys: [{ label: 'signing', owner: USER, sharedWith: [INACTIVE] }],
+}
+
+test('a key that an old pod makes during after-change is shared too', async () => {
+  const world = new World(ALTERNATING)
+  world.calls.at({ name: 'after-change' }, () => world.hsms.makeKey(US, 'late'))
+  expect([(await world.change('rotate')).outcome, hiddenKeys(world)]).toEqual(['done', []])
+})
+
+test.each([
+  'resume',
+  'failover',
+] as const)('after a kill during after-change, a %s shares that key', async (name) => {
+  const world = new World(ALTERNATING)
+  world.calls.at({ name: 'after-change' }, (call) => {
+    world.hsms.makeKey(US, 'late')
+    call.fault = 'kill-after'
+  })
+  await world.startChange('rotate').stopped()
+  await world.change(name, { takeOver: true })
+  expect([world.published(US)[0]?.user.name, hiddenKeys(world)]).toEqual([INACTIVE, []])
+})
+
+test('a rollback shares the newer keys before applications get the previous user', async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
+  let atRestart: unknown
+  world.calls.at({ name: 'after-change' }, () => {
+    atRestart = hiddenKeys(world)
+  })
+  expect([(await world.change('rollback')).outcome, atRestart]).toEqual(['done', []])
+})
+
+test("a key that can't be shared doesn't hold up a rollback, but is named", async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.makeKey(US, 'newer', { owner: INACTIVE })
+  world.calls.at({ name: 'shareKey' }, 'deny', 'always')
+  const { outcome, findings } = await world.change('rollback')
+  expect([outcome, String(findings[0]?.message)]).toEqual([
+    'partial',
+    expect.stringContaining('newer'),
+  ])
+  expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(USER)
+})
+
+test('a rotation away from a locked user goes on, and its step brings the keys back', async () => {
+  const world = new World(ALTERNATING)
+  world.hsms.makeKey(EU, 'customers')
+  world.hsms.lock(USER, EU)
+  const { outcome, working, next } = await world.change('rotate')
+  expect([outcome, working, world.runs(EU)]).toEqual(['partial', [US], true])
+  expect(commandsIn(next)).toEqual(['lockstep rotate start payments'])
+  expect([(await world.change('rotate')).outcome, hiddenKeys(world)]).toEqual(['done', []])
+})
+
+test("a resume doesn't forget that an earlier stage couldn't share", async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.lock(INACTIVE, US)
+  await world.change('rotate', { pauseBefore: EU })
+  expect((await world.change('resume')).outcome).toBe('partial')
+})
+
+test('if a tool has overwritten the secret, the verified password shares the keys', async () => {
+  const world = await rotated(ALTERNATING)
+  world.hsms.makeKey(EU, 'newer', { owner: INACTIVE })
+  world.overwriteSecret(EU, new Secret('from-a-template'), INACTIVE)
+  expect([(await world.change('rotate')).outcome, hiddenKeys(world)]).toEqual(['done', []])
+})
+
+test("a repair keeps the inactive user's password that a person has set, also on replaced HSMs", async () => {
+  const world = await rotated({ ...ALTERNATING, switches: { addedHsmUsers: 'sibling' } })
+  const byHand = new Secret('chosen-by-hand')
+  world.hsms.setPassword(USER, byHand)
+  const [old] = world.hsms.in(EU)
+  world.hsms.add(B)
+  world.hsms.remove(old?.hsmId ?? '')
+  expect([(await world.change('repair')).outcome, world.hsms.accept(USER, byHand)]).toEqual([
+    'done',
+    true,
+  ])
+})
+
+/** Returns the labels of the keys that an HSM has, and that its Region's applications can't see. */
+function hiddenKeys(world: World): unknown[] {
+  return world.hsms.all.flatMap((placed) => {
+    const seen = keysSeenBy(
+      world.published(placed.region).map(({ user }) => user.name),
+      placed,
+    )
+    const hidden = [...placed.hsm.keys.values()].filter((key) => !seen.includes(key))
+    return hidden.map(({ attributes }) => attributes['label'])
+  })
+}
