@@ -20,6 +20,7 @@ import { Schedule } from './schedule.js'
 import { Stages } from './stages.js'
 import { Starts } from './starts.js'
 import { Takeovers } from './takeovers.js'
+import { UserSwitches } from './user-switches.js'
 import type { Violation } from './violation.js'
 
 /**
@@ -42,6 +43,7 @@ export class Checker {
   readonly restarts: Restarts
   readonly intentions: Intentions
   readonly keys: Keys
+  readonly switches: UserSwitches
   readonly starts: Starts
   readonly #refusals: Refusals
   readonly #takeovers: Takeovers
@@ -63,6 +65,7 @@ export class Checker {
     this.restarts = new Restarts(world, (reason) => this.fail(9, reason))
     this.intentions = new Intentions(world, (reason) => this.fail('of the command', reason))
     this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
+    this.switches = new UserSwitches(world, (reason) => this.fail(3, reason))
     this.starts = new Starts(world, (reason) => this.fail('of the command', reason))
     this.keys = new Keys(
       world,
@@ -104,6 +107,7 @@ export class Checker {
     this.restarts.arrived(call, run)
     this.intentions.arrived(call, run)
     this.keys.arrived(call, run)
+    this.switches.arrived(call, run)
     this.starts.arrived(call, run)
   }
 
@@ -140,6 +144,7 @@ export class Checker {
     }
     this.#schedule.ended(run, result)
     this.keys.ended(run, result)
+    this.switches.ended(run, result)
     this.starts.ended(run, result)
     for (const region of result.withKeys) this.#requireKeys(region, run)
     for (const region of result.repaired) this.#requireRepaired(region, run)

@@ -1,3 +1,4 @@
+import type { Call } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import { ADMIN_SECRET, US } from '../world/layout.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
@@ -32,14 +33,15 @@ export function restoreRoutes(scenario: Scenario): void {
   const { world, log } = scenario
   log.say('all Regions and HSMs answer')
   for (const region of world.settings.regions) world.setLost(region, false)
+  world.cloud.disturb(world.settings.regions, 'outage', 0)
   world.hsms.clusterStates.clear()
   for (const hsm of world.hsms.all) activate(scenario, hsm)
 }
 
 /** Applications make keys on one cluster, and seldom one with a label that another cluster has. */
-export function makeKeys(scenario: Scenario): void {
+export function makeKeys(scenario: Scenario, place?: string): void {
   const { world, layout, random, log, labels } = scenario
-  const { region, clusterId } = random.pick(world.hsms.all)
+  const { region, clusterId } = random.pick(world.hsms.in(place)) ?? random.pick(world.hsms.all)
   const running = world.applications.running.get(region)?.map(({ user }) => user)
   if (!scenario.hasKeys || (layout.hooks && !running)) return
   for (let left = random.upTo(2); left > 0; left--) {
@@ -56,6 +58,15 @@ export function makeKeys(scenario: Scenario): void {
     )
     world.hsms.makeKey(clusterId, label, { owner, isPair, seed, sharedWith })
   }
+}
+
+/** AWS fails in one Region or in all, mostly for less time than lockstep keeps trying. */
+export function disturbAws({ world, random, log }: Scenario, { region = US }: Call): void {
+  const regions = random.chance(0.5) ? [region] : world.settings.regions
+  const kind = random.pick(['outage', 'throttling'])
+  const seconds = random.pick([2, 8, 8, 60, 240, 400])
+  log.say(`AWS has ${seconds} s of ${kind} in ${regions}`)
+  world.cloud.disturb(regions, kind, seconds * 1000)
 }
 
 function changeHsmByHand(scenario: Scenario): void {
@@ -133,6 +144,7 @@ function unshareKeys({ world, layout, random, log, checker }: Scenario): void {
   const { clusterId } = random.pick(world.hsms.all)
   log.say(`no key is shared on ${clusterId} anymore`)
   world.hsms.shareKeys([], clusterId)
+  checker.switches.unsharedAt.set(clusterId, world.time.now())
   checker.excuse(clusterId)
 }
 

@@ -135,9 +135,9 @@ export class Keys {
   #requireShared({ region = '', secret, pid }: Call, run: StartedCommand): void {
     const { world } = this
     if (secret !== (world.settings.secret ?? STATE)) return
-    // Exception "unshared-keys": a missing key must hold up neither a rollback nor a failover.
-    const isRollback = world.state(region)?.decisions.at(-1)?.kind === 'rollback'
-    if (isRollback || run.command === 'failover') return
+    // Exception "unshared-keys": a missing key holds up only a rotation. Other changes report it.
+    const isRotation = world.state(region)?.decisions.at(-1)?.kind === 'rotate'
+    if (!isRotation || run.command === 'failover') return
     const names = this.#publishedNames(region)
     for (const [hsm, needed] of this.#needed.get(run) ?? []) {
       if (hsm.region !== region || this.wasMeddledIn(run, hsm)) continue

@@ -4,7 +4,7 @@ import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../worl
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import type { CommandLine, StartedCommand } from './commands.js'
-import { makeKeys, WORLD_FAULTS } from './faults.js'
+import { disturbAws, makeKeys, WORLD_FAULTS } from './faults.js'
 import { findLeak } from './leaks.js'
 import { followNextSteps } from './next-steps.js'
 import { endFaults, recover } from './recovery.js'
@@ -138,6 +138,7 @@ async function runWithFaults(scenario: Scenario, line = randomCommand(scenario))
     const [pattern, count] = random.pick(moments)
     return world.calls.at(pattern, (call) => strike(scenario, call), random.upTo(count))
   })
+  removals.push(...addPassingTrouble(scenario, moments))
   if (layout.quorum && random.chance(0.15)) removals.push(breakSigners(scenario))
   if (line.command === 'admin' && random.chance(0.15)) {
     scenario.start({ command: random.pick(['rotate', 'repair']), skip: [], takeOver: true })
@@ -151,6 +152,31 @@ async function runWithFaults(scenario: Scenario, line = randomCommand(scenario))
     )
   await scenario.start(line).process.stopped()
   for (const remove of removals) remove()
+}
+
+/**
+ * AWS or `after-change` fails for a while, and applications make keys at any moment.
+ * @returns the functions that remove what hasn't happened yet
+ */
+function addPassingTrouble(scenario: Scenario, moments: Moments): (() => void)[] {
+  const { world, layout, random } = scenario
+  const removals: (() => void)[] = []
+  function atSomeMoment(
+    action: (call: Call) => void,
+    [pattern, count] = random.pick(moments),
+  ): void {
+    removals.push(world.calls.at(pattern, action, random.upTo(count)))
+  }
+
+  if (random.chance(0.2)) atSomeMoment((call) => disturbAws(scenario, call))
+  const make = ({ region }: Call) => makeKeys(scenario, region)
+  if (random.chance(layout.alternate ? 0.5 : 0.1)) atSomeMoment(make)
+  if (layout.alternate && random.chance(0.3)) atSomeMoment(make, [{ name: 'after-change' }, 2])
+  const fail = (call: Call) => injectFault(scenario, call, random.pick(['deny', 'partial']))
+  const hook = { name: 'after-change', region: random.pick(world.settings.regions) }
+  for (let nth = random.chance(0.1) ? random.upTo(3) : 0; nth > 0; nth--)
+    removals.push(world.calls.at(hook, fail, nth))
+  return removals
 }
 
 /** An outage has ended the last command, and the operator fails over. */

@@ -25,6 +25,9 @@ interface Stop {
   readonly worked: boolean
 }
 
+/** A fault counts as lasting if lockstep has tried this long: five minutes, less a pause and a try. */
+const LASTING_MS = 270_000
+
 type State = NonNullable<ReturnType<World['state']>>
 
 /**
@@ -90,13 +93,13 @@ export class Restarts {
     const needsSecret =
       stop.undoCall === Infinity || stop.wasStopped || this.#writesOf(stop).length > 0
     const needed = calls.filter(({ secret }) => secret === STATE || (secret && needsSecret))
-    if (needed.some(hasFailed)) return 'secrets-manager'
+    const isDenied = needed.some((call) => hasFailed(call) && !mayPass(call))
+    if (isDenied || (needed.some(hasFailed) && hasLastingOutage(calls))) return 'secrets-manager'
     // Exception "after-change": lockstep has no other way to start applications.
-    const hook = calls.findLast(({ name }) => name === 'after-change')
-    if (hook && hasFailed(hook) && hook.fault !== 'signal' && hook.outcome !== 'killed')
-      return 'after-change'
+    if (hasHookKeptFailing(calls)) return 'after-change'
     // Exception "no-password": applications would lock their user with a password that is refused.
-    if (!stop.isStored || (!stop.worked && !stop.wasStopped)) return 'no-password'
+    const needsStored = stop.wasStopped || this.#writesOf(stop).length > 0
+    if ((needsStored && !stop.isStored) || (!stop.worked && !stop.wasStopped)) return 'no-password'
     // Exception "stopped-before": an undo would only repeat the stage that has just failed.
     if (stop.wasStopped && stop.setsPublished) return 'stopped-before'
     // Exception "undo-write": an HSM that may have the new password must get the old one back first.
@@ -165,9 +168,12 @@ export class Restarts {
       ({ kind, generation }) => kind === 'adopt' || generation === state.lastPublished,
     )
     const fallback = last?.generation ?? state.lastPublished
+    // If nothing is published, the run has tried the password that a person gave, if any.
+    const records = Object.values(state.clusters).flatMap(({ users }) => Object.values(users))
+    const hasRefusal = records.some(({ refused }) => refused.length > 0)
     return {
       isStored: ids.some((id) => id === state.lastPublished),
-      worked: this.#hasAccepted(pid, region, published),
+      worked: this.#hasAccepted(pid, region, published) && (published.length > 0 || !hasRefusal),
       setsPublished: state.changing?.generation === fallback,
     }
   }
@@ -203,6 +209,38 @@ export class Restarts {
     const calls = this.world.calls.all.slice(index)
     return calls.filter((call) => call.pid === run.process.pid && call.region === region)
   }
+}
+
+/** Tells whether a call to AWS has failed in a way that lockstep must wait out. */
+function mayPass(call: Call): boolean {
+  const isAws = !isHook(call) && call.hsmIds === undefined
+  return isAws && (!call.isAnswered || call.outcome === 'ThrottlingException')
+}
+
+/** Tells whether calls to AWS have failed again and again. The time of a frozen run counts too. */
+function hasLastingOutage(calls: readonly Call[]): boolean {
+  let since = 0
+  let last = 0
+  for (const { sentAt, endedAt = sentAt } of calls.filter(
+    (one) => mayPass(one) || one.fault === 'suspend',
+  )) {
+    if (sentAt - last > 60_000) since = sentAt
+    last = endedAt
+    if (last - since >= LASTING_MS) return true
+  }
+  return false
+}
+
+/** Tells whether `after-change` has failed three times or for long, or the user was refused after it. */
+function hasHookKeptFailing(calls: readonly Call[]): boolean {
+  const hooks = calls.filter(({ name }) => name === 'after-change')
+  const last = hooks.at(-1)
+  if (!last || !hasFailed(last) || last.outcome === 'killed') return false
+  const spentMs = hooks.reduce((sum, { sentAt, endedAt = sentAt }) => sum + endedAt - sentAt, 0)
+  const isRefused = calls
+    .slice(calls.indexOf(last))
+    .some((call) => call.name === 'login' && call.isAnswered && hasFailed(call))
+  return hooks.length >= 3 || spentMs >= LASTING_MS || isRefused
 }
 
 /** A read of an empty secret is no failure, and neither is a write that repeats an earlier one. */
