@@ -237,7 +237,7 @@ testWith(
   async (behaviour) => {
     await using host = await openHostWithMissingKey(behaviour)
     const exitCodes = []
-    for (const line of ['keys:sync -y', 'keys:sync -y', 'check --keys'])
+    for (const line of ['keys:sync -y', 'keys:sync -y', 'check'])
       exitCodes.push((await host.run(line)).exitCode)
     expect(exitCodes).toEqual([6, 0, 0])
   },

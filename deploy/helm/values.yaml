@@ -56,7 +56,7 @@ prometheusRule:
   enabled: false
   # kube-prometheus-stack silently ignores a rule that lacks its label, such as "release: prometheus".
   labels: {}
-  # The labels of every alert, for Alertmanager's routes.
+  # The labels of every alert, for Alertmanager's routes. LockstepKeysDiffer always has the severity "warning".
   alertLabels:
     severity: critical
 

@@ -9,7 +9,16 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.family }} isn't ready, or couldn't be checked"
-          description: 'To see why, run: lockstep check --keys {{ $labels.family }}'
+          description: 'To see why, run: lockstep check {{ $labels.family }}'
+
+      # Applications may make keys all day, so this is only a warning.
+      - alert: LockstepKeysDiffer
+        expr: last_over_time(lockstep_keys_differ[35m]) == 1
+        for: 37m
+        labels: { severity: warning }
+        annotations:
+          summary: "The keys of {{ $labels.family }} differ between HSMs, or couldn't be listed"
+          description: 'To see which, run: lockstep check {{ $labels.family }}'
 
       # This still fires while a lost Region keeps the family from being ready.
       - alert: LockstepNotWorking

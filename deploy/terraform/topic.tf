@@ -39,7 +39,12 @@ resource "aws_sns_topic_subscription" "email" {
 }
 
 locals {
-  pager_filter_policy = jsonencode({ "$or" = [{ NewStateValue = ["ALARM"] }, { severity = ["critical"] }] })
+  pager_filter_policy = jsonencode({
+    "$or" = [
+      { NewStateValue = ["ALARM"], AlarmName = [{ anything-but = { prefix = "${var.name}-warning-" } }] },
+      { severity = ["critical"] },
+    ]
+  })
 }
 
 resource "aws_sns_topic_subscription" "pager" {

@@ -76,6 +76,16 @@ export function finishChange(inputs: StepInputs): ChangeStep | null {
   return { ...resume, alternative: changeStep(inputs, back, 'rotate rollback') }
 }
 
+/**
+ * Rotates if only the inactive alternating user refuses its password. A person may have changed that
+ * password after a leak, so it must not be set again.
+ */
+export function replaceInactivePassword(inputs: StepInputs): ChangeStep | null {
+  const isRefused = inputs.needs.some((need) => 'forInactiveUser' in need)
+  if (!isRefused || inputs.isAnyBroken || !canRotate(inputs)) return null
+  return rotate(inputs, 'Rotate, which gives the inactive user a new password:')
+}
+
 /** Repairs the Regions that refuse their password, are behind, or have a new HSM. */
 export function repairRegions(inputs: StepInputs): ChangeStep | null {
   const { regions, status, refusing } = inputs

@@ -11,7 +11,7 @@ import { shellWord } from '../common/text.js'
  */
 export const COMMANDS_WITHOUT_PLAN = {
   approve: ['as', 'key'],
-  check: ['skip', 'keys', 'admin-login', 'retry'],
+  check: ['skip', 'admin-login', 'retry'],
   'clusters list': ['region', 'profile', 'verbose'],
   'config generate': ['cluster', 'profile', 'utility', 'out'],
   doctor: [],

@@ -9,6 +9,8 @@ import type { Need, OwnRemedy, Remedy, Step } from './step.js'
 export const FINDING_CODES = [
   'BEHIND',
   'CLONE_NOT_LISTED',
+  'KEYS_DIFFER',
+  'KEYS_UNKNOWN',
   'NO_BACKUP',
   'NOT_CHECKED',
   'NOT_IN_REGION',
@@ -138,6 +140,11 @@ export function readinessOf(findings: readonly Finding[]): Readiness {
 export function mergeFindings(results: readonly { findings: readonly Finding[] }[]): Finding[] {
   const all = results.flatMap(({ findings }) => findings)
   return [...new Map(all.map((one) => [`${one.region} ${one.message}`, one])).values()]
+}
+
+/** Tells whether a finding says that keys are missing, differ, or couldn't be compared. */
+export function isAboutKeys({ code }: Finding): boolean {
+  return code.startsWith('KEYS_')
 }
 
 /** Sorts errors first and notes last. */

@@ -14,6 +14,7 @@ import {
   repair,
   repairRegions,
   repeatPausedChange,
+  replaceInactivePassword,
   rotate,
 } from './changes.js'
 import { type ChangeStep, type RunFacts, type StepInputs, stepInputs } from './facts.js'
@@ -53,6 +54,7 @@ function neededChange(inputs: StepInputs): ChangeStep | null {
     keepPasswordSetByHand(inputs) ??
     repeatPausedChange(inputs) ??
     finishChange(inputs) ??
+    replaceInactivePassword(inputs) ??
     repairRegions(inputs)
   )
 }

@@ -4,6 +4,7 @@ import {
   blocksChanges,
   type Finding,
   Findings,
+  isAboutKeys,
   type Readiness,
   readinessOf,
   uncuredByChange,
@@ -34,14 +35,14 @@ import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import { isLocked, lacksUser, rowsByUser } from '../hsm/listed-users.js'
-import { keysByCluster } from '../regions/compare-keys.js'
+import { compareKeys, keysByCluster } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
 import { CONDITIONS, isStopped } from '../regions/condition.js'
+import { reportGaps } from '../regions/key-findings.js'
 import type { DecisionStatus } from '../regions/status.js'
 import { describeFamily, type Status } from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
-import { checkKeys } from './keys.js'
 import {
   checkedCondition,
   evidenceOfChecks,
@@ -57,7 +58,8 @@ export interface FamilyCheck {
   readonly state: Readiness
   /**
    * Whether a person must act. A family that isn't ready needs nobody while its only findings are
-   * that a change is running, or is waiting between two stages.
+   * that a change is running, or is waiting between two stages. Findings about keys count only if
+   * they keep a Region from working, since every new key would otherwise hide all later trouble.
    */
   readonly needsAttention: boolean
   readonly regions: readonly RegionCheck[]
@@ -74,7 +76,7 @@ export interface FamilyCheck {
   readonly password: { readonly createdAt: string; readonly dueAt: string | null } | null
   /** The decisions about the password, oldest first. */
   readonly history: readonly DecisionStatus[]
-  /** What the check didn't cover, as phrases for the report, such as `keys (add --keys)`. */
+  /** What the check didn't cover, as phrases for the report, such as `keys`. */
   readonly notChecked: readonly string[]
   readonly simulated: boolean
 }
@@ -201,11 +203,16 @@ function conclude(
   const { checked, shared, status, simulated } = results
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
   const next = stepAfterCheck(family, results, findings, options.skip ?? Skip.NOTHING)
-  const hasListedKeys = checked.some(({ keys }) => keys.length > 0)
+  const listings = checked.flatMap(({ keys }) => keys)
+  const lacksCheckValue = listings.some(({ keys }) => keys.some((key) => key.checkValue === null))
   return {
     family: settings.name,
     state: readinessOf(findings),
-    needsAttention: findings.some((one) => one.severity !== 'note' && !isPartOfChange(one, status)),
+    needsAttention:
+      checked.some(({ lacksKeys }) => lacksKeys) ||
+      findings.some(
+        (one) => one.severity !== 'note' && !isAboutKeys(one) && !isPartOfChange(one, status),
+      ),
     regions: settings.regions.map((name) => summarizeCheckedRegion(name, results)),
     findings: withNextStep(findings, next),
     next,
@@ -217,7 +224,8 @@ function conclude(
     history: status.history,
     notChecked: [
       ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
-      ...(hasListedKeys ? [] : [options.keys ? 'keys' : 'keys (add --keys)']),
+      ...(listings.length > 0 ? [] : ['keys']),
+      ...(lacksCheckValue ? ['the values of keys that have no check value'] : []),
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],
     simulated,
@@ -289,6 +297,17 @@ async function searchClones(
       'To search only some Regions, set "search-regions" in lockstep.yaml.',
     )
   }
+}
+
+/** Adds each Region's gaps to its findings. `checkRegion` has already reported a user without any key. */
+function checkKeys({ settings }: OpenFamily, checked: readonly RegionHealth[]): void {
+  const listings = checked.flatMap(({ keys }) => keys)
+  const gaps = compareKeys(settings, listings).filter(({ kind }) => kind !== 'keyless')
+  for (const { name, findings } of checked)
+    reportGaps(
+      findings,
+      gaps.filter(({ to }) => to.region === name),
+    )
 }
 
 function checkState(family: OpenFamily, status: Status, findings: Findings): void {

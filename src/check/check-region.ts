@@ -25,11 +25,6 @@ interface RegionCheckRequest extends RegionCheckOptions {
   readonly listed: readonly Cluster[] | LockstepError
   /** The clusters that decide which utility is used. Defaults to the Region's own clusters. */
   readonly peers?: readonly Cluster[]
-  /**
-   * A failover can't wait for another run to end, so it logs in even while that run has the lease.
-   * It only avoids a Region whose applications have been stopped by a change.
-   */
-  readonly isFailover?: boolean
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   requireRotatable,
 } from '../hsm/listed-users.js'
 import { SessionPool } from '../hsm/session-pool.js'
+import type { KeyListing } from '../regions/compare-keys.js'
 import { verifiedCredentials } from '../regions/keys.js'
 import { describeAdminRefusal } from '../regions/logins/admin-error.js'
 import { isAdminRefused, logInAdmin } from '../regions/logins/admin-login.js'
@@ -27,6 +28,7 @@ import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/lo
 import { readValidState } from '../regions/region.js'
 import { credentialFor, emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
+import { watchForChange } from '../regions/watch.js'
 import { desiredGeneration, hasCredential } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
@@ -46,6 +48,7 @@ interface LoginContext {
   readonly health: RegionHealth
   readonly options: RegionCheckOptions
   readonly sessions: SessionPool
+  readonly guard: LoginGuard
   /** The credentials to try on each cluster. */
   readonly credentials: readonly Credential[]
 }
@@ -65,7 +68,9 @@ export async function checkLogins(
   const { state, published } = passwords
   const credentials = state ? oneForEachSlot(settings, published) : []
   const sessions = new SessionPool(client, operator)
-  const context = { health, options, sessions, credentials }
+  const watch = watchForChange(health.family, state && !options.isFailover ? [state] : [])
+  const guard = new LoginGuard(health.family, sessions, options.retry ?? false, [], watch)
+  const context = { health, options, sessions, guard, credentials }
   const verdicts: (boolean | null)[] = []
   try {
     for (const cluster of await clustersToTry(context)) {
@@ -109,32 +114,33 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
 }
 
 /**
- * Checks the logins, the admin and, if requested, the keys on one cluster.
+ * Checks the logins, the keys and the admin on one cluster.
  * @returns whether the cluster accepted all logins, or null if an error prevented a verdict
  */
 async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promise<boolean | null> {
   const { findings } = context.health
-  const { keys, adminLogin } = context.options
+  const { adminLogin } = context.options
   const verdict = await findings.tryOrAdd(() =>
     tryLogins(context, cluster).catch((error) => {
       throw withSkipRemedy(context.health, cluster, error)
     }),
   )
   if (verdict === null) return null
-  const unlisted = verdict && keys ? await orError(listKeys(context, cluster)) : undefined
+  const unlisted = verdict
+    ? await orError(
+        tryInactiveUser(context, cluster).then((inactive) => listKeys(context, cluster, inactive)),
+      )
+    : undefined
   if (unlisted) findings.addError(unlisted)
+  // The last contact decides. `USAGE` says only that the utility can't list keys.
+  if (unlisted && unlisted.code !== 'USAGE') return unlisted.code === 'LOGIN_REFUSED' ? false : null
   const blocker = await orError(checkAdmin(context, cluster))
   // Missing signers are normally only a note, because the host that runs a repair may have them.
   // With --admin-login they count, because they keep that check from reaching a verdict.
   if (blocker?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(blocker, 'note')
   else if (blocker) findings.addError(blocker)
 
-  // The last contact decides: the cluster may have stopped answering since the first login.
-  if (hasCode(unlisted, 'LOGIN_REFUSED')) return false
-  const hasBecomeUnreachable = [unlisted, blocker].some((error) =>
-    hasCode(error, 'HSM_UNREACHABLE'),
-  )
-  return verdict && hasBecomeUnreachable ? null : verdict
+  return verdict && hasCode(blocker, 'HSM_UNREACHABLE') ? null : verdict
 }
 
 /**
@@ -157,60 +163,94 @@ function withSkipRemedy(
 }
 
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {
-  const { health, sessions, options, credentials } = context
-  const guard = new LoginGuard(health.family, sessions, options.retry ?? false)
+  const { health, sessions, credentials } = context
   const session = await sessions.get('user', cluster.targets)
-  const listings = await readListings(session, cluster.targets)
-  health.listings.push(...listings)
+  health.listings.push(...(await readListings(session, cluster.targets)))
 
   let isAccepted = true
   for (const credential of credentials) {
-    const { user } = credential
-    // Throw before trying a user who has MFA: a login without the second factor would count as a
-    // failed login.
-    const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
-    if (withMfa) requireRotatable(withMfa, user)
-    const result = await guard.tryPassword(cluster, credential)
-    // A cluster may accept a login although one of its HSMs lacks the user, or has locked it.
-    if (result.isAccepted && listings.every((listing) => mayTryLogin(listing, user))) continue
-    const unusable = describeMissingOrLocked(listings, user)
-    const fault = unusable
-      ? new Message(unusable, ...quoteFailures(result.failures))
-      : describeRefusal(cluster, user, result)
+    const fault = await findLoginFault(context, cluster, credential)
+    if (fault === null) continue
     isAccepted = false
     health.findings.add('error', 'LOGIN_REFUSED', fault, { needs: 'repair' })
   }
   return isAccepted
 }
 
-async function listKeys(
-  { health, sessions, options, credentials }: LoginContext,
+/** Tries a password on a cluster, and returns null if it works on every HSM. */
+async function findLoginFault(
+  { health, guard }: LoginContext,
   cluster: GuardedCluster,
-): Promise<void> {
-  if (options.keys === 'if-possible' && !capabilitiesOf(sessions.client.utility).listsKeys) return
-  const { family, findings } = health
-  const guard = new LoginGuard(family, sessions, false)
-  for (const credential of credentials)
-    health.keys.push({
-      user: credential.user,
-      isInactive: false,
-      cluster,
-      keys: await guard.listKeys(cluster, credential),
-    })
-  if (!family.settings.alternate || !cluster.state || options.keys === 'of-applications') return
+  credential: Credential,
+): Promise<Message | null> {
+  const { user } = credential
+  const listings = health.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
+  // Throw before trying a user who has MFA: a login without the second factor would count as a
+  // failed login.
+  const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
+  if (withMfa) requireRotatable(withMfa, user)
+  const result = await guard.tryPassword(cluster, credential)
+  // A cluster may accept a login although one of its HSMs lacks the user, or has locked it.
+  if (result.isAccepted && listings.every((listing) => mayTryLogin(listing, user))) return null
+  const unusable = describeMissingOrLocked(listings, user)
+  return unusable
+    ? new Message(unusable, ...quoteFailures(result.failures))
+    : describeRefusal(cluster, user, result)
+}
 
-  // Only the inactive user sees the keys that it owns and hasn't shared.
-  const verified = verifiedCredentials(family.settings, cluster.state.document, cluster.clusterId)
-  for (const credential of verified.filter(({ user }) => !credentialFor([user], credentials))) {
-    const keys = await orError(guard.listKeys(cluster, credential))
-    if (!(keys instanceof LockstepError))
-      health.keys.push({ user: credential.user, isInactive: true, cluster, keys })
-    else if (keys.code !== 'LOGIN_REFUSED') throw keys
-    else
-      findings.note(
-        'NOT_CHECKED',
-        keys.text.withPrefix("the inactive user's keys weren't listed: "),
-      )
+/** Tries the inactive one of two alternating users, and returns its credential if that works. */
+async function tryInactiveUser(
+  context: LoginContext,
+  cluster: GuardedCluster,
+): Promise<Credential[]> {
+  const { health, options, credentials } = context
+  const { settings } = health.family
+  if (!settings.alternate || options.isFailover || !cluster.state || credentials.length === 0)
+    return []
+  const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
+  const inactive = verified.find(({ user }) => !credentialFor([user], credentials))
+  if (inactive === undefined) {
+    health.findings.note(
+      'NOT_CHECKED',
+      `the inactive user has no verified password on ${formatCluster(cluster)} yet`,
+    )
+    return []
+  }
+  const fault = await findLoginFault(context, cluster, inactive)
+  if (fault === null) return [inactive]
+  const message = fault.withPrefix("the inactive user can't log in: ")
+  health.findings.add('error', 'LOGIN_REFUSED', message, {
+    needs: 'rotation',
+    forInactiveUser: true,
+  })
+  return []
+}
+
+/**
+ * Lists a cluster's keys as each crypto user, since only an owner sees the keys that it hasn't shared.
+ * If one listing fails, it keeps none, because the comparison would take the unseen keys for missing.
+ */
+async function listKeys(
+  { health, sessions, guard, options, credentials }: LoginContext,
+  cluster: GuardedCluster,
+  inactive: readonly Credential[],
+): Promise<void> {
+  if (!(options.keys ?? capabilitiesOf(sessions.client.utility).listsKeys)) return
+  const listings: KeyListing[] = []
+  try {
+    for (const one of [...credentials, ...inactive].filter(({ user }) => user.type === 'CU')) {
+      const keys = await guard.listKeys(cluster, one)
+      listings.push({ user: one.user, isInactive: inactive.includes(one), cluster, keys })
+    }
+    health.keys.push(...listings)
+  } catch (error) {
+    // HSMs that work may give no usable listing, for example while applications keep deleting keys.
+    const hasAnswered =
+      error instanceof HsmFailure && (error.kind === 'busy' || error.code === 'UTILITY_FAILED')
+    if (!hasAnswered || options.isFailover) throw error
+    const message = error.text.withPrefix("couldn't list the keys: ")
+    health.findings.add('unknown', 'KEYS_UNKNOWN', message, 'If that lasts, add --no-keys.')
+    await sessions.close()
   }
 }
 

@@ -38,11 +38,16 @@ export interface RegionCheckOptions {
   /** Whether passwords that were refused may be tried once more. */
   readonly retry?: boolean | undefined
   /**
-   * Whether to list the users' keys. Only CloudHSM CLI can do that. With CMU, `true` causes a
-   * finding, while `if-possible` leaves the keys out without one. `of-applications` leaves out the
+   * Whether to list the users' keys. By default, they are listed if the utility can do that. With CMU,
+   * `true` causes a finding.
+   */
+  readonly keys?: boolean | undefined
+  /**
+   * A failover can't wait for another run to end, so it logs in even while that run has the lease.
+   * It only avoids a Region whose applications have been stopped by a change. It also leaves out the
    * inactive one of two alternating users.
    */
-  readonly keys?: boolean | 'if-possible' | 'of-applications' | undefined
+  readonly isFailover?: boolean
   readonly adminLogin?: boolean | undefined
 }
 

@@ -30,15 +30,18 @@ const EXIT_CODES = {
 export default class Check extends BaseCommand {
   static override summary = 'Check that each Region works, and is ready for the loss of the others.'
   static override description =
-    "It logs in with the password that each Region's applications get. It changes no HSM, and needs no admin's password. It exits with 0 if every Region is ready, with 6 if one isn't, and with 3 if it couldn't tell."
+    "It logs in with the password that each Region's applications get, and compares the clusters' keys. It changes no HSM, and needs no admin's password. It exits with 0 if every Region is ready, with 6 if one isn't, and with 3 if it couldn't tell."
   static override examples = [
     'lockstep check',
-    'lockstep check payments --keys --admin-login --out readiness.html',
+    'lockstep check payments --admin-login --out readiness.html',
     'lockstep check --out lockstep.prom',
   ]
   static override args = { family: familiesArg }
   static override flags = {
-    keys: Flags.boolean({ summary: 'Compare the keys of the clusters; needs CloudHSM CLI' }),
+    keys: Flags.boolean({
+      summary: 'Compare the keys of the clusters; the default with CloudHSM CLI',
+      allowNo: true,
+    }),
     'admin-login': Flags.boolean({ summary: "Try the admin's password too" }),
     retry: retryFlag,
     format: Flags.option({

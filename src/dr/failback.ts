@@ -72,7 +72,7 @@ async function checkAfter(
   }
   if (change && (change.error || !change.changed)) return { ...unchecked, outcome: change.outcome }
   // Don't let the check throw: to the caller, a thrown error means that nothing was changed.
-  const check = await orError(checkFamily(family, { skip, keys: 'if-possible' }))
+  const check = await orError(checkFamily(family, { skip }))
   if (check instanceof LockstepError) return { ...unchecked, outcome: 'partial' }
 
   const checkedAt = isoTime(family.clock.now())

@@ -37,7 +37,7 @@ export async function checkRemainingRegion(
   skip: Skip,
 ): Promise<TimedHealth> {
   const listed = await orError(family.listClusters(name))
-  const keys = family.settings.alternate && 'of-applications'
+  const keys = family.settings.alternate
   const health = await checkRegion(family, name, { listed, skip, keys, isFailover: true })
   if (checkedCondition(health) !== 'works') return { ...health, workedAt: null }
   notePending(health)

@@ -68,7 +68,6 @@ export async function buildRunbook(
       families.filter(({ regions }) => regions.length === 1).map(({ family }) => family),
     ),
     withCmu: formatList(withCmu),
-    comparesKeys: withCmu.length === 0,
     // The template has a section for each utility, under its name.
     utilities: distinct(families.map(({ utility }) => ({ [utility]: true, utility }))),
     hasCold: families.some(({ hasCold }) => hasCold),

@@ -131,8 +131,11 @@ export interface HsmSession {
  * other methods do. Only a listing proves what `replicate` or `share` has done.
  */
 export interface KeyCommands {
-  /** Lists the keys that the user owns or shares, and all public keys, but no session keys. */
-  list(target: Target): Promise<readonly TokenKey[]>
+  /**
+   * Lists the keys that the user owns or shares, and all public keys, but no session keys.
+   * @param beforePage is awaited before each page. If it throws, the session ends.
+   */
+  list(target: Target, beforePage?: () => Promise<void>): Promise<readonly TokenKey[]>
   /** Sends `key replicate`. The key's owner must be logged in on both clusters. */
   replicate(from: Target, to: Target, key: TokenKey, options: SendOptions): Promise<CommandResult>
   /** Sends `key share`. The key's owner must be logged in. */
@@ -231,8 +234,12 @@ export interface TokenKey {
    * compared between clones to see whether they have the same key.
    */
   readonly identity: string
-  /** False for HMAC keys, for example. `identity` then says nothing about the key's value. */
-  readonly hasCheckValue: boolean
+  /** Null for HMAC keys, for example. `identity` then says nothing about the key's value. */
+  readonly checkValue: string | null
+  /** The attributes of use that are true, such as `sign`. */
+  readonly uses: readonly string[]
+  /** The attributes of use on which the cluster's HSMs disagree. */
+  readonly inconsistent: readonly string[]
   /** True unless the listing shows that only some HSMs have the key. */
   readonly isOnEveryHsm: boolean
   /**

@@ -20,17 +20,11 @@ import {
   type Region,
   type RegionsByName,
   readRegions,
-  readValidState,
 } from '../regions/region.js'
 import { credentialFor } from '../regions/slots.js'
 import { type ActiveClusterWithState, changeableClusters } from '../regions/targets.js'
+import { watchForChange } from '../regions/watch.js'
 import { type RegionState, unlessExpired } from '../state/document.js'
-
-/**
- * How often the states are read while keys are copied. HSMs refuse to change a user who is logged in,
- * so a sync that went on would make another run's change fail.
- */
-const WATCH_MS = 2_000
 
 /** A running cluster, with the passwords of the family's users there. */
 export interface ClusterWithCredentials extends ActiveClusterWithState {
@@ -48,7 +42,7 @@ export interface OpenClusters {
   /** Every Region that isn't skipped, for the family's next step. */
   readonly allRegions: RegionsByName
   /**
-   * Call this before each login and each copy.
+   * Call this before each login and each copy. `guard.listKeys` calls it by itself.
    * @throws {LockstepError} `IN_USE` if another run has taken a lease meanwhile
    */
   requireStillNotInUse(): Promise<void>
@@ -79,17 +73,12 @@ export async function withClusters<T>(
   await waitForAll(clusters.map(({ state }) => state.requireWritable()))
 
   const sessions = new SessionPool(client, family.operator)
-  const guard = new LoginGuard(family, sessions, false)
-  const running = [...new Set(clusters.map(({ region }) => region))]
+  const states = new Set(clusters.map(({ state }) => state))
+  const requireStillNotInUse = watchForChange(family, [...states])
+  const guard = new LoginGuard(family, sessions, false, [], requireStillNotInUse)
   const hasKeyCommands = capabilitiesOf(client.utility).listsKeys
   try {
-    return await work({
-      clusters,
-      hasKeyCommands,
-      guard,
-      allRegions,
-      requireStillNotInUse: watch(family, running),
-    })
+    return await work({ clusters, hasKeyCommands, guard, allRegions, requireStillNotInUse })
   } finally {
     await sessions.close()
   }
@@ -144,24 +133,5 @@ function withCredentials(
     ...cluster,
     published,
     credentials: owners.flatMap((user) => credentialFor([user], known) ?? []),
-  }
-}
-
-/** Returns `requireStillNotInUse`. All callers share one read of the states for each `WATCH_MS`. */
-function watch(family: OpenFamily, names: readonly RegionName[]): () => Promise<void> {
-  async function look(name: RegionName): Promise<void> {
-    const change = describeChange(family, name, (await readValidState(family, name)).document)
-    if (change) throw new LockstepError('IN_USE', `another run has begun to change ${name}`)
-  }
-
-  let lookedAt = family.clock.now()
-  let lastLook: Promise<unknown> = Promise.resolve()
-  return async () => {
-    if (family.clock.now() - lookedAt >= WATCH_MS) {
-      lookedAt = family.clock.now()
-      // Once a look has failed, every later one fails too.
-      lastLook = lastLook.then(() => waitForAll(names.map(look)))
-    }
-    await lastLook
   }
 }

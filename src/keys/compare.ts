@@ -20,6 +20,8 @@ import type { ClusterWithCredentials, OpenClusters } from './clusters.js'
 export interface Route {
   readonly from: readonly RegionName[]
   readonly to: readonly RegionName[]
+  /** Set if no person will confirm the plan. A key that repeats a label is then held back. */
+  readonly yes?: boolean | undefined
 }
 
 /** What listing the keys has shown. Its Regions are those that had a cluster to compare. */
@@ -38,7 +40,7 @@ export interface Comparison extends Route {
 export async function compareOnRoute(
   { settings }: OpenFamily,
   open: OpenClusters,
-  { from, to }: Route,
+  { from, to, yes }: Route,
 ): Promise<Comparison> {
   const unlisted = new Findings(null)
   const nothing = { from: [], to: [], gaps: [], missing: [], unshared: [], unlisted }
@@ -68,6 +70,7 @@ export async function compareOnRoute(
   const missing = arriving
     .filter((gap) => gap.kind === 'missing')
     .filter((gap) => from.includes(gap.from.region))
+    .map((gap) => (yes ? holdBackNamesake(gap) : gap))
   const unshared = [
     ...arriving.filter((gap) => gap.kind === 'unshared').filter((gap) => gap.sharedBy === 'sync'),
     ...missing.flatMap((gap) => shareAfterCopy(gap, listings)),
@@ -90,10 +93,18 @@ export function narrowTo(confirmed: Comparison, latest: Comparison): Comparison 
     ...latest,
     missing: latest.missing.flatMap((one) => {
       const planned = copies.get(subjectOf(one))
-      return planned ? { ...one, blocker: one.blocker ?? planned.blocker } : []
+      if (planned === undefined) return []
+      const gap = { ...one, blocker: one.blocker ?? planned.blocker }
+      return planned.repeatsLabel ? gap : holdBackNamesake(gap)
     }),
     unshared: latest.unshared.filter((one) => shares.has(subjectOf(one))),
   }
+}
+
+/** Applications find keys by label, so only a person may let a cluster have a label twice. */
+function holdBackNamesake(gap: MissingKey): MissingKey {
+  if (gap.blocker !== null || !gap.repeatsLabel) return gap
+  return { ...gap, blocker: "the label wouldn't be unique there, which a person must confirm" }
 }
 
 /** Returns a text that identifies a key on a cluster, from one comparison to the next. */
@@ -120,15 +131,10 @@ async function listKeys(
   for (const credential of cluster.credentials) {
     const { user } = credential
     const isInactive = settings.alternate && !credentialFor([user], cluster.published)
-    await open.requireStillNotInUse()
     const keys = await orError(open.guard.listKeys(cluster, credential))
     if (!(keys instanceof LockstepError)) listings.push({ user, isInactive, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED' || !isInactive) throw keys
-    else
-      addUnlisted(
-        [user],
-        'The next rotation gives that user a new password. Sync again after that.',
-      )
+    else addUnlisted([user], { needs: 'rotation', forInactiveUser: true })
   }
   for (const users of emptySlots(settings, cluster.credentials))
     if (users[0].type === 'CU') addUnlisted(users, { needs: 'repair' })

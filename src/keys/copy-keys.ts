@@ -100,7 +100,7 @@ export class KeyCopier {
    * reported, since it may leave out an HSM that has refused the login.
    */
   async #confirm(commands: KeyCommands, { cluster }: ClusterLogin, batch: Batch): Promise<void> {
-    const listed = await commands.list(cluster.targets[0])
+    const listed = await commands.list(cluster.targets[0], this.open.requireStillNotInUse)
     const whole = listed.filter(({ isOnEveryHsm }) => isOnEveryHsm)
     const lacking = new Set(subtract(batch[0].among, whole))
     const shares = new Set(whole.flatMap(sharesOf))
@@ -125,7 +125,7 @@ export class KeyCopier {
       guard,
       user,
       only: new Set(planned.map((one) => one.key.identity)),
-      listTheirs: () => this.#requireMayContinue().then(() => guard.listKeys(cluster, credential)),
+      listTheirs: () => guard.listKeys(cluster, credential),
       beforeSend: async () => {
         await this.#requireMayContinue()
         for (const one of planned) this.outcomes.set(one, { result: 'sent', words: null })

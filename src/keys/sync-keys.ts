@@ -26,6 +26,7 @@ import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
 import type { KeyGap, MissingKey, UnsharedKey } from '../regions/compare-keys.js'
 import { groupOf, keysDetail, reportGaps } from '../regions/key-findings.js'
+import { userNamesOf } from '../regions/keys.js'
 import type { RegionsByName } from '../regions/region.js'
 import { type OpenClusters, withClusters } from './clusters.js'
 import { type Comparison, compareOnRoute, narrowTo, type Route, subjectOf } from './compare.js'
@@ -38,6 +39,8 @@ export interface KeySyncRequest {
   /** The Regions to copy to. If it's empty, they are all that aren't skipped. */
   readonly to: readonly RegionName[]
   readonly dryRun: boolean
+  /** Whether `--yes` answers `confirm`. */
+  readonly yes?: boolean
   /**
    * Shows the plans of all families, and returns whether to copy. It isn't called if there is
    * nothing to copy, and its answer is ignored in a dry run.
@@ -64,6 +67,10 @@ export interface SyncedKey {
   readonly keyClass: string
   readonly reference: string
   readonly owner: string | null
+  /** The other users who can use it on `from`. A copy keeps them. */
+  readonly sharedUsers: readonly string[]
+  /** Whether a copy would leave `to` with several keys of this class and label. */
+  readonly repeatsLabel: boolean
   readonly from: string
   readonly to: string
   /** Null for a copy. Otherwise the user to share it with, and `from` is the same as `to`. */
@@ -148,7 +155,7 @@ async function planSync(
   const skipped = request.to.length === 0 ? skip.names : skip.hsms
   return withComparison(
     family,
-    { from, to },
+    { from, to, yes: request.yes },
     skip,
     async (comparison, { allRegions, clusters }) => {
       const simulated = clusters[0] !== undefined && (await family.aws.isSimulated(clusters[0]))
@@ -271,7 +278,9 @@ function stepAfter(
   // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
   const ofFamily = hasCode(error, 'LOGIN_REFUSED') ? nextStep(family, allRegions, skip) : null
   if (ofFamily) return ofFamily
-  const again = rerunStep(family.operator, describeRerun(error))
+  if (error?.code === 'IN_USE') return error.remedy
+  const lead = error?.code === 'INTERRUPTED' ? 'To' : 'When you have fixed that,'
+  const again = rerunStep(family.operator, `${lead} copy the remaining keys`)
   if (error !== null) return joinSteps(error.remedy, again)
   if (keys.some(({ result }) => result === 'failed')) {
     const instruction = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
@@ -289,12 +298,6 @@ function stepAfter(
   })
 }
 
-function describeRerun(error: LockstepError | null): string {
-  if (error?.code === 'IN_USE') return 'When the other run has ended, copy the remaining keys'
-  if (error?.code === 'INTERRUPTED') return 'To copy the remaining keys'
-  return 'When you have fixed that, copy the remaining keys'
-}
-
 function summarize(
   { family, simulated, from, to, missing, unshared, unlisted, skipped }: KeySyncPlan,
   outcome: Outcome,
@@ -310,6 +313,8 @@ function summarize(
       keyClass,
       reference,
       owner,
+      sharedUsers: userNamesOf(one.key).filter((name) => name !== owner),
+      repeatsLabel: isCopy && one.repeatsLabel,
       from: formatCluster(isCopy ? one.from : one.to),
       to: formatCluster(one.to),
       shareWith: isCopy ? null : one.user.name,

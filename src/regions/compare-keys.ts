@@ -4,9 +4,10 @@
 import { formatCluster } from '../clusters/cluster.js'
 import { type HsmUserRef, sameName, sameUser } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
+import { formatList } from '../common/text.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
-import { findUnusable, isOwnedBy, isPublic, subtract } from './keys.js'
+import { findUnusable, isOwnedBy, isPublic, subtract, userNamesOf } from './keys.js'
 
 /** The keys that a user sees on one cluster. They include every user's public keys. */
 export interface KeyListing {
@@ -17,8 +18,8 @@ export interface KeyListing {
   readonly keys: readonly TokenKey[]
 }
 
-/** Something that the cluster `to` lacks. */
-export type KeyGap = MissingKey | PartialKey | UnsharedKey | KeylessUser
+/** Something that the cluster `to` lacks, or has in another form. */
+export type KeyGap = MissingKey | PartialKey | DifferentKey | UnsharedKey | KeylessUser
 
 /** A key of one cluster that another cluster lacks, or has on only some HSMs. */
 export interface MissingKey {
@@ -32,6 +33,18 @@ export interface MissingKey {
   readonly blocker: string | null
   /** False if the key may be there after all, since no user that would see it was listed there. */
   readonly isCertain: boolean
+  /** Whether `from` has another key with the same class and label, so that `to` would have both. */
+  readonly repeatsLabel: boolean
+}
+
+/** A key that isn't the same on an earlier cluster, or on all HSMs of its own. */
+export interface DifferentKey {
+  /** `shares` is a difference only in the users outside the family. */
+  readonly kind: 'attributes' | 'shares'
+  readonly key: TokenKey
+  readonly to: Member
+  /** What differs, as a sentence. */
+  readonly difference: string
 }
 
 /** A key on only some HSMs of a cluster, which no other cluster has on all of its HSMs. */
@@ -74,11 +87,12 @@ interface ClusterKeys {
  */
 export function compareKeys(settings: FamilySettings, listings: readonly KeyListing[]): KeyGap[] {
   const clusters = keysByCluster(settings, listings)
-  return clusters.flatMap((here) => {
+  return clusters.flatMap((here, index) => {
     const missing = findMissing(clusters, here)
     return [
       ...missing,
       ...findPartial(here, missing),
+      ...findDifferent(settings, clusters.slice(0, index), here),
       ...here.listings.flatMap((listing) => findUnshared(settings, here, listing, listings)),
       ...(settings.alternate ? findKeyless(here) : []),
     ]
@@ -119,8 +133,12 @@ function findMissing(sources: readonly ClusterKeys[], here: ClusterKeys): Missin
     )
     const whole = known.filter((key) => key.isOnEveryHsm || !complete.has(key.identity))
     const findConflict = conflictsWith(known, source)
+    const present = new Set(whole.map(originOf))
+    const namesakes = groupBy(source.seen, nameOfKey)
     for (const key of subtract(source.own, whole)) {
-      const viewers = key.users.map(({ name }) => name)
+      // `findDifferent` reports a key that is there under another label.
+      if (present.has(originOf(key))) continue
+      const viewers = userNamesOf(key)
       missing.push({
         kind: 'missing',
         key,
@@ -130,6 +148,7 @@ function findMissing(sources: readonly ClusterKeys[], here: ClusterKeys): Missin
         blocker: findConflict(key) ?? describeAbsentOwner(key, [source, here]),
         isCertain:
           isPublic(key) || viewers.length === 0 || viewers.some((name) => isListed(here, name)),
+        repeatsLabel: key.label !== '' && namesakes.get(nameOfKey(key))?.length !== 1,
       })
     }
   }
@@ -141,6 +160,49 @@ function findPartial({ cluster, own }: ClusterKeys, missing: readonly MissingKey
   return own
     .filter((key) => !key.isOnEveryHsm && !reported.has(key.identity))
     .map((key) => ({ kind: 'partial', key, to: cluster }))
+}
+
+/** Compares each key of a cluster with the first of the earlier clusters that has it. */
+function findDifferent(
+  settings: FamilySettings,
+  earlier: readonly ClusterKeys[],
+  { cluster: to, own }: ClusterKeys,
+): DifferentKey[] {
+  const others = earlier.flatMap(({ cluster, own }) => own.map((key) => ({ key, cluster })))
+  const byOrigin = groupBy(others, ({ key }) => originOf(key))
+  // A copy may have got another reference.
+  const byIdentity = groupBy(others, ({ key }) => key.identity)
+  return own.flatMap((key) => {
+    function differs(kind: DifferentKey['kind'], difference: string): DifferentKey {
+      return { kind, key, to, difference }
+    }
+
+    if (key.inconsistent.length > 0)
+      return differs('attributes', `Its HSMs disagree on ${formatList(key.inconsistent)}.`)
+    const alike = byOrigin.get(originOf(key)) ?? byIdentity.get(key.identity)
+    // If that cluster has several keys that look like this one, none is known to be the same key.
+    if (alike === undefined || alike[1]?.cluster === alike[0].cluster) return []
+    const [{ key: other, cluster }] = alike
+    const there = formatCluster(cluster)
+    if (key.identity !== other.identity)
+      return differs('attributes', `They were renamed, and have another label or ID on ${there}.`)
+    const uses = inOnlyOne(key.uses, other.uses).filter(
+      (name) => !other.inconsistent.includes(name),
+    )
+    if (uses.length > 0) {
+      const values = uses.map((name) => `${name}=${key.uses.includes(name)}`)
+      return differs('attributes', `They have ${formatList(values)}, unlike on ${there}.`)
+    }
+    const outsiders = inOnlyOne(userNamesOf(key), userNamesOf(other)).filter(
+      (name) => !settings.users.some((user) => sameName(user.name, name)),
+    )
+    // A listing that doesn't show the owner doesn't show the other users either.
+    if (outsiders.length === 0 || !key.owner || !other.owner) return []
+    return differs(
+      'shares',
+      `They are shared with ${formatList(outsiders)} either there or on ${there}, but not on both.`,
+    )
+  })
 }
 
 /** An alternating user needs every key of its cluster, and any other user those that it sees on another. */
@@ -187,7 +249,7 @@ function conflictsWith(known: readonly TokenKey[], source: ClusterKeys) {
     if (partial.some((one) => one.identity === key.identity && one.reference !== key.reference))
       return 'some HSMs there have the key already, under another reference'
     if (!names.has(nameOfKey(key))) return null
-    return `another key there, which ${source.cluster.region} lacks, has the same class and label`
+    return `another key there, which ${source.cluster.region} lacks or has renamed, has the same class and label`
   }
 }
 
@@ -201,6 +263,15 @@ function describeAbsentOwner({ owner }: TokenKey, both: readonly ClusterKeys[]):
 
 function isListed({ listings }: ClusterKeys, name: string | null): boolean {
   return name !== null && listings.some(({ user }) => sameName(user.name, name))
+}
+
+/** Returns a text that stays the same when a key is renamed, if that key has a check value. */
+function originOf({ reference, keyClass, checkValue, identity }: TokenKey): string {
+  return `${reference} ${keyClass} ${checkValue ?? identity}`
+}
+
+function inOnlyOne(a: readonly string[], b: readonly string[]): string[] {
+  return [...a, ...b].filter((name) => a.includes(name) !== b.includes(name))
 }
 
 function nameOfKey({ keyClass, label }: TokenKey): string {

@@ -7,7 +7,7 @@ import { formatUser } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import { counted } from '../common/text.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
-import type { KeyGap, MissingKey, UnsharedKey } from './compare-keys.js'
+import type { DifferentKey, KeyGap, MissingKey, UnsharedKey } from './compare-keys.js'
 import { formatKey } from './keys.js'
 import { noKeysError } from './logins/login.js'
 
@@ -19,7 +19,9 @@ export function reportGaps(findings: Findings, gaps: readonly KeyGap[]): void {
     if (gap.kind === 'missing') reportMissing(findings, gap, keys)
     else if (gap.kind === 'unshared') reportUnshared(findings, gap, keys)
     else if (gap.kind === 'partial') reportPartial(findings, gap, keys)
-    else findings.addError(noKeysError(formatUser(gap.user), gap.to), 'error')
+    else if (gap.kind === 'keyless')
+      findings.addError(noKeysError(formatUser(gap.user), gap.to), 'error')
+    else reportDifferent(findings, gap, keys)
   }
 }
 
@@ -32,7 +34,8 @@ export function keysDetail(keys: readonly TokenKey[]): Listing {
 export function groupOf(gap: KeyGap): string {
   const place = `${gap.kind} ${gap.to.clusterId}`
   if (gap.kind === 'missing')
-    return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain}`
+    return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain} ${gap.repeatsLabel}`
+  if ('difference' in gap) return `${place} ${gap.difference}`
   return gap.kind === 'unshared' ? `${place} ${gap.user.name} ${gap.sharedBy}` : place
 }
 
@@ -42,9 +45,12 @@ function reportMissing(findings: Findings, gap: MissingKey, keys: readonly Token
     `${formatCluster(to)} ${isCertain ? 'lacks' : 'may lack'} ${counted(keys.length, 'key')} of ${formatCluster(from)}`,
     keysDetail(keys),
     blocker !== null && `lockstep won't copy them: ${blocker}.`,
+    blocker === null &&
+      gap.repeatsLabel &&
+      "Their labels wouldn't be unique there, so a sync with --yes holds them back.",
   )
   const byHand = 'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
-  if (!isCertain) findings.add('unknown', 'NOT_CHECKED', message, byHand)
+  if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, byHand)
   else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, byHand)
   else findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: from.region })
 }
@@ -56,13 +62,18 @@ function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly Tok
     keysDetail(keys),
   )
   if (sharedBy === 'rotation')
-    findings.note(
-      'KEYS_MISSING',
-      message.withDetails("The next rotation shares them, but a rollback doesn't."),
-    )
+    findings.note('KEYS_MISSING', message.withDetails('The next switch of users shares them.'))
   else if (sharedBy === 'sync')
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: to.region })
   else findings.add('error', 'KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
+}
+
+function reportDifferent(findings: Findings, gap: DifferentKey, keys: readonly TokenKey[]): void {
+  const headline = `the ${gap.kind} of ${counted(keys.length, 'key')} differ on ${formatCluster(gap.to)}`
+  const message = new Message(headline, keysDetail(keys), gap.difference)
+  const remedy = 'Make the keys the same everywhere, with "key set-attribute" in CloudHSM CLI.'
+  if (gap.kind === 'shares') findings.note('KEYS_DIFFER', message)
+  else findings.add('error', 'KEYS_DIFFER', message, remedy)
 }
 
 function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenKey[]): void {

@@ -75,6 +75,11 @@ export function formatKey({
   return label === '' ? kind : `"${foreignText(label)}" (${kind})`
 }
 
+/** Names a key's owner, and the users that it's shared with. */
+export function userNamesOf({ users }: TokenKey): string[] {
+  return users.map(({ name }) => name)
+}
+
 function fingerprint({ reference, identity }: TokenKey): string {
   return `${reference} ${identity}`
 }

@@ -82,6 +82,7 @@ await benchSignal(calmMs)
 await benchRecovery(calmMs, 'failover')
 await benchRecovery(calmMs, 'resume')
 await benchCheck()
+await benchCheckOfKeys()
 await benchUsersList()
 await benchKeysSync()
 
@@ -171,10 +172,34 @@ async function benchCheck(): Promise<void> {
   await using fleet = await openFleet({ families: 50 })
   const singles = []
   for (let round = 0; round < ROUNDS; round++)
-    singles.push(await timeLogins(fleet, `check family${round}`, 6))
-  const ms = await timeLogins(fleet, 'check', 50 * 6)
+    singles.push(await timeLogins(fleet, `check family${round} --no-keys`, 6))
+  const ms = await timeLogins(fleet, 'check --no-keys', 50 * 6)
   printSpeed('check of 50 families, against 50 times one', ms, 50 * median(singles), 4)
   printMemory(fleet, 300)
+}
+
+/** The Regions are listed at once, so three should take little longer than lockstep needs for one. */
+async function benchCheckOfKeys(): Promise<void> {
+  await using three = await openFleet({ clonedKeys: 2000 })
+  await using one = await openFleet({ clonedKeys: 2000, clusters: 1 })
+  const [all, single]: [number[], number[]] = [[], []]
+  for (let round = 0; round < ROUNDS; round++) {
+    all.push(await timeListings(three, [2000, 2000, 2000]))
+    single.push(await timeListings(one, [2000]))
+  }
+  printTime("check of 3 × 2,000 keys, against one Region's", median(all), median(single), 1.5)
+}
+
+/** Times a check that must count this many keys in its Regions. */
+async function timeListings(fleet: RunningFleet, counts: readonly number[]): Promise<number> {
+  const run = startLockstep(fleet, 'check --json')
+  const ms = await time(run)
+  const { regions } = JSON.parse((await run.ended).stdout).families[0]
+  deepEqual(
+    regions.map(({ keys }: { keys: number }) => keys),
+    counts,
+  )
+  return ms
 }
 
 /** CMU, the utility of `hsm1.medium`, is the harder case: it prints a list for each HSM. */
@@ -292,13 +317,14 @@ async function countLogins(fleet: RunningFleet): Promise<number[]> {
   return hsms.map(({ logins }) => logins?.['CU:app0']?.ok ?? 0)
 }
 
-/** Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, and only the source has `keys`. */
+/** Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, only the source has `keys`, and every cluster has `clonedKeys`. */
 async function openFleet({
   families = 1,
   clusters = 3,
   hsms = 2,
   users = 1,
   keys = 0,
+  clonedKeys = 0,
   hsmType = 'hsm2m.medium',
 } = {}): Promise<RunningFleet> {
   const simulated = range(families).map((family) => ({
@@ -307,6 +333,7 @@ async function openFleet({
       { type: 'CO', name: 'admin', password: ADMIN_PASSWORD },
       ...range(users).map((user) => ({ type: 'CU', name: `app${user}`, password: OLD_PASSWORD })),
     ],
+    keys: [{ label: 'cloned', type: 'aes', owner: 'app0', count: clonedKeys }],
     clusters: range(clusters).map((index) => ({
       region: REGIONS[index % REGIONS.length],
       clusterId: clusterId(family, index),

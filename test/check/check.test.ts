@@ -9,7 +9,8 @@ import { Secret } from '../../src/common/secret.js'
 import { Families } from '../../src/family/families.js'
 import type { PasswordSource } from '../../src/family/password-source.js'
 import type { Member } from '../../src/family/settings.js'
-import { renderCheck } from '../../src/ui/views/check.js'
+import { HsmFailure } from '../../src/hsm/hsm-client.js'
+import { reasonOf, renderCheck } from '../../src/ui/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/ui/views/check-metrics.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
@@ -22,6 +23,7 @@ import {
   B,
   EU,
   FIRST_PASSWORD,
+  INACTIVE,
   type Layout,
   STATE,
   US,
@@ -40,10 +42,10 @@ describe('logins', () => {
   test.each([
     ['cloudhsm-cli', 3],
     ['cmu', 4],
-  ] as const)("a healthy check with %s logs in once on each target, changes nothing, and doesn't read the admin's password", async (utility, targets) => {
+  ] as const)("a healthy check without keys with %s logs in once on each target, changes nothing, and doesn't read the admin's password", async (utility, targets) => {
     const world = await rotated({ utility })
     const revision = world.state(EU)?.revision
-    const result = await check(world)
+    const result = await check(world, { keys: false })
     expect(summary(result)).toEqual(['ready'])
     expect(works(result)).toEqual([true, true, true])
     expect(world.calls.matching({ name: 'login' })).toHaveLength(targets)
@@ -94,7 +96,9 @@ describe('logins', () => {
       `unknown IN_USE ${US}`,
       `unknown IN_USE ${EU}`,
     ])
-    expect(world.calls.matching({ name: 'login' }).map(({ region }) => region)).toEqual([AP])
+    expect(new Set(world.calls.matching({ name: 'login' }).map(({ region }) => region))).toEqual(
+      new Set([AP]),
+    )
   })
 
   test("a check makes no login where it couldn't write a refusal", async () => {
@@ -352,22 +356,19 @@ describe('readiness', () => {
     expect(world.calls.matching({ region: US })).toEqual([])
   })
 
-  test('--keys finds the Region that lacks a key', async () => {
+  test('a check finds the Region that lacks a key', async () => {
     const world = await rotated({ keys: [{ label: 'signing', owner: USER }] })
-    expect(summary(await check(world, { keys: true }))).toEqual(['ready'])
+    expect(summary(await check(world))).toEqual(['ready'])
     world.hsms.in(EU)[0]?.hsm.keys.clear()
-    expect(summary(await check(world, { keys: true }))).toEqual([
-      'not-ready',
-      `error KEYS_MISSING ${EU}`,
-    ])
+    expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_MISSING ${EU}`])
   })
 
-  test('--keys finds a pair without its public key, and JSON names every missing key', async () => {
+  test('a check finds a pair without its public key, and JSON names every missing key', async () => {
     const world = await rotated({ keys: [{ label: 'signing', owner: USER, count: 40 }] })
     for (const { hsm } of world.hsms.in(EU))
       for (const [reference, { attributes }] of hsm.keys)
         if (attributes['class'] === 'public-key') hsm.keys.delete(reference)
-    const { findings, next } = await check(world, { keys: true })
+    const { findings, next } = await check(world)
     expect(JSON.stringify(findings[0]).match(/public-key/g)).toHaveLength(40)
     expect(textOf(findings[0]?.message.details ?? [])).toContain('and 35 more')
     expect(commandsIn(next)).toEqual([`lockstep keys sync payments --from ${US}`])
@@ -376,26 +377,26 @@ describe('readiness', () => {
   test.each([
     ['the inactive user', 'app_standby', 'note'],
     ['the applications', USER, 'error'],
-  ])('--keys finds a key that is not shared with %s', async (_, owner, severity) => {
+  ])('a check finds a key that is not shared with %s', async (_, owner, severity) => {
     const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
     for (const region of [US, EU, AP]) world.hsms.makeKey(region, 'new', { owner })
-    const { findings } = await check(world, { keys: true })
+    const { findings } = await check(world)
     const unshared = findings.filter(({ code }) => code === 'KEYS_MISSING')
     expect(unshared.map((finding) => finding.severity)).toEqual([severity, severity, severity])
   })
 
-  test('--keys asks to share a key that is shared on only some HSMs, and not to copy it', async () => {
+  test('a check asks to share a key that is shared on only some HSMs, and not to copy it', async () => {
     const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
     world.hsms.shareKeys([], world.hsms.in(US)[1]?.hsmId)
-    const result = await check(world, { keys: true })
+    const result = await check(world)
     expect(summary(result)).toEqual(['not-ready', `error KEYS_MISSING ${US}`])
     expect(result.findings[0]?.message.headline).toContain("can't use 1 key")
   })
 
-  test('--keys tells two keys with one label apart, and suggests no command that copies one', async () => {
+  test('a check tells two keys with one label apart, and suggests no command that copies one', async () => {
     const world = await rotated()
     for (const region of [EU, AP]) world.hsms.makeKey(region, 'signing', { seed: region })
-    const result = await check(world, { keys: true, skip: skipping(US) })
+    const result = await check(world, { skip: skipping(US) })
     expect(summary(result)).toEqual([
       'not-ready',
       `error KEYS_MISSING ${EU}`,
@@ -408,6 +409,152 @@ describe('readiness', () => {
   test("--keys with CMU couldn't tell", async () => {
     const { state, notChecked } = await check(await rotated({ utility: 'cmu' }), { keys: true })
     expect([state, notChecked[0]]).toEqual(['unknown', 'keys'])
+  })
+})
+
+describe('keys', () => {
+  const WITH_KEY: Layout = { keys: [{ label: 'card', type: 'aes', owner: USER }] }
+
+  test.each([
+    ['an attribute of use', { sign: false }, 'sign=false'],
+    ['its label', { label: 'old' }, 'renamed'],
+  ])("a family isn't ready if a clone's key differs in %s", async (_, changes, said) => {
+    const world = await rotated(WITH_KEY)
+    world.hsms.setAttributes({ sign: true })
+    world.hsms.setAttributes(changes, EU)
+    const result = await check(world)
+    expect(summary(result)).toEqual(['not-ready', `error KEYS_DIFFER ${EU}`])
+    expect(String(result.findings[0]?.message)).toContain(said)
+    expect(stepText(result.next)).not.toContain('keys sync')
+    expect(summary(await check(world, { keys: false }))).toEqual(['ready'])
+  })
+
+  test('a copy with another reference is compared with its original', async () => {
+    const world = await rotated(WITH_KEY)
+    for (const { hsm } of world.hsms.in(EU))
+      hsm.keys = new Map([...hsm.keys.values()].map((key) => ['0x1', { ...key, reference: '0x1' }]))
+    world.hsms.setAttributes({ sign: true }, EU)
+    expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_DIFFER ${EU}`])
+  })
+
+  test('only the cluster whose HSMs disagree on an attribute is blamed for it', async () => {
+    const world = await rotated(WITH_KEY)
+    world.hsms.setAttributes({ sign: true })
+    world.hsms.setAttributes({ sign: false }, world.hsms.in(US)[1]?.hsmId)
+    expect(summary(await check(world))).toEqual(['not-ready', `error KEYS_DIFFER ${US}`])
+  })
+
+  test("keys without a check value cause no note, and aren't taken for renamed", async () => {
+    const world = await rotated(WITH_KEY)
+    world.hsms.setAttributes({ 'check-value': '' })
+    expect(summary(await check(world))).toEqual(['ready'])
+    world.hsms.setAttributes({ label: 'other' }, EU)
+    expect(summary(await check(world))).toContain(`error KEYS_MISSING ${EU}`)
+  })
+
+  test('a share outside the family that only one cluster has is a note', async () => {
+    const world = await rotated(WITH_KEY)
+    world.hsms.shareKeys(['outsider'], EU)
+    expect(summary(await check(world))).toEqual(['ready', `note KEYS_DIFFER ${EU}`])
+  })
+
+  test.each<[string, Layout]>([
+    ['with CMU', { utility: 'cmu' }],
+    ['without a crypto user', { settings: { users: [{ type: 'CO', name: 'officer' }] } }],
+  ])('a family %s is ready without a listing, and has no metric for keys', async (_, layout) => {
+    const world = new World(layout)
+    for (const { hsm } of world.hsms.all) {
+      const user = hsm.findByName(USER)
+      if (user) hsm.put({ ...user, id: hsm.nextId(), type: 'CO', name: 'officer' })
+    }
+    await world.change('rotate')
+    const result = await check(world)
+    expect([result.state, ...alarmsOf(result)]).toEqual(['ready', 0, undefined])
+  })
+
+  test("a new key has its own metric, and doesn't hide later trouble", async () => {
+    const world = await rotated()
+    expect(alarmsOf(await check(world))).toEqual([0, 0])
+    world.hsms.makeKey(EU, 'new')
+    expect(alarmsOf(await check(world))).toEqual([0, 1])
+    deleteSecret(world, ADMIN_SECRET)
+    const result = await check(world)
+    expect(alarmsOf(result)).toEqual([1, 1])
+    expect(reasonOf(result)).toContain(ADMIN_SECRET)
+  })
+
+  test('keys that change too fast to be listed set only the metric for keys', async () => {
+    const world = await rotated()
+    world.calls.at({ name: 'listKeys', region: EU }, () => {
+      throw new HsmFailure('busy', [], { region: EU, clusterId: B, hsmIds: [] })
+    })
+    const result = await check(world)
+    expect([result.state, ...alarmsOf(result)]).toEqual(['unknown', 0, 1])
+  })
+
+  test('a Region whose alternating user sees no key needs attention', async () => {
+    const world = await rotated({ ...WITH_KEY, alternate: true })
+    world.hsms.shareKeys([], EU)
+    expect(alarmsOf(await check(world))).toEqual([1, 1])
+  })
+
+  test('a check stops listing when a rotation begins, and both end without an alarm', async () => {
+    const world = await rotated({
+      users: [USER, 'b', 'c', 'd'],
+      settings: { waitForLogoutMs: 15_000 },
+    })
+    world.calls.latencyMs = ({ name }) => (name === 'listKeys' ? 10_000 : 50)
+    const checking = world.start((family) => checkFamily(family))
+    await world.time.pass(5_000)
+    expect((await world.change('rotate')).outcome).toBe('done')
+    const result = await checking.result()
+    expect([result.state, ...alarmsOf(result)]).toEqual(['unknown', 0, undefined])
+    expect(world.calls.matching({ name: 'listKeys', region: US })).toHaveLength(1)
+    expect(failedLogins(world)).toBe(0)
+  })
+
+  /** Returns the metrics `NeedsAttention` and `KeysDiffer`. */
+  function alarmsOf(result: FamilyCheck): unknown[] {
+    const [line = ''] = renderEmf({ checkedAt: isoTime(0), families: [result] }).split('\n')
+    const { NeedsAttention, KeysDiffer } = JSON.parse(line)
+    return [NeedsAttention, KeysDiffer]
+  }
+})
+
+describe('the inactive alternating user', () => {
+  const LAYOUT: Layout = {
+    alternate: true,
+    keys: [{ label: 'card', owner: USER, sharedWith: [INACTIVE] }],
+  }
+
+  test.each([
+    undefined,
+    false,
+  ])('its refusal costs one login, and leads to a rotation (keys: %s)', async (keys) => {
+    const world = await rotated(LAYOUT)
+    await world.change('rotate')
+    world.hsms.setPassword(INACTIVE, OTHER, EU)
+    await check(world, { keys })
+    const result = await check(world, { keys })
+    expect(summary(result)).toEqual(['not-ready', `error LOGIN_REFUSED ${EU}`])
+    expect([works(result), failedLogins(world)]).toEqual([[true, true, true], 1])
+    expect(commandsIn(result.next)).toEqual(['lockstep rotate start payments'])
+    await world.change('rotate')
+    expect(summary(await check(world))).toEqual(['ready'])
+  })
+
+  test("a repair comes first if the applications' user is refused too", async () => {
+    const world = await rotated(LAYOUT)
+    await world.change('rotate')
+    world.hsms.setPassword(INACTIVE, OTHER, EU)
+    world.hsms.setPassword(USER, OTHER, AP)
+    expect(commandsIn((await check(world)).next)[0]).toBe('lockstep repair payments')
+  })
+
+  test('it is only a note that it has no password yet', async () => {
+    const world = new World({ ...LAYOUT, clusters: [SOURCE] })
+    await world.change('repair')
+    expect(summary(await check(world))).toEqual(['ready', `note NOT_CHECKED ${US}`])
   })
 })
 
@@ -508,9 +655,9 @@ describe('what needs attention', () => {
     await world.change('repair')
     const rotation = world.startChange('rotate', { pauseBefore: EU })
     await world.time.pass(1_800_000)
-    const whileBaking = await check(world, { keys: true })
+    const whileBaking = await check(world)
     expect((await rotation.result()).error?.code).toBe('PAUSE_REQUESTED')
-    const whilePaused = await check(world, { keys: true })
+    const whilePaused = await check(world)
     for (const { state, needsAttention } of [whileBaking, whilePaused])
       expect([state, needsAttention]).toEqual(['not-ready', false])
   })

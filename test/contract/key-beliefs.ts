@@ -11,14 +11,14 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
   {
     fact: 'key list shows the owner its secret key and both halves of its pair, and others only the public key',
     basis: 'documented: key list',
-    neededBy: 'keys sync, check --keys and alternate',
+    neededBy: 'keys sync, check and alternate',
     check: (lab) =>
       withKeys(lab, [lab.target], async ({ owner, other }) => {
         const keys = await owner.list(lab.target)
         assert.deepEqual(classesOf(keys), ['private-key', 'public-key', 'secret-key'])
         for (const key of keys) {
           assert.equal(key.owner, owner.user.name)
-          assert.deepEqual([key.hasCheckValue, key.isOnEveryHsm], [true, true])
+          assert.deepEqual([key.checkValue !== null, key.isOnEveryHsm], [true, true])
         }
         assert.deepEqual(classesOf(await other.list(lab.target)), ['public-key'])
       }),
@@ -199,6 +199,6 @@ function classesOf(keys: readonly TokenKey[]): string[] {
 }
 
 /** Returns what `keys sync` needs to be the same in a copy. */
-function comparable({ identity, owner, isOnEveryHsm }: TokenKey) {
-  return { identity, owner, isOnEveryHsm }
+function comparable({ identity, uses, owner, isOnEveryHsm }: TokenKey) {
+  return { identity, uses, owner, isOnEveryHsm }
 }

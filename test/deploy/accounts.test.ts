@@ -93,7 +93,7 @@ test("one file serves two accounts' jobs and a person, and each hook acts in its
   expect(signIns).toHaveLength(3)
 
   // The simulator has no backup without a cluster, so that is all that's wrong.
-  const check = await runAs(B, 'check --keys --role-name lockstep-check --json')
+  const check = await runAs(B, 'check --role-name lockstep-check --json')
   const [{ findings, regions }] = JSON.parse(check.stdout).families
   expect(regions).toMatchObject([{ works: true }, { works: true }, { hsms: 0 }])
   expect(

@@ -12,6 +12,17 @@ tests:
         eval_time: 60m
         exp_samples: [{ labels: '{alertname="LockstepNotReady",family="twice"}', value: 1 }]
 
+  - name: keys that differ in two checks fire a warning
+    interval: 1m
+    input_series:
+      - { series: 'lockstep_keys_differ{family="once"}', values: 1+0x29 0+0x30 }
+      - { series: 'lockstep_keys_differ{family="twice"}', values: 1+0x60 }
+      - { series: 'lockstep_check_timestamp_seconds{family="twice"}', values: 0+0x60 }
+    promql_expr_test:
+      - expr: count by (family, severity) (count_over_time(ALERTS{alertstate="firing"}[1d]))
+        eval_time: 60m
+        exp_samples: [{ labels: '{family="twice",severity="warning"}', value: 1 }]
+
   - name: Regions that are stopped in turn fire nothing, and one that stays stopped fires
     interval: 1m
     input_series:

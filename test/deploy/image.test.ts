@@ -71,7 +71,7 @@ test.each([
   expect(await site.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
   // A lost Region must not keep the other from being checked.
   await site.fleet.fault('region-lost', '--region', 'us-east-1', '--fast')
-  const { stdout } = await site.run('check --keys --json', { ...env, AWS_MAX_ATTEMPTS: '1' })
+  const { stdout } = await site.run('check --json', { ...env, AWS_MAX_ATTEMPTS: '1' })
   expect(JSON.parse(stdout).families[0].regions).toMatchObject([
     { works: null },
     { works: true, keys: 0 },

@@ -180,6 +180,7 @@ describe("CloudWatch's alarms", () => {
   testWith(TOFU, 'each one finds its metric in a healthy check', async () => {
     const { stdout } = await succeed(await commandOf('check'))
     expect(await seenBy('not-ready', stdout)).toEqual(['payments 0', 'signing 0'])
+    expect(await seenBy('warning-keys', stdout)).toEqual(['payments 0', 'signing 0'])
     expect(await seenBy('check-missing', stdout)).toHaveLength(2)
     expect(await seenBy('not-working', stdout)).toHaveLength(3)
     expect(await seenBy('stopped', stdout)).toHaveLength(3)

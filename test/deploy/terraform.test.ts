@@ -138,7 +138,7 @@ testWith(
 function expectAlarmsToNotify(state: Resources): void {
   const topic = state['aws_sns_topic lockstep'].arn
   const alarms = allOf(state, 'aws_cloudwatch_metric_alarm')
-  expect(alarms.map(({ alarm_actions }) => alarm_actions)).toEqual(Array(5).fill([topic]))
+  expect(alarms.map(({ alarm_actions }) => alarm_actions)).toEqual(Array(6).fill([topic]))
   expect(allOf(state, 'aws_cloudwatch_event_target')).toMatchObject([
     { rule: 'lockstep-job-failed', arn: topic },
   ])

@@ -547,7 +547,12 @@ describe('keys', () => {
     })
     const session = await open([b])
     await session.login(b, APP, OLD, SEND)
-    return { sim, b, list: async () => (await session.keys?.list(b)) ?? [] }
+    return {
+      sim,
+      b,
+      list: async (beforePage?: () => Promise<void>) =>
+        (await session.keys?.list(b, beforePage)) ?? [],
+    }
   }
 
   test('a list has owned, shared and all public keys, despite log lines and odd labels', async () => {
@@ -567,6 +572,17 @@ describe('keys', () => {
     ])
   })
 
+  test('a list of keys can be ended between two pages', async () => {
+    const { sim, list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app', count: 401 }])
+    let pages = 0
+    const listing = list(async () => {
+      if (++pages === 2) throw new Error('a lease has appeared')
+    })
+    await expect(listing).rejects.toThrow('a lease has appeared')
+    const { hsms } = await sim.state({ counters: true })
+    expect(hsms.flatMap(({ operations }) => operations?.['describe-keys'] ?? [])).toEqual([1, 1])
+  })
+
   test('a list of keys reads all pages', async () => {
     const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app', count: 401 }])
     expect((await list()).map(({ label }) => label)).toEqual(
@@ -576,7 +592,7 @@ describe('keys', () => {
 
   test('a list of keys works in a cluster with one HSM', async () => {
     const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app' }], {}, 1)
-    expect(await list()).toMatchObject([{ hasCheckValue: true, isOnEveryHsm: true }])
+    expect(await list()).toMatchObject([{ checkValue: expect.any(String), isOnEveryHsm: true }])
   })
 
   test("a list of keys doesn't count if an HSM was lost in it", async () => {

@@ -8,7 +8,7 @@ import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/keys/sync
 import { renderEndings } from '../../src/ui/views/ending.js'
 import { KEYS_VIEW, renderKeyPlan } from '../../src/ui/views/keys.js'
 import { errorOf } from '../helpers/errors.js'
-import { commandsIn, expectScreen, stepText } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers } from '../world/each-call.js'
 import { ADMIN_SECRET, AP, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
@@ -142,6 +142,7 @@ describe('keys sync', () => {
     const world = await withNewKeys()
     world.hsms.makeKey(EU, 'aes', { seed: 'another value' })
     world.hsms.makeKey(AP, 'same reference', { seed: 'aes' })
+    world.hsms.setAttributes({ 'check-value': '0x123456' }, AP)
     let plans: readonly KeySync[] = []
     const result = await sync(world, {
       async confirm(shown) {
@@ -160,6 +161,43 @@ describe('keys sync', () => {
       '',
       ...stepLines(result.next),
     ])
+  })
+
+  test("copies a second key with a label only for a person, who sees the key's users", async () => {
+    const world = await rotated({
+      users: [USER, 'outsider'],
+      settings: { users: [{ type: 'CU', name: USER }] },
+      keys: [{ label: 'card', type: 'aes', owner: USER }],
+    })
+    world.hsms.makeKey(EU, 'card', { seed: 'twin', sharedWith: ['outsider'] })
+    world.hsms.makeKey(EU, 'other')
+    expect((await sync(world, { from: [EU], yes: true })).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(US)).toEqual(['card', 'other'])
+
+    const plan = await sync(world, { from: [EU], dryRun: true })
+    expect(textOf(renderKeyPlan([plan]))).toMatch(/wouldn't be unique.*\n.*\n *card .* outsider/)
+    expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toEqual(['card', 'card', 'other'])
+  })
+
+  test('holds back a key whose label was unique only while a person read the plan', async () => {
+    const world = await rotated()
+    world.hsms.makeKey(US, 'card')
+    async function confirm(): Promise<boolean> {
+      for (const region of [US, EU]) world.hsms.makeKey(region, 'card', { seed: 'twin' })
+      return true
+    }
+    await sync(world, { confirm })
+    expect(world.hsms.labelsIn(EU)).toEqual(['card'])
+  })
+
+  test('names a renamed key, and copies neither it nor the key that has taken its label', async () => {
+    const world = await rotated({ keys: [{ label: 'card', type: 'aes', owner: USER }] })
+    world.hsms.setAttributes({ label: 'old' }, US)
+    world.hsms.makeKey(US, 'card', { seed: 'successor' })
+    const { outcome, findings } = await sync(world)
+    expect([outcome, world.calls.matching({ name: 'replicateKey' })]).toEqual(['partial', []])
+    expect(findings.map(({ code }) => code)).toContain('KEYS_DIFFER')
   })
 
   test("doesn't bring two Regions' different keys with one label together in a third", async () => {
@@ -284,10 +322,7 @@ describe('keys sync', () => {
     const world = await withNewKeys(EU, { alternate: true })
     world.hsms.lock(USER, EU)
     const { outcome, next } = await sync(world, { from: [EU] })
-    expect([outcome, stepText(next)]).toEqual([
-      'partial',
-      expect.stringContaining('The next rotation'),
-    ])
+    expect([outcome, stepText(next)]).toEqual(['partial', expect.stringContaining('rotate start')])
   })
 
   test("doesn't log in while a Region is changing", async () => {

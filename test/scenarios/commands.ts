@@ -33,8 +33,8 @@ export interface CommandLine
   /** The Regions of a sync's `--from`, and of a failover's `--start`. */
   readonly from?: readonly RegionName[]
   readonly start?: readonly RegionName[]
-  /** Whether a check compares keys. */
-  readonly keys?: boolean
+  /** Whether a check leaves the keys out. */
+  readonly noKeys?: boolean
   /** For a job with `--all`: whether another family comes before or after the scenario's. */
   readonly neighbor?: 'before' | 'after' | undefined
   /** The passwords of `--current-password`. */
@@ -88,7 +88,7 @@ export async function runCommand(
   plans: PlanSummary[],
 ): Promise<Claims> {
   const { world } = surroundings
-  const { command, retry, adminLogin, keys = false, current = [], answersAfterMs } = line
+  const { command, retry, adminLogin, noKeys, current = [], answersAfterMs } = line
   const skip = skipping(...line.skip)
   const typed = line.isTyped ? current.map(({ password }) => password) : []
   world.typed.splice(0, Infinity, ...typed, ...typed)
@@ -113,7 +113,10 @@ export async function runCommand(
   }
   switch (command) {
     case 'check':
-      return claimsOf(null, await checkFamily(family, { skip, retry, adminLogin, keys }))
+      return claimsOf(
+        null,
+        await checkFamily(family, { skip, retry, adminLogin, ...(noKeys && { keys: false }) }),
+      )
     case 'sync': {
       const { from = [], to = [] } = line
       const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
@@ -190,7 +193,7 @@ export function describeCommand(line: CommandLine, log: Log): string {
     line.next && '--new-password',
     line.from && `--from ${line.from}`,
     line.start?.[0] && `--start ${line.start}`,
-    line.keys && '--keys',
+    line.noKeys && '--no-keys',
     line.to?.[0] && `--to ${line.to}`,
     line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,

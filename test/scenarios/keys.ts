@@ -10,7 +10,7 @@ import type { Violation } from './violation.js'
 /** Some keys of each HSM, as they were at one moment. */
 type Snapshot = Map<PlacedHsm, ListedKey[]>
 
-/** Checks `keys sync`, `check --keys`, and the keys that an alternating user gets. */
+/** Checks `keys sync`, `check`, and the keys that an alternating user gets. */
 export class Keys {
   /** What each run that compares keys could see when it began, and what it has copied since. */
   readonly #visible = new Map<StartedCommand, Snapshot>()
@@ -30,10 +30,11 @@ export class Keys {
 
   /** Notes the keys that a run must find. */
   started(run: StartedCommand): void {
-    if (run.command !== 'sync' && !run.keys) return
+    const isCheck = run.command === 'check' && !run.noKeys
+    if (run.command !== 'sync' && !isCheck) return
     const visible = this.#hsmsOf(run).map((hsm) => {
       // Exception "inactive-keys": without the inactive user's password, the keys that only it sees are unknown.
-      const names = run.keys ? this.#publishedNames(hsm.region) : namesWithPassword(this.world, hsm)
+      const names = namesWithPassword(this.world, hsm)
       return [hsm, keysSeenBy(names, hsm)] as const
     })
     this.#visible.set(run, new Map(visible))

@@ -64,7 +64,7 @@ export async function followNextSteps(scenario: Scenario): Promise<void> {
 
 /** Returns null if the family is ready, and has been rotated. */
 async function stepOfCheck(scenario: Scenario): Promise<Pasted | null> {
-  const after = { command: 'check', skip: [], keys: scenario.hasKeys } as const
+  const after = { command: 'check', skip: [] } as const
   const check = await attempt(scenario, after)
   if (check === null || isRefusalHidden(scenario)) return null
   const step = chooseStep(scenario, { next: nextOf(check), after })
@@ -211,7 +211,7 @@ function findByHand(scenario: Scenario): PlacedCredential[] {
   const { regions, users, alternate } = world.settings
   const stored = JSON.stringify(regions.map((region) => world.state(region)?.generations))
   const passwords = checker.handMade.slice(1).filter((one) => !stored.includes(`"${one.reveal()}"`))
-  // Exception "inactive-user": lockstep doesn't try the inactive user's password, and a rotation replaces it.
+  // Exception "inactive-user": a rotation replaces the inactive user's password, even if a person has set it.
   const places = [
     ...regions.map((place) => ({ place, users })),
     ...world.hsms.all.map(({ hsmId, region }) => ({

@@ -374,7 +374,7 @@ function randomCommand(scenario: Scenario, onlyRegion?: string): CommandLine {
 }
 
 function randomCheckFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {
-  return { adminLogin: random.chance(0.3), keys: hasKeys && random.chance(0.5) }
+  return { adminLogin: random.chance(0.3), noKeys: hasKeys && random.chance(0.2) }
 }
 
 function randomStart(scenario: Scenario, { command, skip }: CommandLine): RegionName[] {

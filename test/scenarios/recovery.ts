@@ -40,7 +40,14 @@ export async function recover(scenario: Scenario): Promise<void> {
 async function requireReady(scenario: Scenario): Promise<void> {
   const { world, checker } = scenario
   if (isRefusalHidden(scenario)) return
-  const check = await insist(scenario, { command: 'check', skip: [] })
+  // This promise is about passwords, and a repair copies no keys.
+  const line = { command: 'check', skip: [], noKeys: true } as const
+  let check = await insist(scenario, line)
+  // Exception "inactive-user": only a rotation gives the inactive user a password that works.
+  if (stepText(check?.next ?? null).includes('inactive user')) {
+    await insist(scenario, { command: 'rotate', skip: [] })
+    check = await insist(scenario, line)
+  }
   if (check?.ready.length !== world.settings.regions.length)
     checker.fail(4, "the family isn't ready after the last repair")
 }

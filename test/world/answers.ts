@@ -59,6 +59,7 @@ export function mergeKeyListings(lists: readonly (readonly ListedKey[])[]): Toke
   return [...groupBy(lists.flat(), ({ reference }) => reference).values()].map((copies) => {
     const [{ reference, owner, attributes }] = copies
     const names = copies.flatMap((key) => (key.owner ? [key.owner, ...key.sharedWith] : []))
+    const signing = copies.filter((key) => key.attributes['sign']).length
     return {
       reference,
       label: String(attributes['label']),
@@ -69,7 +70,9 @@ export function mergeKeyListings(lists: readonly (readonly ListedKey[])[]): Toke
         attributes['label'],
         attributes['check-value'],
       ]),
-      hasCheckValue: true,
+      checkValue: String(attributes['check-value']) || null,
+      uses: signing === copies.length ? ['sign'] : [],
+      inconsistent: signing > 0 && signing < copies.length ? ['sign'] : [],
       isOnEveryHsm: copies.length === lists.length,
       users: [...groupBy(names, String)].map(([name, { length }]) => {
         return { name, isEverywhere: length === lists.length }

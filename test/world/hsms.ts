@@ -93,6 +93,13 @@ export class Hsms implements CloudHsmState {
     }
   }
 
+  /** Changes attributes of every key of a place, as `key set-attribute` does. */
+  setAttributes(changes: Record<string, string | boolean>, place?: string): void {
+    for (const { hsm } of this.in(place))
+      for (const [reference, key] of hsm.keys)
+        hsm.keys.set(reference, { ...key, attributes: { ...key.attributes, ...changes } })
+  }
+
   /** Makes an AES key, or both halves of a pair, on every HSM of a place, as an application does. */
   makeKey(
     place: string,

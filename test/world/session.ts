@@ -59,7 +59,7 @@ export class MemorySession implements UtilitySession {
     this.#isCmu = utility === 'cmu'
     if (!this.#isCmu)
       this.keys = {
-        list: (target) => this.#listKeys(target),
+        list: (target, beforePage) => this.#listKeys(target, beforePage),
         replicate: (from, to, key, options) => this.#replicateKey(from, to, key, options),
         share: (target, { reference }, { name }, options) =>
           this.#write(
@@ -240,8 +240,8 @@ export class MemorySession implements UtilitySession {
       to.hsm.closeSession(session)
   }
 
-  #listKeys(target: Target): Promise<readonly TokenKey[]> {
-    return this.#run(target, { name: 'listKeys' }, (connections) => {
+  #listKeys(target: Target, beforeSend = async () => {}): Promise<readonly TokenKey[]> {
+    return this.#run(target, { name: 'listKeys', beforeSend }, (connections) => {
       const replies = connections.map((connection) => {
         const references = [...connection.to.hsm.keys.keys()]
         return send<{ keys: ListedKey[] }>(connection, { op: 'describe-keys', references })

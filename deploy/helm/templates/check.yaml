@@ -39,12 +39,12 @@ spec:
                 - sh
                 - -c
                 - |
-                  lockstep check --keys --role-name "$1" --out "$TMPDIR/check.prom"
+                  lockstep check --role-name "$1" --out "$TMPDIR/check.prom"
                   curl --fail --silent --show-error --retry 3 --upload-file "$TMPDIR/check.prom" "$2"
                 - check
                 - {{ $check.roleName | quote }}
                 - {{ printf "%s/metrics/job/lockstep" (trimSuffix "/" $check.pushgateway) | quote }}
               {{- else }}
-              args: [lockstep, check, --keys, --role-name, {{ $check.roleName | quote }}]
+              args: [lockstep, check, --role-name, {{ $check.roleName | quote }}]
               {{- end }}
               {{- include "lockstep.container" . | nindent 14 }}

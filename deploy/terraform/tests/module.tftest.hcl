@@ -90,6 +90,11 @@ run "only_a_cluster_with_an_audit_log_is_watched" {
     condition     = keys(aws_cloudwatch_metric_alarm.login_refused) == ["cluster-aaaaaaaaaaa"] && length(aws_vpc_security_group_ingress_rule.hsm) == 4
     error_message = "Both clusters must let both ranges in, and only the first can have an alarm."
   }
+
+  assert {
+    condition     = jsondecode(output.pager_filter_policy)["$or"][0].AlarmName[0].anything-but.prefix == "lockstep-warning-"
+    error_message = "The pager must get every alarm but the warnings."
+  }
 }
 
 run "an_encrypted_topic_needs_its_key" {
@@ -145,7 +150,7 @@ run "schedules_and_alarms_follow_the_interval" {
   assert {
     condition = {
       for name, alarm in aws_cloudwatch_metric_alarm.check : name => one(alarm.metric_query).period * alarm.evaluation_periods / 60
-    } == { check-missing = 30, not-ready = 20, not-working = 20, stopped = 40 }
+    } == { check-missing = 30, not-ready = 20, not-working = 20, stopped = 40, warning-keys = 20 }
     error_message = "The minutes that each alarm looks at must follow from the interval."
   }
 }

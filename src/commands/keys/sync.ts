@@ -51,10 +51,7 @@ export default class Sync extends ChangeCommand {
   protected override readonly ctrlCTexts = {
     canceling: ['Canceling after the key that is being copied.'],
     canceled: ['Canceled. The keys that were copied so far stay where they are.'],
-    exited: [
-      'Exited. To see which keys are still missing:',
-      new LockstepCommand('check', { keys: true }),
-    ],
+    exited: ['Exited. To see which keys are still missing:', new LockstepCommand('check')],
   }
 
   async run(): Promise<{ families: Ending[] }> {
@@ -65,6 +62,7 @@ export default class Sync extends ChangeCommand {
       from: flags.from ?? [],
       to: flags.to ?? [],
       dryRun: flags['dry-run'],
+      yes: flags.yes,
       confirm: (plans) => this.#confirmKeys(plans, recorder),
     })
     await this.finish(results, families, KEYS_VIEW)

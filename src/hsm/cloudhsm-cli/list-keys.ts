@@ -41,7 +41,7 @@ const KEY = z.object({
       'cluster-coverage': coverage,
     })
     .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
-  attributes: z.object({
+  attributes: z.looseObject({
     label: anyText,
     class: z.string().regex(/^[\w-]+$/),
     token: anyText,
@@ -68,10 +68,15 @@ const PAGE = z.object({
  * @throws {HsmFailure} `busy` if that key has moved, which makes `Dialog.read` start again
  * @throws {UnexpectedOutput}
  */
-export async function listKeys(dialog: CliDialog, target: Target): Promise<readonly TokenKey[]> {
+export async function listKeys(
+  dialog: CliDialog,
+  target: Target,
+  beforePage?: () => Promise<void>,
+): Promise<readonly TokenKey[]> {
   const keys: ListedKey[] = []
   const references = new Set<string>()
   for (;;) {
+    await beforePage?.()
     const last = keys.pop()
     const command = last === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
     const page = parseOutput(
@@ -101,6 +106,20 @@ export async function listKeys(dialog: CliDialog, target: Target): Promise<reado
 
 const IDENTITY = ['class', 'key-type', 'check-value', 'label', 'id'] as const
 
+/** The attributes that decide what an application can do with a key. */
+const USES = [
+  'encrypt',
+  'decrypt',
+  'sign',
+  'verify',
+  'wrap',
+  'unwrap',
+  'derive',
+  'extractable',
+  'trusted',
+  'wrap-with-trusted',
+]
+
 function tokenKey({
   'key-reference': reference,
   'key-info': info,
@@ -112,7 +131,9 @@ function tokenKey({
     keyClass: attributes.class,
     owner: info['key-owners'][0]?.username ?? null,
     identity: JSON.stringify(IDENTITY.map((name) => attributes[name])),
-    hasCheckValue: /^0*[1-9a-f][\da-f]*$/.test(attributes['check-value']),
+    checkValue: /^0*[1-9a-f][\da-f]*$/.exec(attributes['check-value'])?.[0] ?? null,
+    uses: USES.filter((name) => attributes[name] === true || attributes[name] === 'true'),
+    inconsistent: USES.filter((name) => attributes[name] === 'inconsistent'),
     isOnEveryHsm: info['cluster-coverage'] === 'full',
     users: [...info['key-owners'], ...info['shared-users']].map((user) => ({
       name: user.username,

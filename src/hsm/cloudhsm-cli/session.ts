@@ -48,7 +48,7 @@ import {
  */
 export class CliSession implements UtilitySession {
   readonly keys: KeyCommands = {
-    list: (target) => this.#listKeys(target),
+    list: (target, beforePage) => this.#listKeys(target, beforePage),
     replicate: (from, to, key, options) =>
       this.#sendForKey([to, from], `key replicate ${keyFlag(key)} ${copyFlags(from, to)}`, options),
     share: (target, key, user, options) => {
@@ -227,9 +227,9 @@ export class CliSession implements UtilitySession {
     return this.dialog.close()
   }
 
-  #listKeys(target: Target): Promise<readonly TokenKey[]> {
+  #listKeys(target: Target, beforePage?: () => Promise<void>): Promise<readonly TokenKey[]> {
     return this.dialog.read([target], async () => {
-      const keys = await listKeys(this.dialog, target)
+      const keys = await listKeys(this.dialog, target, beforePage)
       await this.check.confirm(target)
       return keys
     })

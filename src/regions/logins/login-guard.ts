@@ -73,12 +73,14 @@ export class LoginGuard {
    * @param retry whether `--retry` allows one more try of all passwords that earlier runs saw
    *   refused
    * @param typed the passwords that a person has just typed, which get one more try without `retry`
+   * @param watch is awaited before a listing of keys and each of its pages, and ends it by throwing
    */
   constructor(
     private readonly family: OpenFamily,
     private readonly sessions: SessionPool,
     private readonly retry: boolean,
     private readonly typed: readonly Credential[] = [],
+    private readonly watch?: () => Promise<void>,
   ) {}
 
   /** Calls `logInAdmin` for this run. */
@@ -162,8 +164,11 @@ export class LoginGuard {
   }
 
   /** Lists the keys that a user can see, and logs in for that as `withKeys` does. */
-  listKeys(cluster: GuardedCluster, credential: Credential): Promise<readonly TokenKey[]> {
-    return this.withKeys([{ cluster, credential }], (keys) => keys.list(cluster.targets[0]))
+  async listKeys(cluster: GuardedCluster, credential: Credential): Promise<readonly TokenKey[]> {
+    await this.watch?.()
+    return this.withKeys([{ cluster, credential }], (keys) =>
+      keys.list(cluster.targets[0], this.watch),
+    )
   }
 
   /**

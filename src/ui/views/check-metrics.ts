@@ -1,6 +1,7 @@
 // The results of `check` as metrics for Prometheus and CloudWatch. Every series is labeled with its
 // family, so that separate checks can report to one collector. The alarms in deploy/ depend on
 // these metric names.
+import { isAboutKeys } from '../../advice/findings.js'
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
 import { printable } from '../../common/printable.js'
 import { type CheckReport, reasonOf } from './check.js'
@@ -10,8 +11,9 @@ const METRICS = {
   Ready: ['ready', "1 if the family is ready, 0 if it isn't or couldn't be checked."],
   NeedsAttention: [
     'needs_attention',
-    "1 if the family isn't ready, and no running or planned change explains that.",
+    "1 if the family isn't ready, and neither its keys nor a running or planned change explain that.",
   ],
+  KeysDiffer: ['keys_differ', "1 if keys are missing, differ between HSMs, or couldn't be listed."],
   RegionReady: ['region_ready', "1 if the Region is ready, 0 if it isn't or couldn't be checked."],
   RegionWorks: ['region_works', '1 if the Region accepted its password, 0 if it refused it.'],
   RegionStopped: ['region_stopped', "1 if a change has stopped the Region's applications."],
@@ -68,12 +70,15 @@ export function renderEmf({ checkedAt, families }: CheckReport): string {
 }
 
 function measureFamily(check: FamilyCheck, checkedAt: string): Values {
-  const { state, needsAttention, password, findings } = check
+  const { state, needsAttention, password, findings, regions } = check
   const codes = findings.map(({ code }) => code)
   const values: Values = {
     Ready: Number(state === 'ready'),
     NeedsAttention: Number(needsAttention),
   }
+  const running = regions.filter(({ hsms }) => hsms !== 0)
+  if (findings.some((one) => one.severity !== 'note' && isAboutKeys(one))) values.KeysDiffer = 1
+  else if (running.length > 0 && running.every(({ keys }) => keys !== null)) values.KeysDiffer = 0
   if (password === null) return values
   values.PasswordAge = secondsOf(checkedAt) - secondsOf(password.createdAt)
   values.Overdue = Number(codes.includes('OVERDUE'))

@@ -1,7 +1,7 @@
 // The screen of `check`, and the wording that its HTML page and the `dr` screens share with it.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { Finding, Readiness } from '../../advice/findings.js'
+import { type Finding, isAboutKeys, type Readiness } from '../../advice/findings.js'
 import type { Step } from '../../advice/step.js'
 import { stepLines } from '../../advice/step.js'
 import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
@@ -194,9 +194,13 @@ export function listWorkingRegions({
   return formatList(regions.filter(({ works }) => works).map(({ region }) => region))
 }
 
-/** Returns the first line of the worst finding, or an empty string if the family is ready. */
+/**
+ * Returns the first line of the worst finding, or an empty string if the family is ready. Keys come
+ * last, so that a new key doesn't hide why an alarm rings.
+ */
 export function reasonOf({ state, findings }: FamilyCheck): string {
-  return state === 'ready' ? '' : (findings[0]?.message.headline ?? '')
+  const worst = findings.find((one) => one.severity !== 'note' && !isAboutKeys(one)) ?? findings[0]
+  return state === 'ready' ? '' : (worst?.message.headline ?? '')
 }
 
 /** Sorts the ready families first, and those that aren't ready last. */

@@ -14,7 +14,9 @@ import { wasCarriedOut } from './ending.js'
 
 /** Renders the plans of all families, with every key. The sums come last, next to the question. */
 export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
-  const head = ['LABEL', 'CLASS', 'REFERENCE', 'OWNER'].map((title) => paint('detail', title))
+  const head = ['LABEL', 'CLASS', 'REFERENCE', 'OWNER', 'SHARED WITH'].map((title) =>
+    paint('detail', title),
+  )
   const copies = new Set(
     plans
       .flatMap(({ keys }) => keys)
@@ -22,22 +24,24 @@ export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
       .map(({ to, reference }) => `${to} ${reference}`),
   )
   const lists = plans.flatMap(({ family, keys }) =>
-    [...groupBy(keys, (key) => `${routeOf(key)} ${key.reason}`).values()].map((alike) => {
-      const [first] = alike
-      const shown = alike.filter(
-        ({ shareWith, reference, to }) => shareWith === null || !copies.has(`${to} ${reference}`),
-      )
-      const action = first.shareWith === null ? 'Copy' : 'Share'
-      const title = first.reason === null ? action : 'Hold back'
-      return [
-        paint('heading', `${family}: ${title} ${counted(alike.length, 'key')} ${routeOf(first)}`),
-        ...(first.reason === null ? [] : [`That is because ${first.reason}.`]),
-        ...(shown.length < alike.length
-          ? [`That includes ${alike.length - shown.length} of the keys above.`]
-          : []),
-        ...(shown.length > 0 ? columns([head, ...shown.map(cellsOfSync)]) : []),
-      ]
-    }),
+    [...groupBy(keys, (key) => `${routeOf(key)} ${key.reason} ${key.repeatsLabel}`).values()].map(
+      (alike) => {
+        const [first] = alike
+        const shown = alike.filter(
+          ({ shareWith, reference, to }) => shareWith === null || !copies.has(`${to} ${reference}`),
+        )
+        const action = first.shareWith === null ? 'Copy' : 'Share'
+        const title = first.reason === null ? action : 'Hold back'
+        return [
+          paint('heading', `${family}: ${title} ${counted(alike.length, 'key')} ${routeOf(first)}`),
+          ...explain(first),
+          ...(shown.length < alike.length
+            ? [`That includes ${alike.length - shown.length} of the keys above.`]
+            : []),
+          ...(shown.length > 0 ? columns([head, ...shown.map(cellsOfSync)]) : []),
+        ]
+      },
+    ),
   )
   const simulator = plans.some(({ simulated }) => simulated) ? [paint('warning', 'SIMULATOR')] : []
   const warning =
@@ -46,6 +50,13 @@ export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
     ...lists,
     [...simulator, ...plans.map((plan) => `${plan.family}: ${keyPlanHeadline(plan)}`), warning],
   ])
+}
+
+/** Says why a key is held back, or why a person should think twice before it's copied. */
+function explain({ reason, repeatsLabel }: SyncedKey): Line[] {
+  if (reason !== null) return [`That is because ${reason}.`]
+  const warning = "These labels wouldn't be unique there, so applications may find the wrong key."
+  return repeatsLabel ? [marked('warning', warning)] : []
 }
 
 /** Says in one line what a family's plan would do. */
@@ -122,6 +133,12 @@ function routeOf({ from, to, shareWith }: SyncedKey): string {
   return shareWith === null ? `from ${from} to ${to}` : `with ${shareWith} on ${to}`
 }
 
-function cellsOfSync({ label, keyClass, reference, owner }: SyncedKey): string[] {
-  return [foreignText(label) || '-', keyClass, reference, owner ?? '-']
+function cellsOfSync({ label, keyClass, reference, owner, sharedUsers }: SyncedKey): string[] {
+  return [
+    foreignText(label) || '-',
+    keyClass,
+    reference,
+    owner ?? '-',
+    sharedUsers.join(', ') || '-',
+  ]
 }

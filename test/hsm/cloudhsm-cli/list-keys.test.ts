@@ -80,7 +80,15 @@ describe('with pages of three', () => {
     })
     const identities = keys.map(({ identity }) => identity)
     expect(identities.map((one) => identities.indexOf(one))).toEqual([0, 0, 2, 3, 4, 5, 6])
-    expect(keys.filter(({ hasCheckValue }) => hasCheckValue)).toMatchObject([{ reference: '0x4' }])
+    expect(keys.filter(({ checkValue }) => checkValue)).toMatchObject([{ reference: '0x4' }])
+  })
+
+  test('listKeys reads the attributes of use, also those on which the HSMs disagree', async () => {
+    const uses = { sign: true, wrap: 'true', derive: false, decrypt: 'inconsistent' }
+    const keys = await read([[1]], {
+      matched_keys: [keyOf(1, { attributes: { ...ATTRIBUTES, ...uses } })],
+    })
+    expect(keys).toMatchObject([{ uses: ['sign', 'wrap'], inconsistent: ['decrypt'] }])
   })
 
   test('listKeys leaves out a session key, and reads the coverage of an answer without quorum values', async () => {

@@ -4,8 +4,17 @@ locals {
   # These queries find new families by themselves. With GROUP BY, CloudWatch notifies for each one by name.
   alarms = {
     not-ready = {
-      description = "A family wasn't ready in two checks in a row. To see why, run: lockstep check --keys"
+      description = "A family wasn't ready in two checks in a row. To see why, run: lockstep check"
       query       = "SELECT MIN(\"NeedsAttention\") FROM SCHEMA(\"Lockstep\", \"Family\") GROUP BY \"Family\" ORDER BY MIN() DESC"
+      period      = local.period
+      periods     = 2
+      operator    = "GreaterThanOrEqualToThreshold"
+      missing     = "missing"
+    }
+    # Applications may make keys all day. The pager doesn't get an alarm whose name begins with "warning-".
+    warning-keys = {
+      description = "A family's keys differed, or couldn't be listed, in two checks in a row. To see which, run: lockstep check"
+      query       = "SELECT MIN(\"KeysDiffer\") FROM SCHEMA(\"Lockstep\", \"Family\") GROUP BY \"Family\" ORDER BY MIN() DESC"
       period      = local.period
       periods     = 2
       operator    = "GreaterThanOrEqualToThreshold"

@@ -1,0 +1,42 @@
+// HSMs refuse to change a user who is logged in. So a command that stays logged in without a lease, as
+// `check` and `keys sync` do, must notice another run, and get out of its way.
+
+import { LockstepError, waitForAll } from '../common/errors.js'
+import { rerunStep } from '../common/operator.js'
+import type { OpenFamily } from '../family/family.js'
+import { unlessExpired } from '../state/document.js'
+import type { StoredState } from '../state/stored-state.js'
+import { readValidState } from './region.js'
+
+/** How often the states are read. It must be well below the default of `wait-for-logout`. */
+const WATCH_MS = 2_000
+
+/**
+ * Returns a function that throws `IN_USE` once another run has begun a change since these states were
+ * read. All its callers share one read of the states for each `WATCH_MS`.
+ */
+export function watchForChange(
+  family: OpenFamily,
+  states: readonly StoredState[],
+): () => Promise<void> {
+  async function look({ region, document }: StoredState): Promise<void> {
+    const { lease, changing } = (await readValidState(family, region)).document
+    if (unlessExpired(lease, family.clock.now()) || (changing && !document.changing))
+      throw new LockstepError(
+        'IN_USE',
+        `another run has begun to change ${region}`,
+        rerunStep(family.operator, 'When the other run has ended, try again'),
+      )
+  }
+
+  let lookedAt = family.clock.now()
+  let lastLook: Promise<unknown> = Promise.resolve()
+  return async () => {
+    if (family.clock.now() - lookedAt >= WATCH_MS) {
+      lookedAt = family.clock.now()
+      // Once a look has failed, every later one fails too.
+      lastLook = lastLook.then(() => waitForAll(states.map(look)))
+    }
+    await lastLook
+  }
+}
