@@ -1,6 +1,6 @@
 // With `alternate`, applications switch to another user, who needs the same keys.
 
-import { Findings } from '../../advice/findings.js'
+import type { Finding } from '../../advice/findings.js'
 import { formatCluster } from '../../clusters/cluster.js'
 import {
   hasCode,
@@ -27,6 +27,9 @@ import { inPhase, isBeingChanged, type StageRun } from './run.js'
 import { reconnect } from './set.js'
 import { recordInactive } from './state-writes.js'
 
+/** The way out if lockstep can't log in as the inactive user, who then gets a new password. */
+const ROTATION = { needs: 'rotation', remedy: null } as const
+
 /**
  * Sets the inactive user's password on the clusters that have started from a backup. Applications
  * don't need that to log in, so a failure is only a finding.
@@ -42,7 +45,8 @@ export async function setInactiveUsers(stage: StageRun): Promise<void> {
         continue
       }
       if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
-      noteKeysAtRisk(stage, cluster, error)
+      const message = error.text.withDetails('That user may still have the password of its backup.')
+      noteKeysAtRisk(stage, cluster, message, ROTATION)
       await reconnect(stage)
     }
   }
@@ -73,19 +77,40 @@ export async function shareKeys(stage: StageRun): Promise<void> {
  * @throws {LockstepError} if a cluster doesn't answer, or refuses the applications' password
  */
 export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const { family, writer, progress } = stage
+  const { family, request } = stage
   const [next] = goal.credentials
   if (!family.settings.alternate || next === undefined) return
   for (const cluster of goal.clusters) {
     const error = await shareOnCluster(stage, goal, cluster)
-    if (error && !hasCode(error, 'KEYS_MISSING', 'LOGIN_REFUSED')) throw error
-    if (error) noteKeysAtRisk(stage, cluster, error)
-    else if (!progress.bothSeeKeys.has(cluster.clusterId)) {
-      const keys = await writer.listKeys(cluster, next)
-      if (keys.every(isPublic))
-        noteKeysAtRisk(stage, cluster, noKeysError(formatUser(next.user), cluster))
+    if (error?.code === 'HSM_UNREACHABLE') throw error
+    if (error) {
+      const check = {
+        instruction: 'To see which keys are missing:',
+        command: family.command('check', { skip: request.skip.names }),
+      }
+      const message = error.text.withDetails(
+        `So ${next.user.name} may lack some of the other user's keys there.`,
+      )
+      noteKeysAtRisk(
+        stage,
+        cluster,
+        message,
+        error.code === 'LOGIN_REFUSED' ? ROTATION : { remedy: check },
+      )
+    } else if (await seesNoKey(stage, cluster, next)) {
+      const { text, remedy } = noKeysError(formatUser(next.user), cluster)
+      noteKeysAtRisk(stage, cluster, text, { remedy })
     }
   }
+}
+
+async function seesNoKey(
+  { writer, progress }: StageRun,
+  cluster: ActiveClusterWithState,
+  credential: Credential,
+): Promise<boolean> {
+  if (progress.bothSeeKeys.has(cluster.clusterId)) return false
+  return (await writer.listKeys(cluster, credential)).every(isPublic)
 }
 
 /**
@@ -147,18 +172,11 @@ async function shareOnCluster(
   return new LockstepError('KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
 }
 
-/** @param error `KEYS_MISSING`, or else why lockstep can't act as the inactive user */
 function noteKeysAtRisk(
   { progress }: StageRun,
   { region }: ActiveClusterWithState,
-  error: LockstepError,
+  message: Message,
+  wayOut: Pick<Finding, 'remedy' | 'needs'>,
 ): void {
-  const findings = new Findings(region)
-  if (error.code === 'KEYS_MISSING') findings.addError(error, 'error')
-  else {
-    // A rotation gives that user a new password, and returns the applications to it.
-    const message = error.text.withDetails("So lockstep couldn't share the other user's keys.")
-    findings.add('error', 'KEYS_MISSING', message, { needs: 'rotation' })
-  }
-  progress.findings.push(...findings.all)
+  progress.findings.push({ code: 'KEYS_MISSING', severity: 'error', region, message, ...wayOut })
 }
