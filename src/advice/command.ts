@@ -32,7 +32,7 @@ export const COMMANDS_WITH_PLAN = {
   'rotate resume': ['skip', 'take-over', 'all', 'reason', 'out'],
   'rotate rollback': ['skip', 'take-over'],
   'rotate start': ['new-password', 'skip', 'take-over'],
-  'users set-password': ['cluster', 'profile', 'skip', 'user', 'to', 'admin'],
+  'users set-password': ['cluster', 'profile', 'skip', 'user', 'password', 'to', 'admin'],
   'users sync': ['cluster', 'profile', 'user', 'from', 'to', 'admin'],
 } as const
 

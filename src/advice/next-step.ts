@@ -17,6 +17,7 @@ import {
   replaceInactivePassword,
   rotate,
 } from './changes.js'
+import { LockstepCommand } from './command.js'
 import { type ChangeStep, type RunFacts, type StepInputs, stepInputs } from './facts.js'
 import { followedBy, type Need, type Step } from './step.js'
 
@@ -31,7 +32,19 @@ export function nextStep(
   facts: RunFacts = {},
 ): Step | null {
   const inputs = stepInputs(family, allRegions, skip, facts)
-  if (family.settings.stateName === 'admin-state') return stepForAdmins(inputs)
+  // Only a failover goes on with a state of other clusters, so no step names another change.
+  const [foreign] = [
+    ...family.foreignStates.values(),
+    ...(family.admins?.foreignStates.values() ?? []),
+  ]
+  const step = chooseStep(inputs)
+  const isFailover = step?.command instanceof LockstepCommand && step.command.name === 'dr failover'
+  if (foreign === undefined) return step
+  return isFailover ? { ...step, alternative: undefined } : foreign.remedy
+}
+
+function chooseStep(inputs: StepInputs): Step | null {
+  if (inputs.family.settings.stateName === 'admin-state') return stepForAdmins(inputs)
   if (inputs.failover) return stepAfterFailover(inputs, inputs.failover)
   const [need] = inputs.needs
   return (

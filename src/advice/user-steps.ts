@@ -5,14 +5,17 @@
 import type { LockstepError } from '../common/errors.js'
 import { findUser, type HsmUserRef, normalizeUserType, sameUser } from '../common/hsm-user.js'
 import type { Operator } from '../common/operator.js'
+import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { adminOf, type OpenFamily } from '../family/family.js'
+import { isSecretName, type PasswordSource } from '../family/password-source.js'
 import { capabilitiesOf, type ManualAction } from '../hsm/capabilities.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { canLogIn, lacksUser, targetIdsOf } from '../hsm/listed-users.js'
 import { formatTarget, type Target, type TargetId } from '../hsm/target.js'
+import { LockstepCommand } from './command.js'
 import type { Step } from './step.js'
 
 /** The clusters that a command works on, from which it builds the commands that it suggests. */
@@ -28,6 +31,7 @@ export interface CommandScope {
 /** A target's users, and its answer if a typed password was tried there. */
 export interface TriedListing extends UserListing {
   readonly outcome?: 'accepted' | 'refused' | 'locked' | 'missing'
+  readonly credential?: Credential
 }
 
 type SomeListings = readonly [UserListing, ...UserListing[]]
@@ -106,6 +110,17 @@ function stepForPassword(
   const copy = 'To copy the user from an HSM that accepts it'
   const alternative = accepting && canSync ? syncStep(scope, user, accepting, to, copy) : undefined
   return { ...setPasswordStep(scope, user, to, keep), alternative }
+}
+
+/**
+ * Lets a step that sets a password read the same secret as this run. A typed password or a sync could
+ * give one Region the password of another.
+ */
+export function withSameSecret(step: Step | null, source: PasswordSource): Step | null {
+  if (!(step?.command instanceof LockstepCommand) || !isSecretName(source)) return step
+  if (step.command.name !== 'users set-password') return step
+  const password = `${source.kind}:${source.value}`
+  return { instruction: step.instruction, command: step.command.withFlags({ password }) }
 }
 
 /** Returns the step after a write that failed: the same command, for the targets that are `left`. */

@@ -20,3 +20,10 @@ export function parseArn(text = ''): Arn | null {
 export function accountOf(text: string | undefined): string | null {
   return parseArn(text)?.account || null
 }
+
+/** Tells whether a caller has assumed this role. A session's ARN lacks the role's path. */
+export function isSessionOf(roleArn: string, callerArn: string): boolean {
+  return callerArn.includes(
+    `:sts::${accountOf(roleArn)}:assumed-role/${roleArn.split('/').at(-1)}/`,
+  )
+}

@@ -11,7 +11,7 @@ import { ExternalCommand } from '../advice/command.js'
 import { hasCode, LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import type { Operator } from '../common/operator.js'
 import { nearest } from '../common/text.js'
-import { parseArn } from './arn.js'
+import { isSessionOf, parseArn } from './arn.js'
 import { type Aws, type AwsScope, findCaller, type Identity } from './aws.js'
 import type { Connections } from './connections.js'
 import {
@@ -163,6 +163,13 @@ export class SignIn {
     const base = { ...scope, region: scope.stsRegion ?? scope.region, roleArn: undefined }
     const masterCredentials = await this.credentialsFor(base)
     const caller = await findCaller(this.aws, base)
+    // A role can't assume itself unless its trust says so. So only a new sign-in renews it.
+    if (isSessionOf(roleArn, caller)) {
+      const endsSoon = expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, masterCredentials)
+      return endsSoon && !this.#mfaTimes.has(profileName(base))
+        ? this.#signIn(base)
+        : masterCredentials
+    }
     return fromTemporaryCredentials({
       masterCredentials,
       params: { RoleArn: roleArn, RoleSessionName: sessionNameOf(caller) },

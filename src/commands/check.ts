@@ -60,6 +60,8 @@ export default class Check extends BaseCommand {
   async run(): Promise<CheckReport> {
     const { args, flags } = await this.parse(Check)
     const chosen = await this.openFamilies(args.family)
+    // The check's role can change nothing, so the steps don't repeat it.
+    this.operator.repeated = { ...this.operator.repeated, 'role-name': undefined }
     const families = await checkFamilies(chosen, {
       retry: flags.retry,
       keys: flags.keys,

@@ -2,7 +2,9 @@ import { Args, Flags } from '@oclif/core'
 import { stepLines } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { EXIT } from '../common/errors.js'
+import { openFamily } from '../family/family.js'
 import { addFamily, stepForUsers } from '../setup/add-family.js'
+import { requireKnownUsers, requireOwnStates } from '../setup/check-new-family.js'
 import { prepareSecrets } from '../setup/prepare-secrets.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../ui/clusters-command.js'
@@ -76,6 +78,12 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
         regions: flags.region,
       },
       { name, users, state, secret, alternate, file },
+      async (settings) => {
+        const options = { ...operator.repeated, profile: undefined, services: { aws } }
+        const family = openFamily(settings, operator, options)
+        await requireOwnStates(family)
+        await requireKnownUsers(family)
+      },
     )
     const written = added && { ...added, clusters: added.clusters.map(formatCluster) }
     if (added) this.print(...renderAddedFamily(added), '')
@@ -87,6 +95,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
 
     // A new family has the profiles of the flags in its settings now.
     const family = await this.openFamily(name, added ? { profile: undefined } : {})
+    if (!added) await requireOwnStates(family)
     const prepared = await prepareSecrets(family, {
       confirm: async (missing) => {
         operator.note(...renderMissingSecrets(name, missing), '')

@@ -61,6 +61,7 @@ export function withShield(operator: Operator): ShieldedOperator {
     },
     report: (event) => operator.report(event),
     askSecret: (question, options) => operator.askSecret(question, options),
+    askYesNo: async (question) => (await operator.askYesNo?.(question)) ?? false,
     showHookOutput: (text) => operator.showHookOutput?.(text),
     rerun: (added) => operator.rerun?.(added),
   }

@@ -63,8 +63,13 @@ export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
 }
 
 async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
-  const regions = await Promise.all(
-    family.settings.regions.map((name) => diagnoseRegion(family, name)),
+  const { name, users, regions: names } = family.settings
+  const regions = await Promise.all(names.map((region) => diagnoseRegion(family, region)))
+  // A state is compared with the clusters, so all of them are listed first.
+  await Promise.all(
+    regions.map(async ({ region, checks, answers }) => {
+      if (answers) checks.push(...(await diagnoseSecrets(family, region)))
+    }),
   )
   const clusters = regions.flatMap((region) => region.clusters)
   // Without clusters, the utility can't be checked: their HSM type decides which one is needed.
@@ -72,6 +77,11 @@ async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
   for (const signer of Object.values(family.settings.signers).flat()) {
     const work = readPublicKey(signer).then(() => `the public key of ${signer.name} can be read`)
     ofHost.push(await runCheck('admin', null, work))
+  }
+  const admin = users.find(({ type }) => type !== 'CU')
+  if (admin) {
+    const unchecked = `whoever can read the state of ${name} is an admin of the HSMs, since "users" has ${formatUser(admin)}`
+    ofHost.push(await runCheck('state', null, Promise.resolve({ unchecked })))
   }
   return [...regions.flatMap(({ checks }) => checks), ...ofHost]
 }
@@ -121,20 +131,24 @@ function stepForProblems(checks: readonly DoctorCheck[], again: LockstepCommand)
 async function diagnoseRegion(
   family: OpenFamily,
   region: RegionName,
-): Promise<{ checks: DoctorCheck[]; clusters: readonly Cluster[] }> {
+): Promise<{
+  region: RegionName
+  answers: boolean
+  checks: DoctorCheck[]
+  clusters: readonly Cluster[]
+}> {
   const [identity, clusters] = await Promise.all([
     runCheck('identity', region, checkIdentity(family.aws, family.scopeOf(region))),
     orError(family.listClusters(region)),
   ])
   if (!(clusters instanceof LockstepError))
-    return { checks: [identity, ...(await diagnoseSecrets(family, region))], clusters }
+    return { region, answers: true, checks: [identity], clusters }
 
   const checks = [identity]
   if (clusters.code !== identity.code) checks.push(failedCheck('route', region, clusters))
   // After one of these errors, reading the secrets would only fail with the same error.
-  if (!hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED', 'AWS_FAILED'))
-    checks.push(...(await diagnoseSecrets(family, region)))
-  return { checks, clusters: [] }
+  const answers = !hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED', 'AWS_FAILED')
+  return { region, answers, checks, clusters: [] }
 }
 
 async function diagnoseClusters(

@@ -81,6 +81,8 @@ export class FamilyFailover {
     skip: Skip,
     request: FailoverRequest,
   ): Promise<FamilyFailover> {
+    family.usesForeignStates = true
+    if (family.admins) family.admins.usesForeignStates = true
     const checked = await waitForAll(
       includedRegions(family.settings, skip).map(async (name) => {
         const health = await checkRemainingRegion(family, name, skip)
@@ -210,7 +212,10 @@ export class FamilyFailover {
 
   /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
   #allBut(needy: readonly TimedHealth[]): Skip {
-    const others = this.checked.filter((health) => !needy.includes(health))
+    // A repair merges its Regions' histories, so a state of other clusters waits for a run of its own.
+    const own = needy.filter(({ name }) => !this.family.foreignStates.has(name))
+    const repaired = own.length > 0 ? own : needy
+    const others = this.checked.filter((health) => !repaired.includes(health))
     return this.skip.withRegions(others.map(({ name }) => name))
   }
 

@@ -23,6 +23,7 @@ import type { Operator } from '../common/operator.js'
 import { Skip } from '../common/skip.js'
 import { counted } from '../common/text.js'
 import type { OpenFamily } from './family.js'
+import type { Member } from './settings.js'
 import { includedRegions, requireHsmsLeft, requireKnownHsms } from './skip.js'
 
 /** The flags that name clusters without lockstep.yaml, and the services needed to find them. */
@@ -37,6 +38,8 @@ export interface NamedClusters {
   readonly profiles?: readonly string[] | undefined
   /** Limits the search to these Regions and the Regions of `refs`. */
   readonly regions?: readonly RegionName[] | undefined
+  /** Without `refs`, these clusters and their clones are chosen only if there are no others. */
+  readonly known?: readonly Member[] | undefined
 }
 
 /** The clones that a command works on. */
@@ -133,7 +136,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
       message: failure.withPrefix('The search may have missed some clones: '),
     })
   }
-  const source = found[0] ?? requireOnlySource(discovery)
+  const source = found[0] ?? requireOnlySource(discovery, named.known)
   const group = discovery.groups.find(({ clusters }) => clusters.includes(source))
   const clones = [...new Set([source, ...(group?.clusters ?? [])])]
   for (const { clusterId, message } of discovery.unseenOrigins) {
@@ -150,10 +153,18 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
  * @throws {LockstepError} `CLUSTER_NOT_FOUND` if there is no candidate, `USAGE` if there are
  *   several
  */
-function requireOnlySource({ groups, searched }: Discovery): Cluster {
+function requireOnlySource(
+  { groups, searched }: Discovery,
+  known: readonly Member[] = [],
+): Cluster {
   const running = groups.filter(({ clusters }) => clusters.some(hasHsms))
-  const cloned = running.filter(({ clusters }) => clusters.length > 1)
-  const sources = (cloned.length > 0 ? cloned : running).flatMap(
+  const others = running.filter(
+    ({ clusters }) =>
+      !clusters.some((one) => known.some(({ clusterId }) => clusterId === one.clusterId)),
+  )
+  const offered = others.length > 0 ? others : running
+  const cloned = offered.filter(({ clusters }) => clusters.length > 1)
+  const sources = (cloned.length > 0 ? cloned : offered).flatMap(
     ({ clusters }) => clusters.find(hasHsms) ?? [],
   )
   const [source] = sources

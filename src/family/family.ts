@@ -147,17 +147,21 @@ export class OpenFamily {
    */
   readonly admins: OpenFamily | null
   readonly adminPasswords: AdminPasswords
+  /** The error of each Region whose state has turned out to belong to other clusters. */
+  readonly foreignStates = new Map<RegionName, LockstepError>()
+  /** Set by a failover, which only warns of such a state. */
+  usesForeignStates = false
   readonly #states = new Map<RegionName, StateBackend>()
   readonly #clients = new Map<UtilityName, Promise<HsmClient>>()
   readonly #fileKeys = new Map<string, FileKey>()
   readonly #signatures: SignatureCollector
-  /** The clusters that AWS last listed, by `scopeKey`, including those outside the family. */
-  readonly #listings = new Map<string, readonly Cluster[]>()
 
   constructor(
     readonly settings: FamilySettings,
     readonly operator: ShieldedOperator,
     private readonly options: OpenOptions & { adminMemory: AdminMemory },
+    /** The clusters that AWS last listed, by `scopeKey`, including those outside the family. */
+    private readonly listings = new Map<string, readonly Cluster[]>(),
   ) {
     this.aws = options.services?.aws ?? openAws(operator)
     this.clock = options.services?.clock ?? systemClock
@@ -227,10 +231,10 @@ export class OpenFamily {
     const members = this.settings.members.filter((member) => member.region === region)
     const scopes = new Map(members.map((member) => [scopeKey(member), member]))
     for (const [key, scope] of scopes) {
-      this.#listings.set(key, await describeClusters(this.aws, scope))
+      this.listings.set(key, await describeClusters(this.aws, scope))
     }
     return members.map((member) => {
-      const listed = this.#listings.get(scopeKey(member))
+      const listed = this.listings.get(scopeKey(member))
       const cluster = listed?.find(({ clusterId }) => clusterId === member.clusterId)
       if (cluster !== undefined) return cluster
       throw new LockstepError('CLUSTER_NOT_FOUND', `AWS doesn't list ${formatCluster(member)}`, {
@@ -242,7 +246,7 @@ export class OpenFamily {
 
   /** Returns every cluster that `listClusters` last saw, including those outside the family. */
   seenClusters(): readonly Cluster[] {
-    return [...this.#listings.values()].flat()
+    return [...this.listings.values()].flat()
   }
 
   /**
@@ -385,10 +389,10 @@ export class OpenFamily {
     return settings && this.#openBeside(settings)
   }
 
-  /** Opens other settings with this family's options and AWS sign-in. */
+  /** Opens other settings with this family's options, AWS sign-in and lists of clusters. */
   #openBeside(settings: FamilySettings): OpenFamily {
     const services = { ...this.options.services, aws: this.aws }
-    return new OpenFamily(settings, this.operator, { ...this.options, services })
+    return new OpenFamily(settings, this.operator, { ...this.options, services }, this.listings)
   }
 
   async #findFileKey(scope: AwsScope): Promise<FileKey> {

@@ -144,6 +144,14 @@ export function parseSecretSource(value: string): {
 }
 
 /**
+ * Tells whether a source is a secret's name, which means that name in each Region. lockstep never
+ * writes to a secret that is given by ARN, because it may belong to another account.
+ */
+export function isSecretName({ kind, value }: PasswordSource): boolean {
+  return kind === 'secretsmanager' && parseArn(value) === null
+}
+
+/**
  * Reads a password, and checks that an HSM could have it. Only the first line counts, because the
  * password manager `pass` keeps notes below it. If that line is the user's PIN (`USER:PASSWORD`),
  * the password is the part after the colon.

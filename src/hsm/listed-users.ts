@@ -144,13 +144,17 @@ export function requireRotatable({ target, users }: UserListing, user: HsmUserRe
 }
 
 /** @throws {LockstepError} `USER_NOT_FOUND` if no target has the user, which suggests a typo */
-export function requireListed(listings: readonly UserListing[], user: HsmUserRef): void {
+export function requireListed(
+  listings: readonly UserListing[],
+  user: HsmUserRef,
+  namedIn = '"users" in lockstep.yaml',
+): void {
   const [first] = listings
   if (first === undefined || listings.some(({ users }) => findUser(users, user))) return
   throw new LockstepError(
     'USER_NOT_FOUND',
     `no cluster has the user ${formatUser(user)}`,
-    [...similarUsers(user, first.users), 'Check "users" in lockstep.yaml.'].join(' '),
+    [...similarUsers(user, first.users), `Check ${namedIn}.`].join(' '),
   )
 }
 

@@ -21,7 +21,7 @@ interface Sender {
   readonly command: string
   /** The lost and skipped Regions, which must not be called. */
   readonly excluded: readonly RegionName[]
-  /** Whether it runs at a terminal, where a person sees the result. */
+  /** Whether a person sees the result. */
   readonly isWatched: boolean
 }
 

@@ -1,6 +1,9 @@
 import type { Step } from '../advice/step.js'
+import { accountOf } from '../aws/arn.js'
+import { findCaller } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import type { Cluster } from '../clusters/cluster.js'
+import { describeBackups } from '../clusters/describe.js'
 import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -45,9 +48,26 @@ export type RegionsByName = ReadonlyMap<RegionName, Region | LockstepError>
  *   is thrown too, because all Regions share that passphrase.
  */
 export async function readRegions(family: OpenFamily, skip: Skip): Promise<RegionsByName> {
-  const entries = includedRegions(family.settings, skip).map(
-    async (name) => [name, await orError(readRegion(family, name))] as const,
-  )
+  const listings = includedRegions(family.settings, skip).map((name) => ({
+    name,
+    clusters: family.listClusters(name),
+  }))
+  const allListed = Promise.allSettled(listings.map(({ clusters }) => clusters))
+
+  /** If several reads fail, this throws the error of the clusters, or else that of the state. */
+  async function readRegion(
+    name: RegionName,
+    clusters: Promise<readonly Cluster[]>,
+  ): Promise<Region> {
+    const state = readState(family, name, allListed)
+    const secrets = readSecrets(family, name)
+    await Promise.allSettled([clusters, state, secrets])
+    return { name, clusters: await clusters, state: await state, secrets: await secrets }
+  }
+
+  const entries = listings.map(async ({ name, clusters }) => {
+    return [name, await orError(readRegion(name, clusters))] as const
+  })
   const allRegions = new Map(await Promise.all(entries))
   const mistake = [...allRegions.values()].find((one) => hasCode(one, 'PASSWORD_UNUSABLE', 'USAGE'))
   if (mistake && family.settings.stateKey.kind !== 'secretsmanager') throw mistake
@@ -55,25 +75,69 @@ export async function readRegions(family: OpenFamily, skip: Skip): Promise<Regio
 }
 
 /**
- * Reads a Region's clusters, state and secrets in parallel. If several reads fail, throws the first
- * `LockstepError` in that order.
+ * Reads a Region's state, and compares it with the clusters that the family has listed, so list them
+ * first. Doesn't throw if the state is damaged: check that with `damageError`.
+ * @param listing a listing that is still under way
+ * @throws {LockstepError} `STATE_UNUSABLE` if the state belongs to other clusters
  */
-async function readRegion(family: OpenFamily, name: RegionName): Promise<Region> {
-  const clusters = family.listClusters(name)
-  const state = readState(family, name)
-  const secrets = readSecrets(family, name)
-  await Promise.allSettled([clusters, state, secrets])
-  return { name, clusters: await clusters, state: await state, secrets: await secrets }
-}
-
-/** Reads a Region's state. Doesn't throw if the state is damaged: check that with `damageError`. */
-export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+export async function readState(
+  family: OpenFamily,
+  region: RegionName,
+  listing?: Promise<unknown>,
+): Promise<StoredState> {
   const backend = family.stateOf(region)
   try {
-    return new StoredState(region, backend, family.clock, await backend.read())
+    const [version] = await Promise.all([backend.read(), listing])
+    const own = certificateIn(family, region)
+    const state = new StoredState(region, backend, family.clock, version, own)
+    const stored = state.document.certificate
+    if (own && stored && own !== stored) await refuseForeignState(family, region)
+    return state
   } catch (error) {
     throw error instanceof NewerFormat ? error.withRemedy(remedyForForgery(family, region)) : error
   }
+}
+
+/** A Region that shows no certificate, as when it has only backups, goes by that of its clones. */
+function certificateIn(family: OpenFamily, region: RegionName): string | null {
+  const ids = family.settings.members.map(({ clusterId }) => clusterId)
+  const clones = family
+    .seenClusters()
+    .filter((one) => ids.includes(one.clusterId) && one.certificateFingerprint)
+  return (clones.find((one) => one.region === region) ?? clones[0])?.certificateFingerprint ?? null
+}
+
+/** No flag overrides this, since a repair would put the other clusters' password on these. */
+async function refuseForeignState(family: OpenFamily, region: RegionName): Promise<void> {
+  const { name, state, stateName } = family.settings
+  const account = accountOf(await findCaller(family.aws, family.scopeOf(region))) ?? 'unknown'
+  const message = new Message(
+    `the ${stateName} in ${region} belongs to other clusters`,
+    `${state.value} has passwords for another cluster certificate. The AWS account is ${account}.`,
+  )
+  const remedy = `Check the AWS profile, or give ${name} another "${stateName}".`
+  const error = new LockstepError('STATE_UNUSABLE', message, remedy)
+  const isNews = !family.foreignStates.has(region)
+  family.foreignStates.set(region, error)
+  if (!family.usesForeignStates) throw error
+  if (isNews) family.operator.report({ type: 'warning', message })
+}
+
+/**
+ * Checks that AWS lists the family's clusters in a Region, or else a backup of one. Another account may
+ * have secrets of the same names, but it doesn't have those.
+ * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
+ */
+export async function requireOwnAccount(family: OpenFamily, region: RegionName): Promise<void> {
+  if ((await family.listClusters(region)).length > 0) return
+  const { name, members } = family.settings
+  const backups = await describeBackups(family.aws, family.scopeOf(region))
+  if (backups.some((one) => members.some(({ clusterId }) => clusterId === one.clusterId))) return
+  throw new LockstepError(
+    'CLUSTER_NOT_FOUND',
+    `AWS lists no backup of ${name} in ${region}`,
+    'Check the AWS account, or copy a backup to that Region.',
+  )
 }
 
 /** Returns the remedy for a format that no release has, which any writer of the secret can put there. */

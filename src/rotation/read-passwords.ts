@@ -3,11 +3,10 @@
 
 import { LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
-import type { Credential } from '../common/password.js'
 import type { MistypedPassword } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
 import { readCredentials } from '../family/given-passwords.js'
-import { readAdminPasswords } from '../regions/logins/admin-state.js'
+import { readAdminPasswords, requireNoAdminPassword } from '../regions/logins/admin-state.js'
 import { includesCredentials } from '../regions/slots.js'
 import { publishedInSituation } from './current-passwords.js'
 import { expectedStages, type Plan } from './plan/plan.js'
@@ -54,23 +53,6 @@ export async function askAgain(
   plan.family.adminPasswords.forget()
   const tried = current.map((credential) => ({ ...credential, isTyped: false }))
   return readPasswords(plan, { current: tried, next })
-}
-
-/**
- * The prompts follow each other, so it's easy to type the admin's password for a user. The state
- * would then keep that password, even if it's refused.
- */
-function requireNoAdminPassword(
-  given: readonly Credential[],
-  adminPasswords: readonly Secret[],
-): void {
-  const mistaken = given.find(({ password }) => adminPasswords.some((one) => one.equals(password)))
-  if (mistaken === undefined) return
-  throw new LockstepError(
-    'PASSWORD_UNUSABLE',
-    `you gave the admin's password for ${formatUser(mistaken.user)}`,
-    "lockstep doesn't store an admin's password with a user's. If the two really have the same password, rotate without giving the current one.",
-  )
 }
 
 /**

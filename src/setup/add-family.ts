@@ -5,7 +5,7 @@ import { isMap, parseDocument, stringify } from 'yaml'
 import { LockstepCommand } from '../advice/command.js'
 import type { Step } from '../advice/step.js'
 import { type Cluster, flagsForClones, formatCluster } from '../clusters/cluster.js'
-import { LockstepError, Message, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, Message, throwIfInterrupted, tryOrNull } from '../common/errors.js'
 import { readText, writeFileAtomically } from '../common/files.js'
 import { formatUser, isReserved, parseUserRef } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
@@ -54,6 +54,7 @@ const COMMENT_COLUMN = 30
 
 /**
  * Finds a group of clones, and writes it as a family to a new or existing lockstep.yaml.
+ * @param check throws if the new family must not be written
  * @returns null if the file has that family already. Then nothing is searched or written.
  * @throws {LockstepError} `USAGE`, `SETTINGS_INVALID`, `FILE_UNUSABLE`, and those of
  *   `chooseClusters`
@@ -61,6 +62,7 @@ const COMMENT_COLUMN = 30
 export async function addFamily(
   search: NamedClusters,
   given: NewFamily,
+  check?: (settings: FamilySettings) => Promise<void>,
 ): Promise<AddedFamily | null> {
   const family = { ...given, users: given.users.map(parseNewUser) }
   const { name, file } = family
@@ -73,13 +75,18 @@ export async function addFamily(
     return null
   }
 
-  const chosen = await chooseClusters(search)
+  const known = existing?.names.flatMap(
+    (one) => tryOrNull(() => existing.family(one).members) ?? [],
+  )
+  const chosen = await chooseClusters({ ...search, known })
   throwIfInterrupted(search.operator.signal)
   requireWholeSearch(chosen, search, path)
   const before = isNewFile ? HEADER : await readText(path)
   const keys = [...formatClusters(chosen), ...formatSettings(family, before)]
   const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
-  requireUsable(text, path, family)
+  const settings = requireUsable(text, path, family)
+  if (settings) await check?.(settings)
+  throwIfInterrupted(search.operator.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
   return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
 }
@@ -245,11 +252,16 @@ function appendFamily(text: string, family: readonly string[]): string {
 /**
  * Checks that the new family is valid in the resulting file, before that file is written. For
  * example, sharing a user with an existing family would make both families unusable.
+ * @returns its settings, or null if it has no users yet
  */
-function requireUsable(text: string, path: string, { name, users }: NewFamily): void {
+function requireUsable(
+  text: string,
+  path: string,
+  { name, users }: NewFamily,
+): FamilySettings | null {
   try {
     const file = parseSettings(text, path)
-    if (users.length > 0) file.family(name)
+    return users.length > 0 ? file.family(name) : null
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
     const mistake = error instanceof SettingsMistake ? error.mistake : error.text

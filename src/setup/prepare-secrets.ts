@@ -7,6 +7,7 @@ import { type AwsSecret, MissingSecret } from '../aws/secret.js'
 import { hasCode, LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
+import { requireOwnAccount } from '../regions/region.js'
 import { adminSecretsOf } from '../regions/secrets/admin-secret.js'
 import { secretsOf } from '../regions/secrets/published-secret.js'
 import { type AdminOffer, storeAdminPasswords } from './store-admin-password.js'
@@ -94,9 +95,12 @@ async function findSecrets(family: OpenFamily, region: RegionName): Promise<Foun
   if (adminState?.kind === 'secretsmanager')
     named.push(['admin-state', family.secretNamed(adminState.value, scope)])
 
+  const blocker = await orError(requireOwnAccount(family, region))
   return Promise.all(
     named.map(async ([key, secret]) => {
-      const state = await stateOf(secret)
+      const found = await stateOf(secret)
+      const mayBeWritten = found === 'missing' || (found === 'empty' && key === 'admin-password')
+      const state = blocker && mayBeWritten ? blocker : found
       const caller = state === 'missing' ? await findCaller(family.aws, secret.scope) : undefined
       const listed = { key, name: secret.name, region, account: accountOf(caller) }
       return { listed, secret, state }

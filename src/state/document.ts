@@ -94,6 +94,14 @@ export const stateSchema = z.strictObject({
   format: z.literal(STATE_FORMAT),
   /** How many times the document has been written. */
   revision: z.number().nonnegative(),
+  /**
+   * The SHA-256 of the cluster certificate, which clones and restored clusters share. It says whose
+   * passwords these are. Null until the state has a password, and AWS has shown a certificate.
+   */
+  certificate: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .nullable(),
   generations: z.array(generationSchema),
   /**
    * Oldest first. The last decision's generation is the "desired" one, which clusters should get.
@@ -160,6 +168,7 @@ export function emptyState(): RegionState {
   return {
     format: STATE_FORMAT,
     revision: 0,
+    certificate: null,
     generations: [],
     decisions: [],
     lastPublished: null,

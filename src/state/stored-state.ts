@@ -29,12 +29,16 @@ export class StoredState {
   holder: string | null = null
   readonly #inTurn = pLimit(1)
 
-  /** @throws {NewerFormat} */
+  /**
+   * @param certificate that of the family's clusters, which is stored with the first password
+   * @throws {NewerFormat}
+   */
   constructor(
     readonly region: RegionName,
     private readonly backend: StateBackend,
     private readonly clock: Clock,
     private version: Version,
+    private readonly certificate: string | null = null,
   ) {
     const parsed = this.#parse(version)
     this.document = 'state' in parsed ? parsed.state : emptyState()
@@ -93,6 +97,7 @@ export class StoredState {
         const draft = copyState(this.document)
         change(draft)
         draft.revision += 1
+        if (draft.generations.length > 0) draft.certificate ??= this.certificate
         const text = formatState(draft)
         const successor = await this.backend.write(this.version, text)
         const isWritten = successor.text?.equals(text)

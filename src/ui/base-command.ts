@@ -3,6 +3,7 @@ import type { CommandName, FlagValues } from '../advice/command.js'
 import { commandsAsText, LockstepCommand } from '../advice/command.js'
 import type { EndingSummary } from '../advice/ending.js'
 import { exitCodeFor, overall } from '../advice/ending.js'
+import type { AwsScope } from '../aws/aws.js'
 import { openAws } from '../aws/open-aws.js'
 import { EXIT, exitCodeOf, hasCode } from '../common/errors.js'
 import { writeFileAtomically } from '../common/files.js'
@@ -11,12 +12,15 @@ import type { Operator } from '../common/operator.js'
 import { formatJson, printableLines } from '../common/printable.js'
 import { mapRepeatedFlags, variableOf } from '../common/repeated-flags.js'
 import { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
 import { Families } from '../family/families.js'
 import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.js'
+import { localSettingsOf } from '../family/settings.js'
 import { readSettingsFile, type SettingsFile } from '../family/yaml/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
 import { renderError, reportOf, usageError } from './errors.js'
-import { formatFor, type Line } from './lines.js'
+import { formatFor, type Line, marked } from './lines.js'
+import { Outbox } from './outbox.js'
 import {
   type Format,
   formatOfFile,
@@ -35,6 +39,7 @@ type Values = Record<string, unknown>
 /** The flags that `BaseCommand` handles itself. A command only has to declare them. */
 interface SharedFlags {
   readonly yes?: boolean
+  readonly due?: boolean
   readonly 'dry-run'?: boolean
   readonly verbose?: boolean
   readonly transcript?: string
@@ -66,6 +71,7 @@ export abstract class BaseCommand extends Command {
   protected readonly operator = new TerminalOperator(this.#stop.signal, (added) =>
     this.rerun(added),
   )
+  protected readonly outbox = new Outbox(this.operator, this.commandName)
   /**
    * Shared by all families, so that the operator types an MFA code only once, and lockstep waits
    * only once for a Region that doesn't answer.
@@ -82,6 +88,8 @@ export abstract class BaseCommand extends Command {
   protected transcript: Transcript | undefined
   /** The Regions and HSMs of all `--skip` flags. Set by `parse`. */
   protected skip = Skip.NOTHING
+  /** Where the command acts, and with which role. */
+  protected scopes: readonly Pick<AwsScope, 'region' | 'roleArn'>[] = []
   /** What the operator reads after Ctrl-C, once a change has begun. */
   protected readonly ctrlCTexts: Record<'canceling' | 'canceled' | 'exited', Line[]> = {
     canceling: [
@@ -124,6 +132,7 @@ export abstract class BaseCommand extends Command {
     this.operator.repeated = mapRepeatedFlags((name) => onlyValue(parsed.flags[name]))
     this.skip = Skip.combine(this.#flags.skip)
     this.operator.verbose = this.#flags.verbose === true
+    this.operator.isJob = this.#flags.due === true
     this.format = this.#flags.format
     await this.#openFiles(this.#flags)
     this.operator.expectOutput()
@@ -150,14 +159,19 @@ export abstract class BaseCommand extends Command {
     const all = (await this.readSettings()).names
     const names = named.length > 0 ? [...new Set(named)] : all
     const isWholeFile = all.length > 1 && all.every((name) => names.includes(name))
-    return Families.open(
+    const skip = this.skip.withRegions(lost)
+    const families = await Families.open(
       names,
       (name, shared) => {
         const operator = names.length > 1 ? this.operator.forFamily(name) : this.operator
         return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, operator)
       },
-      this.skip.withRegions(lost),
+      skip,
     )
+    this.scopes = families.opened
+      .flatMap(({ settings }) => localSettingsOf(settings))
+      .filter(({ region }) => !skip.regions.includes(region))
+    return families
   }
 
   /** Opens the named family. The name may be left out if the settings have only one family. */
@@ -194,6 +208,8 @@ export abstract class BaseCommand extends Command {
     if (added['retry'] && flags['retry']) return null
     delete flags['retry']
     delete flags['yes']
+    // Printing adds this again, except after a check.
+    delete flags['role-name']
     for (const [name, value] of Object.entries(added)) {
       if (value) add(name, value)
       else delete flags[name]
@@ -208,11 +224,18 @@ export abstract class BaseCommand extends Command {
   protected async confirm(plan: readonly Line[], question: string | null): Promise<boolean> {
     this.operator.endParagraph()
     if (this.#flags['dry-run']) {
-      this.print(...plan, '')
+      this.print(...plan, ...this.#warnOfRoleName(), '')
       return false
     }
-    this.operator.note(...plan, '')
+    this.operator.note(...plan, ...this.#warnOfRoleName(), '')
     return question !== null && (this.#flags.yes || this.operator.askYesNo(question))
+  }
+
+  #warnOfRoleName(): Line[] {
+    const regions = new Set(this.scopes.flatMap(({ region, roleArn }) => (roleArn ? [] : region)))
+    if (!this.operator.repeated['role-name'] || regions.size === 0) return []
+    const text = `--role-name has no effect in ${formatList([...regions])}. Without a role-arn, lockstep uses your own credentials.`
+    return [marked('warning', text)]
   }
 
   /** Shows the last screen of a change, and sets the exit code by the worst of its endings. */
@@ -276,6 +299,8 @@ export abstract class BaseCommand extends Command {
   }
 
   protected override async finally(): Promise<void> {
+    // The result is already printed, so a slow receiver delays only the exit.
+    await this.outbox.flush()
     this.#writeTranscript()
     this.#transcriptFile?.close()
     this.operator.removeAllListeners()

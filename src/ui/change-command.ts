@@ -21,7 +21,6 @@ import { BaseCommand } from './base-command.js'
 import type { changeFlags } from './flags.js'
 import type { Line } from './lines.js'
 import { paragraphs } from './lines.js'
-import { Outbox } from './outbox.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedFlags, Recorder } from './recorder.js'
 import type { EndingView } from './views/ending.js'
@@ -45,7 +44,6 @@ export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof change
  * confirmation, shows progress, and ends with the family's status.
  */
 export abstract class ChangeCommand extends BaseCommand {
-  readonly #outbox = new Outbox(this.operator, this.commandName)
   #recorder: Recorder | null = null
   /** The families whose notification has been sent. */
   readonly #notified = new Set<string>()
@@ -112,7 +110,7 @@ export abstract class ChangeCommand extends BaseCommand {
   ): Promise<{ families: Families; request: Pick<FailoverRequest, keyof ChangeRequest> }> {
     const families = await this.openChosen(name, flags)
     if (!flags['dry-run'])
-      await families.readEach(async (family, skip) => this.#outbox.addFamily(family, skip.regions))
+      await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
     const request = {
       dryRun: flags['dry-run'],
       reason: flags.reason,
@@ -151,7 +149,7 @@ export abstract class ChangeCommand extends BaseCommand {
     ending: Result | Failure,
     view: EndingView<Result>,
   ): void {
-    if (!this.#notified.has(ending.family)) this.#outbox.send(noticeOf(ending, view), ending.family)
+    if (!this.#notified.has(ending.family)) this.outbox.send(noticeOf(ending, view), ending.family)
     this.#notified.add(ending.family)
   }
 
@@ -181,14 +179,8 @@ export abstract class ChangeCommand extends BaseCommand {
   protected override async catch(error: Error): Promise<void> {
     await super.catch(error)
     const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.progress.hasBegun
-    if (!isCanceled) this.#outbox.send(failureNotice(error))
+    if (!isCanceled) this.outbox.send(failureNotice(error))
     if (error instanceof LockstepError) await this.#recorder?.fail(error)
-  }
-
-  /** Waits for the notifications. The result is already printed, so a slow receiver delays only the exit. */
-  protected override async finally(): Promise<void> {
-    await this.#outbox.flush()
-    await super.finally()
   }
 
   async #confirmPlans(

@@ -3,7 +3,6 @@ import type { OpenFamily } from '../family/family.js'
 import { type Notice, notify } from '../notify/notify.js'
 import type { Line } from './lines.js'
 import { drawLines } from './lines.js'
-import { hasTerminal } from './prompts.js'
 import type { TerminalOperator } from './terminal-operator.js'
 
 /** A `Notice` whose lines haven't been drawn yet. */
@@ -42,7 +41,7 @@ export class Outbox {
     const lines = drawLines(notice.lines, this.operator.repeated)
     for (const { family, excluded } of this.#runs) {
       if (name !== undefined && name !== family.settings.name) continue
-      const sender = { command: this.command, excluded, isWatched: hasTerminal() }
+      const sender = { command: this.command, excluded, isWatched: this.operator.isWatched }
       this.#pending.push(notify(family, sender, { ...notice, lines }))
     }
   }

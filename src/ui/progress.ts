@@ -159,7 +159,7 @@ export class Progress {
 
   /** Returns the title of what is running, and then its latest details. */
   runningLines(): Line[] {
-    const waits = [...this.#waits.values()].map((wait) => describeWait(wait, wait.since))
+    const waits = this.waitLines()
     const bars = [...this.#keys.values()].map(drawBar)
     // The title of `publish` is left out, because not every family has a secret.
     const phase = this.#phase === null || this.#phase === 'publish' ? [] : [this.#title]
@@ -167,6 +167,11 @@ export class Progress {
     const lines = [...(this.#stage?.lines ?? []), ...phase, ...targets, ...bars, ...waits]
     const [title, ...details] = this.#stage ? [this.#stage.title, ...lines] : lines
     return title === undefined ? [] : [title, ...details.slice(-LIVE_LINES)]
+  }
+
+  /** Returns a line for each wait that hasn't ended. */
+  waitLines(): string[] {
+    return [...this.#waits.values()].map((wait) => describeWait(wait, wait.since))
   }
 
   upcomingTitles(): readonly string[] {

@@ -1,17 +1,19 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import { stepLines } from '../advice/step.js'
-import { Message } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
 import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import type { Secret } from '../common/secret.js'
 import { formatFor, type Line, labeled } from './lines.js'
 import { Progress, quotedIn } from './progress.js'
-import { askSecret, askYesNo } from './prompts.js'
+import { askSecret, askYesNo, hasTerminal } from './prompts.js'
 import { canRedraw, widthOf } from './style.js'
 
 /** How long the terminal may stay empty before `PLEASE_WAIT` appears. */
 const EMPTY_SCREEN_MS = 1500
 const PLEASE_WAIT = "Working... If a Region doesn't answer, this takes half a minute."
+/** How often a log repeats what lockstep is waiting for. Some CI systems end a job that is silent. */
+const REMINDER_MS = 50_000
 
 /** What others, such as the `Outbox` and a `Recorder`, can listen to. */
 interface Heard {
@@ -26,12 +28,16 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   readonly progress = new Progress()
   /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
   verbose = false
+  /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
+  isJob = false
   /** The flags that this run was given, and that every command which it prints repeats. */
   repeated = NO_REPEATED_FLAGS
   #queue: Promise<unknown> = Promise.resolve()
   #removeList: (() => Promise<void>) | null = null
   /** The timer that prints `PLEASE_WAIT`. The first output cancels it. */
   #pleaseWaitTimer: NodeJS.Timeout | undefined
+  /** The timers that repeat the waits of this run, or of each of its families, in a log. */
+  readonly #reminders = new Map<Progress, NodeJS.Timeout>()
   #mustEraseLine = false
   #isInParagraph = false
 
@@ -44,9 +50,14 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     setMaxListeners(0, signal)
   }
 
+  /** Whether a person sees how the run ends. */
+  get isWatched(): boolean {
+    return hasTerminal() && !this.isJob && !process.env['CI']
+  }
+
   /** Whether progress is shown as an animated task list instead of log lines. */
   get #isLive(): boolean {
-    return canRedraw(process.stderr) && !this.verbose
+    return canRedraw(process.stderr) && !this.verbose && !this.isJob
   }
 
   /**
@@ -66,6 +77,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     const event = withMessage(reported)
     this.emit('event', event)
     const lasting = this.progress.apply(event)
+    if (event.type === 'wait-started') this.#remindOfWaits(this.progress)
     const announcement = announcementOf(event)
     if (announcement !== null) this.note(...announcement.lines, ...stepIn(event))
     else if (this.#isLive) this.note(...lasting)
@@ -91,6 +103,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
         const event = withMessage(reported)
         this.emit('event', { family, ...event })
         progress.apply(event)
+        if (event.type === 'wait-started') this.#remindOfWaits(progress, `${family}: `)
         this.progress.hasBegun ||= progress.hasBegun
         if (this.#isLive && isAnimated(event)) {
           this.progress.apply(event)
@@ -110,7 +123,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
 
   askSecret(question: string, options: SecretQuestion = {}): Promise<Secret> {
     this.#endPleaseWait()
-    return this.#inTurn(() => askSecret(question, options, this.signal))
+    return this.#ask(question, () => askSecret(question, options, this.signal))
   }
 
   showHookOutput(text: Uint8Array | string): void {
@@ -119,7 +132,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
 
   /** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
   askYesNo(question: string): Promise<boolean> {
-    return this.#inTurn(() => askYesNo(question, this.signal))
+    return this.#ask(question, () => askYesNo(question, this.signal))
   }
 
   /** Prints lines for people on stderr, and redraws the task list below them. */
@@ -143,9 +156,25 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   /** Marks any unfinished phase as failed, removes the task list, and waits for queued output. */
   async endProgress(): Promise<void> {
     this.#endPleaseWait()
+    for (const timer of this.#reminders.values()) clearInterval(timer)
+    this.#reminders.clear()
     const unfinished = this.progress.stop()
     if (this.#isLive) this.note(...unfinished)
     await this.#queue
+  }
+
+  async #ask<T>(question: string, prompt: () => Promise<T>): Promise<T> {
+    if (!this.isJob || !hasTerminal()) return this.#inTurn(prompt)
+    const remedy = "With --due, add --yes, and don't take a password from a prompt."
+    throw new LockstepError('USAGE', `a job can't ask "${question}"`, remedy)
+  }
+
+  #remindOfWaits(progress: Progress, prefix = ''): void {
+    if (this.#isLive || this.#reminders.has(progress)) return
+    const timer = setInterval(() => {
+      for (const line of progress.waitLines()) this.note(`${timestamp()} ${prefix}${line}`)
+    }, REMINDER_MS)
+    this.#reminders.set(progress, timer.unref())
   }
 
   #endPleaseWait(): void {

@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core'
 import { stepLines } from '../advice/step.js'
+import { findCallerBehindRole } from '../aws/aws.js'
 import { LockstepError } from '../common/errors.js'
 import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
 import {
@@ -77,21 +78,37 @@ export abstract class UsersCommand extends ClustersCommand {
     const from = await this.openClusters(name, flags, { adminPasswords: flags['admin-password'] })
     const others = this.openOtherFamilies(from, flags.file)
     const otherFamilies = await (changesUser ? others : others.catch(() => []))
-    return openClones(from, { skip: this.skip, transcript: this.transcript, otherFamilies })
+    const clones = await openClones(from, {
+      skip: this.skip,
+      transcript: this.transcript,
+      otherFamilies,
+    })
+    this.scopes = clones.clusters
+    return clones
   }
 
-  /** Runs a change, and shows its plan, its result, its error and last its next step. */
+  /**
+   * Runs a change, and shows its plan, its result, its error and last its next step. With a family, a
+   * write sends a notification.
+   */
   protected async changeUser<Plan extends UserPlan>(
+    { family, clusters }: OpenClones,
     views: ChangeViews<Plan>,
     change: (confirm: (plan: Plan) => Promise<boolean>) => Promise<UserResult<Plan>>,
   ): Promise<UserResult<Plan>> {
+    if (family) this.outbox.addFamily(family, this.skip.regions)
     const result = await change((plan) => this.confirm(views.plan(plan), views.question)).finally(
       // The result or the error takes the place of the progress lines.
       () => this.operator.progress.stop(),
     )
-    const { changed, error, next } = result
+    const { outcome, changed, error, next } = result
     const screen = [changed ? views.result(result) : [], error ? renderError(error) : []]
     await this.showEnd([result], paragraphs([...screen, stepLines(next)]))
+    if (changed && family?.settings.notify) {
+      const caller = await findCallerBehindRole(this.aws, family.scopeOf(clusters[0].region))
+      const lines = [`Run by ${caller}`, ...screen.flat(), ...stepLines(next)]
+      this.outbox.send({ outcome, code: error?.code ?? null, lines })
+    }
     return result
   }
 }

@@ -12,6 +12,7 @@ import {
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { rerunStep } from '../common/operator.js'
+import type { Secret } from '../common/secret.js'
 import { formatList, nearest, shortenList } from '../common/text.js'
 import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
 import { adminOf } from '../family/family.js'
@@ -31,7 +32,7 @@ import {
   requireAdminAllowed,
 } from '../regions/logins/admin-login.js'
 import type { AdminLoginCluster, AdminScope } from '../regions/logins/admin-scope.js'
-import { firstAdminCredential, readAdminState } from '../regions/logins/admin-state.js'
+import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
 import { needsNewPassphrase } from '../regions/logins/login.js'
 import { readValidState } from '../regions/region.js'
 import { unlessExpired } from '../state/document.js'
@@ -163,10 +164,10 @@ export class ActingAdmins {
       await requireAdminAllowed(this.#scope, this.#withState(target))
   }
 
-  /** Reads the password of a target's admin, unless it has been read already. */
-  async readPassword(target: Target): Promise<void> {
+  /** Returns the passwords of a target's admins. It prompts only the first time. */
+  async readPasswords(target: Target): Promise<Secret[]> {
     const cluster = this.#withState(target)
-    await firstAdminCredential(this.#scope, cluster, await readAdminState(this.#scope, cluster))
+    return readAdminPasswords(this.#scope, cluster, await readAdminState(this.#scope, cluster))
   }
 
   /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */

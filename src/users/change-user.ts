@@ -74,7 +74,7 @@ interface UserChange<Plan extends UserPlan> {
   /** Plans without a login, and throws at the first blocker. The session reaches all targets. */
   plan(sessions: SessionPool, admins: ActingAdmins): Promise<{ plan: Plan; session: HsmSession }>
   /** Runs once after the plan is confirmed, and returns the function that changes one target. */
-  prepare(plan: Plan): Promise<(write: Write<Plan>) => Promise<void>>
+  prepare(plan: Plan, admins: ActingAdmins): Promise<(write: Write<Plan>) => Promise<void>>
 }
 
 /** One write to one target, on which the admin is logged in. */
@@ -107,14 +107,14 @@ export async function changeUser<Plan extends UserPlan>(
       const outcome = request.dryRun ? 'planned' : 'declined'
       return { outcome, error: null, changed: false, plan, sent: {} }
     }
-    const write = await change.prepare(plan)
+    const write = await change.prepare(plan, admins)
 
     const session = await withSecondTry(operator, async (typo) => {
       if (typo) admins.forgetPasswords()
       // After a typo, the admin may still be logged in on some HSMs.
       await sessions.close()
       const targets = [plan.from ?? [], writtenTargets(plan)].flat()
-      for (const target of targets) await admins.readPassword(target)
+      for (const target of targets) await admins.readPasswords(target)
       operator.report({ type: 'phase-started', phase: 'prepare' })
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const now = await change.plan(sessions, admins)

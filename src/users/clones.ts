@@ -8,12 +8,18 @@ import { inactiveError, inactiveHsms } from '../clusters/active.js'
 import { type Cluster, formatClusterRef } from '../clusters/cluster.js'
 import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
+import { cached } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
 import { Skip } from '../common/skip.js'
 import { chooseClusters, type NamedClusters } from '../family/choose-clusters.js'
 import type { OpenFamily } from '../family/family.js'
-import { type PasswordSource, readPassword, type WhichPassword } from '../family/password-source.js'
+import {
+  isSecretName,
+  type PasswordSource,
+  readPassword,
+  type WhichPassword,
+} from '../family/password-source.js'
 import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.js'
 import { openClient } from '../hsm/open-client.js'
 import { activeTargets, type Target } from '../hsm/target.js'
@@ -40,9 +46,15 @@ export interface OpenClones extends CommandScope {
   readonly inactive: readonly LockstepError[]
   /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
-  /** Reads a user's password. A secret is looked up in the Region of the first cluster. */
-  readPassword(source: PasswordSource, which: WhichPassword): Promise<Secret>
+  /**
+   * Returns a function that gives a user's password for a target. A secret's name is looked up in that
+   * target's Region, and any other source is read only once.
+   */
+  passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordOf
 }
+
+/** Gives the password to try or to set on a target. */
+export type PasswordOf = (target: Target) => Promise<Secret>
 
 interface ClonesOptions {
   readonly skip?: Skip | undefined
@@ -88,11 +100,20 @@ export async function openClones(
     return new LockstepCommand(name, { ...flags, ...clusters } as FlagsOf<Name>)
   }
 
-  function read(source: PasswordSource, which: WhichPassword): Promise<Secret> {
-    const [{ region, profile, roleArn }] = clusters
+  function read(source: PasswordSource, which: WhichPassword, cluster: Cluster): Promise<Secret> {
+    const { region, profile, roleArn } = cluster
     if (family) return family.readPassword(source, which, region)
     const scope = { region, profile: profile ?? undefined, roleArn }
     return readPassword(source, { ...which, operator, aws, scope })
+  }
+
+  function passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordOf {
+    const passwords = new Map<Cluster, Promise<Secret>>()
+    return ({ clusterId }) => {
+      const own = clusters.find((one) => one.clusterId === clusterId)
+      const cluster = own && isSecretName(source) ? own : clusters[0]
+      return cached(passwords, cluster, () => read(source, which, cluster))
+    }
   }
 
   return {
@@ -109,7 +130,7 @@ export async function openClones(
     skip,
     omitted,
     command,
-    readPassword: read,
+    passwordsFrom,
   }
 }
 

@@ -13,7 +13,7 @@ import { formatList, linesOf } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
 import { requireAdmins } from '../regions/logins/admin-state.js'
-import { readValidState } from '../regions/region.js'
+import { readValidState, requireOwnAccount } from '../regions/region.js'
 import { credentialFor, credentialsOf } from '../regions/slots.js'
 import { type Generation, userRecord } from '../state/document.js'
 import { generationById } from '../state/history.js'
@@ -73,6 +73,8 @@ export async function getPassword(
   const request = withHookDefaults(asked, settings.name, env)
   const users = chooseUsers(settings, request.user)
   const region = chooseRegion(settings, request.region)
+  // A hook's run has checked the account, and starting applications must need as little as possible.
+  if (!env['LOCKSTEP_GENERATION']) await requireOwnAccount(family, region)
   let generation = await readGeneration(family, region, request.generation)
   if (generation === undefined && request.generation !== undefined) {
     await family.clock.wait(READ_LAG_MS, family.operator.signal)
@@ -150,6 +152,7 @@ async function getAdminPassword(
   const { at } = request
   const [user = settings.users[0]] = request.user ? chooseUsers(settings, request.user) : []
   const region = chooseRegion(settings, request.region)
+  await requireOwnAccount(admins, region)
   const { document } = await readValidState(admins, region)
 
   function chooseGeneration(): string | null | undefined {

@@ -19,9 +19,7 @@ export async function confirmLastLogin(
 ): Promise<void> {
   if (!mayLockAtNextFailure(findUser(users, user))) return
   const risk = `more failed login may lock ${formatUser(user)} on ${formatTarget(target)}`
-  const answer = operator.askYesNo && (await orError(operator.askYesNo(`One ${risk}. Log in?`)))
-  if (answer === true) return
-  if (hasCode(answer, 'INTERRUPTED')) throw answer
+  if (await personAgrees(operator, `One ${risk}. Log in?`)) return
   throw new LockstepError(
     'APPROVAL_NEEDED',
     `one ${risk}, so lockstep didn't log in`,
@@ -39,4 +37,11 @@ export function askBeforeLastLogins(operator: Operator, session: HsmSession): vo
     await confirmLastLogin(operator, { target, users: await session.listUsers(target) }, user)
     return login(target, user, password, options)
   }
+}
+
+/** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */
+export async function personAgrees(operator: Operator, question: string): Promise<boolean> {
+  const answer = operator.askYesNo && (await orError(operator.askYesNo(question)))
+  if (hasCode(answer, 'INTERRUPTED')) throw answer
+  return answer === true
 }

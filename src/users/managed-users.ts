@@ -55,22 +55,19 @@ export async function requireUnmanaged(
 /**
  * Returns the steps for what these targets have shown of a user: its family's, or else the fixed ones.
  * A family that lists the user, but whose state or secret can't be read, counts as managing it.
- * @param typed the login that `users verify` has tried
  */
 export async function nextSteps(
   clones: OpenClones,
   user: HsmUserRef,
   listings: readonly TriedListing[],
-  typed?: Credential,
 ): Promise<Step[]> {
   const to = listings.map(({ target }) => ({ target, action: 'overwrite' as const }))
   const unusableIn = listings
     .filter((one) => !canLogIn(one, user))
     .map(({ target }) => target.region)
-  const tried = typed && { credential: typed, outcomes: listings.map(({ outcome }) => outcome) }
   for (const family of clones.families) {
     if (!(await orError(findHolder(family, user, to)))) continue
-    const step = await stepOfFamily(family, clones.skip, user, unusableIn, tried)
+    const step = await stepOfFamily(family, clones.skip, user, unusableIn, listings)
     return step ? [step] : []
   }
   return stepsForUser(clones, user, listings)
@@ -85,7 +82,7 @@ async function stepOfFamily(
   skip: Skip,
   user: HsmUserRef,
   unusableIn: readonly RegionName[],
-  tried?: { credential: Credential; outcomes: readonly TriedListing['outcome'][] },
+  tried: readonly TriedListing[] = [],
 ): Promise<Step | null> {
   const allRegions = await orError(readRegions(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.remedy
@@ -97,14 +94,17 @@ async function stepOfFamily(
     return { instruction }
   }
   // A repair that is given the inactive user's password would switch the applications to that user.
-  const isProven = tried?.outcomes.includes('accepted') && !isInactive
-  if (tried && isProven && isNewToFamily(family, regions, tried.credential))
+  const proven = tried.flatMap(({ outcome, credential = [] }) =>
+    outcome === 'accepted' ? credential : [],
+  )
+  if (!isInactive && proven.some((credential) => isNewToFamily(family, regions, credential)))
     return nextStep(family, allRegions, skip, { unknownPasswordOf: user })
 
   // What became of a typed password says little about those that applications use.
-  const isInDoubt =
-    tried &&
-    (tried.outcomes.includes('refused') || !includesCredential(published, tried.credential))
+  const isInDoubt = tried.some(
+    ({ outcome, credential }) =>
+      credential && (outcome === 'refused' || !includesCredential(published, credential)),
+  )
   if (isInDoubt && unusableIn.length === 0) {
     return {
       instruction:

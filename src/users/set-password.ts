@@ -2,10 +2,15 @@
 // gives, and verifies it by a login.
 
 import type { Step } from '../advice/step.js'
-import { stepAfterFailedWrite, stepsForUser, userFlagOf } from '../advice/user-steps.js'
+import {
+  stepAfterFailedWrite,
+  stepsForUser,
+  userFlagOf,
+  withSameSecret,
+} from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
 import { hsmIdsOf } from '../clusters/cluster.js'
-import { LockstepError, Message, orError, Quotation } from '../common/errors.js'
+import { hasCode, LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
@@ -22,6 +27,7 @@ import {
 import { isLocked, lacksUser, requireRotatable } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target } from '../hsm/target.js'
+import { requireNoAdminPassword } from '../regions/logins/admin-state.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
@@ -33,8 +39,9 @@ import {
   type Write,
   writtenTargets,
 } from './change-user.js'
-import { listEachTarget, type OpenClones } from './clones.js'
+import { listEachTarget, type OpenClones, type PasswordOf } from './clones.js'
 import { findTargets, requireUser } from './find-targets.js'
+import { personAgrees } from './last-login.js'
 import { requireUnmanaged } from './managed-users.js'
 import { tryLogin } from './verify-user.js'
 
@@ -57,10 +64,20 @@ export async function setPassword(
 ): Promise<UserResult> {
   const result = await changeUser(clones, request, {
     plan: (sessions, admins) => planWrites(clones, request, sessions, admins),
-    async prepare({ user }) {
+    async prepare(plan, admins) {
+      const { user } = plan
       const label = `the password to set for ${formatUser(user)}`
-      const password = await clones.readPassword(request.password, { label, user, isNew: true })
-      return (write) => setAndVerify(clones, write, { user, password })
+      const passwordOf = clones.passwordsFrom(request.password, { label, user, isNew: true })
+      // Each write calls this again, since the admin's password may have been retyped by then.
+      async function credentialFor(target: Target): Promise<Credential> {
+        const credential = { user, password: await passwordOf(target) }
+        requireNoAdminPassword([credential], await admins.readPasswords(target))
+        return credential
+      }
+
+      for (const target of writtenTargets(plan)) await credentialFor(target)
+      await confirmSplit(clones, plan, passwordOf)
+      return async (write) => setAndVerify(clones, write, await credentialFor(write.target))
     },
   }).catch((error) => {
     throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, request, error)) : error
@@ -69,7 +86,54 @@ export async function setPassword(
   const hasSkipped = request.to === undefined && clones.skip.names.length > 0
   const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
-  return { ...result, outcome, next: await stepAfterWrites(clones, request, result) }
+  const next = withSameSecret(await stepAfterWrites(clones, request, result), request.password)
+  return { ...result, outcome, next }
+}
+
+/** Asks a person if a target that `--to` leaves out refuses the password, and throws unless they agree. */
+async function confirmSplit(
+  clones: OpenClones,
+  plan: UserPlan,
+  passwordOf: PasswordOf,
+): Promise<void> {
+  const refusing = await tryOneLeftOut(clones, plan, passwordOf)
+  if (refusing === null) return
+  const { name } = plan.user
+  const refusal = `${formatTarget(refusing)} refuses this password, and --to leaves it out`
+  if (await personAgrees(clones.operator, `${refusal}. Give ${name} two passwords?`)) return
+  throw new LockstepError(
+    'APPROVAL_NEEDED',
+    refusal,
+    `Check the password, since each try counts toward a lock. To give ${name} two passwords, answer yes in a terminal.`,
+  )
+}
+
+/**
+ * Logs in on the first target outside the plan on which that is possible, and returns it if it refuses.
+ * An HSM of the same cluster comes first, since applications would meet both passwords.
+ */
+async function tryOneLeftOut(
+  clones: OpenClones,
+  { user, to }: UserPlan,
+  passwordOf: PasswordOf,
+): Promise<Target | null> {
+  const leftOut = clones.targets.filter((one) => !to.some(({ target }) => target === one))
+  const siblings = leftOut.filter((one) =>
+    to.some(({ target }) => target.clusterId === one.clusterId),
+  )
+  for (const target of new Set([...siblings, ...leftOut])) {
+    const login = await orError(
+      passwordOf(target).then((password) => tryLogin(clones, target, { user, password })),
+    )
+    if (hasCode(login, 'INTERRUPTED', 'APPROVAL_NEEDED')) throw login
+    if (hasCode(login, 'LOGIN_REFUSED')) return target
+    if (login instanceof LockstepError) {
+      const message = login.text.withPrefix(`Can't try the password on ${target.id}: `)
+      clones.operator.report({ type: 'warning', message })
+    } else if (login.outcome === 'refused') return target
+    else if (login.outcome === 'accepted') return null
+  }
+  return null
 }
 
 async function planWrites(

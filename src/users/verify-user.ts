@@ -1,7 +1,7 @@
 // The `users verify` command: tries a password that a person gives, once on each target.
 
 import type { Step } from '../advice/step.js'
-import type { TriedListing } from '../advice/user-steps.js'
+import { type TriedListing, withSameSecret } from '../advice/user-steps.js'
 import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Credential } from '../common/password.js'
@@ -55,19 +55,17 @@ export async function verifyUser(
   const user = { type, name }
   requireNoMfa(listings, user)
   const label = `the password of ${formatUser(user)}`
-  const credential = {
-    user,
-    password: await clones.readPassword(request.password, { label, user }),
-  }
+  const passwordOf = clones.passwordsFrom(request.password, { label, user })
+  const targets = listings.map(({ target }) => target)
+  // Read them all first, so that a missing secret costs no login.
+  for (const target of targets) await passwordOf(target)
 
-  const results = await forEachTarget(
-    clones,
-    listings.map(({ target }) => target),
-    (target) => tryLogin(clones, target, credential),
+  const results = await forEachTarget(clones, targets, async (target) =>
+    tryLogin(clones, target, { user, password: await passwordOf(target) }),
   )
   const answers = withoutErrors(results)
   const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
-  const [next = null] = await nextSteps(clones, user, answers, credential)
+  const [next = null] = await nextSteps(clones, user, answers)
   return {
     user: formatUser(user),
     logins: clones.targets.map((target) => ({
@@ -76,7 +74,7 @@ export async function verifyUser(
     })),
     refusals: answers.flatMap(({ refusal }) => refusal ?? []),
     errors,
-    next,
+    next: withSameSecret(next, request.password),
   }
 }
 
@@ -98,7 +96,7 @@ export async function tryLogin(
   const { user } = credential
   const session = await client.open([target], operator.signal)
   try {
-    const listing = { target, users: await session.listUsers(target) }
+    const listing = { target, credential, users: await session.listUsers(target) }
     if (!canLogIn(listing, user))
       return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
     await confirmLastLogin(operator, listing, user)

@@ -182,6 +182,16 @@ describe('signing in', () => {
     expect(requests).toHaveLength(1)
   })
 
+  test.each([
+    ['111122223333:role/aws-reserved/AWSReservedSSO_Hsm_0123', 0],
+    ['111122223333:role/AWSReservedSSO_Hsm', 1],
+    ['444455556666:role/AWSReservedSSO_Hsm_0123', 1],
+  ])("a role is assumed unless it's the caller's own: %s", async (role, count) => {
+    const requests = serveSts('eu-west-1')
+    await keyAt({ ...EU, roleArn: `arn:aws:iam::${role}` })
+    expect(requests).toHaveLength(count)
+  })
+
   test("a role's session is named after the caller", async () => {
     const requests = serveSts('eu-west-1')
     await keyAt({ ...EU, roleArn: ROLE })

@@ -45,6 +45,12 @@ test("a Region's missing secrets lead to init", async () => {
   expectScreen('doctor.txt', renderDiagnosis(await diagnose({ cold: ['eu-north-1'] })))
 })
 
+test("doctor says that the state's readers are admins only if users names one", async () => {
+  const warning = /read the state of payments is an admin/
+  expect(JSON.stringify(await diagnose({ users: ['app_crypto', 'CO:backup'] }))).toMatch(warning)
+  expect(JSON.stringify(await diagnose({}))).not.toMatch(warning)
+})
+
 test('doctor finds a mistyped user', async () => {
   const { checks } = await diagnose({ users: ['app_cryto'] })
   expect(checks.map(({ code }) => code)).toContain('USER_NOT_FOUND')

@@ -219,3 +219,15 @@ describe('dr failover --start', () => {
     expect((await errorOf(begin(await rotated()).result())).code).toBe('USAGE')
   })
 })
+
+test('a cluster from a backup of hsm1.medium is to be created as hsm2m.medium', async () => {
+  const world = new World({
+    utility: 'cmu',
+    clusters: [{ region: US, hsms: 1 }],
+    backupRegions: [EU],
+  })
+  const { regions } = await world.run((family) =>
+    failOverOne(family, { lost: [US], confirm: world.confirm }),
+  )
+  expect(JSON.stringify(regions[0]?.create)).toContain('--hsm-type hsm2m.medium --mode FIPS')
+})

@@ -3,7 +3,7 @@
 
 import { type FlagValues, formatCommand, LockstepCommand } from '../../src/advice/command.js'
 import type { Step } from '../../src/advice/step.js'
-import { LockstepError, orError } from '../../src/common/errors.js'
+import { hasCode, LockstepError, orError } from '../../src/common/errors.js'
 import type { Operator } from '../../src/common/operator.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
@@ -169,6 +169,8 @@ class Person {
   async #runAndWatch(command: LockstepCommand): Promise<Screen> {
     const before = this.#users()
     const outcome = await orError(this.#world.run((family) => this.#run(family, command)))
+    // With `--to`, one login tries the password elsewhere. If that fails, the command must stop to ask.
+    const allowed = Number(Boolean(command.flags['to']) && hasCode(outcome, 'APPROVAL_NEEDED'))
     for (const [place, user] of this.#users()) {
       const old = before.get(place)
       if (old?.locked === false && user.locked) this.#break(5, `${place} has become locked`)
@@ -178,7 +180,7 @@ class Person {
       const wasLocked = [...before.values()].some(
         ({ name, locked }) => name === user.name && locked,
       )
-      if (isWritten && !wasLocked && old && user.failures > old.failures)
+      if (isWritten && !wasLocked && old && user.failures > old.failures + allowed)
         this.#break(5, `a password that wasn't written has cost ${place} a failed login`)
     }
     if (!(outcome instanceof LockstepError)) return outcome

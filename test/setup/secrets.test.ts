@@ -100,6 +100,38 @@ describe('missing secrets', () => {
   })
 })
 
+test.each([
+  'eu-north-1',
+  'eu-north-1/cluster-zzzzzzzzzzz',
+])('init creates nothing for the cold %s, of which AWS lists nothing', async (cold) => {
+  await run(`${INIT} --yes`)
+  await setAdminPassword(`prompt\n    cold: [${cold}]`)
+  const { exitCode } = await run('init payments --yes')
+  expect([exitCode, await secretsIn('eu-north-1')]).toEqual([3, {}])
+})
+
+test('init creates the secrets of a Region that has a backup', async () => {
+  await run(`${INIT} --yes`)
+  await setAdminPassword('prompt\n    cold: [eu-north-1]')
+  await fleet.fault('backed-up', '--cluster', 'cluster-aaaaaaaaaaa', '--copy-to', 'eu-north-1')
+  await run('init payments --yes')
+  expect(await secretsIn('eu-north-1')).toEqual(BOTH)
+})
+
+test.each([
+  ['app_crypto,absent', false],
+  ['absent,app_crypto --alternate', false],
+  ['app_crypto,absent --alternate', true],
+])('init with --user %s writes the family: %s', async (users, isWritten) => {
+  const { exitCode } = await run(`init payments --yes --user ${users}`)
+  expect([exitCode, existsSync('lockstep.yaml')]).toEqual([isWritten ? 0 : 3, isWritten])
+})
+
+test("init accepts any user if it can't reach the HSMs", async () => {
+  await fleet.fault('unreachable', '--region', EU)
+  expect((await run('init payments --yes --user absent')).exitCode).toBe(0)
+})
+
 test('after an incomplete search, init writes nothing until the clusters are named', async () => {
   await fleet.fault('region-denied', '--region', EU)
   const { exitCode, stderr } = await run(`${INIT} --yes`)

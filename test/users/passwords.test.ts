@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { stepLines } from '../../src/advice/step.js'
+import { orError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../src/ui/views/user-change.js'
@@ -228,6 +229,78 @@ describe('users set-password', () => {
     expect((await errorOf(set(world, { user }))).code).toBe(code)
     expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
+})
+
+describe.each([
+  'cmu',
+  'cloudhsm-cli',
+] as const)('two passwords for one user, with %s', (utility) => {
+  const password = { kind: 'secretsmanager', value: 'batch' } as const
+
+  /** The secret `batch` has another password in `EU`, where the HSM doesn't have that yet. */
+  function withSecrets(): World {
+    const world = newWorld({ utility })
+    for (const region of [US, EU, AP]) {
+      const SecretString = (region === EU ? OTHER : FIRST_PASSWORD).reveal()
+      world.cloud.send(region, 'CreateSecret', { Name: 'batch', SecretString })
+    }
+    return world
+  }
+
+  test.each([undefined, false, true])('--to makes them only after a yes (%s)', async (answer) => {
+    const world = newWorld({ utility })
+    world.hsms.lock(BATCH.name, US)
+    const ending = orError(set(world, { to: [EU] }))
+    if (answer !== undefined)
+      Object.assign(world.processes[0] ?? {}, { askYesNo: async () => answer })
+    expect(await ending).toMatchObject(answer ? { outcome: 'done' } : { code: 'APPROVAL_NEEDED' })
+    expect(accepts(world, OTHER, EU)).toBe(answer === true)
+    expect(world.calls.matching({ name: 'login', user: BATCH.name, region: AP })).toHaveLength(1)
+  })
+
+  test("HSMs that --to leaves out don't stop an unlock by being down", async () => {
+    const world = newWorld({ utility })
+    for (const region of [US, AP]) world.hsms.setReachable(region, false)
+    await set(world, { to: [EU] })
+    expect(accepts(world, OTHER, EU)).toBe(true)
+  })
+
+  test.each([
+    [[EU]],
+    [undefined],
+  ])("each Region gets its own secret's value (--to %s)", async (to) => {
+    const world = withSecrets()
+    await set(world, { password, to })
+    expect([accepts(world, OTHER, EU), accepts(world, FIRST_PASSWORD, US)]).toEqual([true, true])
+  })
+
+  test("users verify tries each Region's own secret, and its only step sets that", async () => {
+    const { next } = await withSecrets().run(async (family) =>
+      verifyUser(await openClones(family), { user: BATCH, password }),
+    )
+    expect(commandsIn(next)).toEqual([
+      expect.stringMatching(/app_batch --to \w+-b\w+ --password secretsmanager:batch$/),
+    ])
+  })
+})
+
+test('with CMU, the password of --to is tried on an HSM of the same cluster', async () => {
+  const world = newWorld({ clusters: [US, EU].map((region) => ({ region, hsms: 2 })) })
+  world.hsms.setPassword(BATCH.name, OTHER, US)
+  const to = [world.hsms.in(EU)[0]?.hsmId ?? '']
+  expect((await errorOf(set(world, { to }))).code).toBe('APPROVAL_NEEDED')
+})
+
+test.each([
+  [[ADMIN_PASSWORD]],
+  [[OTHER, ADMIN_PASSWORD]],
+])("no user gets the admin's password, also after a typo in it (%#)", async (typed) => {
+  const world = newWorld()
+  world.typed.push(ADMIN_PASSWORD, ...typed)
+  const { code } = await errorOf(
+    set(world, { password: PROMPT, adminPasswords: [{ clusterId: null, source: PROMPT }] }),
+  )
+  expect([code, accepts(world, FIRST_PASSWORD)]).toEqual(['PASSWORD_UNUSABLE', true])
 })
 
 describe('the last login before a lock', () => {

@@ -41,7 +41,7 @@ export default class UsersSetPassword extends UsersCommand {
       'dry-run': dryRun,
     } = flags
     const clones = await this.openClones(args.family, flags, { changesUser: true })
-    return this.changeUser(VIEWS, (confirm) =>
+    return this.changeUser(clones, VIEWS, (confirm) =>
       setPassword(clones, { user, password, to, admin, adminPasswords, dryRun, confirm }),
     )
   }

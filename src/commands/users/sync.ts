@@ -44,7 +44,7 @@ export default class UsersSync extends UsersCommand {
     const { args, flags } = await this.parse(UsersSync)
     const { user, from, to, admin, 'admin-password': adminPasswords, 'dry-run': dryRun } = flags
     const clones = await this.openClones(args.family, flags, { changesUser: true })
-    return this.changeUser(VIEWS, (confirm) =>
+    return this.changeUser(clones, VIEWS, (confirm) =>
       syncUser(clones, { user, from, to, admin, adminPasswords, dryRun, confirm }),
     )
   }

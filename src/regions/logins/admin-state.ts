@@ -1,7 +1,7 @@
 // `admin-state` is the separate state in which `rotate admin` keeps the two admins' passwords.
 // Other commands read it to find out how to log in as an admin.
 import { LockstepError, Message } from '../../common/errors.js'
-import { canonicalUser, type HsmUserRef } from '../../common/hsm-user.js'
+import { canonicalUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
 import type { Secret } from '../../common/secret.js'
@@ -51,7 +51,7 @@ export async function readAdminState(
     await state.requireWritable()
     return state.damage ? null : state
   } catch (error) {
-    if (!(error instanceof LockstepError)) throw error
+    if (!(error instanceof LockstepError) || admins.foreignStates.has(cluster.region)) throw error
     if (adminPasswords.wasGiven(cluster.clusterId)) return null
     throw error.withRemedy(
       `To make a change without admin-state, add --admin-password ${cluster.clusterId}=prompt.`,
@@ -107,11 +107,28 @@ export async function firstAdminCredential(
  * `admin-state`.
  */
 export async function readAdminPasswords(
-  family: OpenFamily,
+  sources: AdminSources,
   cluster: AdminCluster,
   adminState: StoredState | null,
 ): Promise<Secret[]> {
-  const { password } = await firstAdminCredential(family, cluster, adminState)
+  const { password } = await firstAdminCredential(sources, cluster, adminState)
   const generations = adminState?.document.generations ?? []
   return [password, ...generations.flatMap(({ passwords }) => Object.values(passwords))]
+}
+
+/**
+ * The prompts follow each other, so it's easy to type the admin's password for a user. The state
+ * or the user's applications would then have that password.
+ */
+export function requireNoAdminPassword(
+  given: readonly Credential[],
+  adminPasswords: readonly Secret[],
+): void {
+  const mistaken = given.find(({ password }) => adminPasswords.some((one) => one.equals(password)))
+  if (mistaken === undefined) return
+  throw new LockstepError(
+    'PASSWORD_UNUSABLE',
+    `you gave the admin's password for ${formatUser(mistaken.user)}`,
+    "Give the user another password. If it really has the admin's now, a rotation works without the current one.",
+  )
 }

@@ -7,7 +7,7 @@ import { groupBy } from '../../common/maps.js'
 import { isTypable, withoutUserName } from '../../common/password.js'
 import { Secret } from '../../common/secret.js'
 import type { OpenFamily } from '../../family/family.js'
-import { type PasswordSource, parseSecretSource } from '../../family/password-source.js'
+import { isSecretName, parseSecretSource } from '../../family/password-source.js'
 import { type FamilySettings, settingsIn } from '../../family/settings.js'
 import { parseObject, type SecretFormat } from './secret-text.js'
 
@@ -39,14 +39,6 @@ export function unpublishedSources({ members }: FamilySettings): string[] {
     .filter((source) => !isSecretName(source))
     .map(({ kind, value }) => (kind === 'prompt' || kind === 'command' ? kind : `${kind}:${value}`))
   return [...new Set(names)]
-}
-
-/**
- * Tells whether a source is a secret that is given by name. lockstep never writes to a secret that
- * is given by ARN, because it may belong to another account.
- */
-function isSecretName({ kind, value }: PasswordSource): boolean {
-  return kind === 'secretsmanager' && parseSecretSource(value).region === undefined
 }
 
 const FIRST_LINE = /^.*/
