@@ -221,7 +221,7 @@ describe('dr failover', () => {
     world.hsms.add(B)
     world.hsms.shareKeys([], B)
     world.hsms.deleteUser(INACTIVE, B)
-    world.calls.at({ name: 'shareKey' }, 'deny')
+    world.calls.at({ name: 'shareKey' }, 'deny', 'always')
     for (const _ of ['repairs', 'only logs in']) {
       const { outcome, regions } = await loseSource(world)
       expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
