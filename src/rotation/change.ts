@@ -135,6 +135,8 @@ export interface StageRegion {
    * password turns out to be refused.
    */
   readonly stops: boolean
+  /** Whether some HSMs refuse. Applications are then stopped if their logins block the repair. */
+  readonly isDegraded: boolean
   /** The names of the secrets that get another password. */
   readonly publishes: readonly string[]
 }

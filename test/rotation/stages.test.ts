@@ -4,8 +4,10 @@ import { LockstepError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import { includesCredentials } from '../../src/regions/slots.js'
+import type { PlanSummary } from '../../src/rotation/change.js'
+import { renderPlan } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { commandsIn } from '../helpers/screens.js'
+import { commandsIn, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { isHook } from '../world/calls.js'
 import { change } from '../world/changes.js'
@@ -307,4 +309,12 @@ describe('the last contact', () => {
     const { regions } = await world.run(checkFamily)
     expect(regions.map(({ works }) => works)).toEqual([true, null, true])
   })
+})
+
+test("the plan doesn't promise that applications keep running where one HSM refuses them", async () => {
+  const world = await rotated({ utility: 'cmu', hooks: true })
+  world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
+  await world.change('repair')
+  const plan = textOf(renderPlan(world.plans.at(-1) as PlanSummary, world.settings))
+  expect([stops(world), plan]).toEqual([[US], expect.stringMatching(/us-east-1 .* stop if needed/)])
 })

@@ -25,7 +25,7 @@ import {
   unfinishedKind,
 } from '../../state/history.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
-import { storedHistory } from '../situation.js'
+import { conditionInChange, storedHistory } from '../situation.js'
 import { safeFrom } from './in-flight-writes.js'
 import { inactiveToSet } from './inactive-user.js'
 import {
@@ -138,6 +138,7 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
     })),
     commands: usualCommands(plan, planned, isFirst),
     stops: stopsApplications(plan, planned),
+    isDegraded: conditionInChange(plan, planned) === 'degraded',
     publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
 }
@@ -222,8 +223,6 @@ function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
   const { region, clusters, listings, expected } = planned
   const notes: string[] = []
   if (region.state.damage) notes.push(`lockstep will replace its damaged state in ${region.name}.`)
-  if (region.state.document.lease && isStopped(planned) && family.settings.hooks['before-change'])
-    notes.push(`The other run's before-change may still stop applications in ${region.name}.`)
   for (const secret of region.secrets) {
     const outside = secret.describeOutsideReplicas(family.settings)
     if (outside) notes.push(`${outside}.`)

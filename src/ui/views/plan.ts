@@ -135,6 +135,7 @@ function describeApplications(change: StageRegion, plan: PlanSummary, { hooks }:
   if (stops && isDowntimeUnknown(plan)) return 'stop if needed'
   if (stops && hooks['before-change']) return 'stop, then restart'
   if (stops && clusters.length > 0) return 'must be stopped'
+  if (change.isDegraded && hooks['before-change']) return 'stop if needed'
   if ((plan.restartsAll || publishes.length > 0) && hooks['after-change']) return 'restart'
   return clusters.length > 0 ? 'keep running' : '-'
 }
