@@ -4,7 +4,13 @@
 import { formatList } from '../common/text.js'
 import { verifiedCredentials } from '../regions/keys.js'
 import { regionsWhere } from '../regions/status.js'
-import { canRotate, keepPasswordSetByHand, rotate, typeCurrentPassword } from './changes.js'
+import {
+  canRotate,
+  keepPasswordSetByHand,
+  replaceInactivePassword,
+  rotate,
+  typeCurrentPassword,
+} from './changes.js'
 import type { EndedFailover, StepInputs } from './facts.js'
 import { followedBy, type Step } from './step.js'
 
@@ -49,6 +55,7 @@ function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
   return (
     keepPasswordSetByHand(inputs) ??
     typeIfUnknown(inputs, failover) ??
+    replaceInactivePassword(inputs) ??
     stepForKeyless(inputs) ??
     followedBy(urgentRemedy, { instruction, command })
   )
@@ -62,9 +69,9 @@ function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): St
 
 /** The other alternating user probably owns the keys. With its password, lockstep can share them. */
 function stepForKeyless(inputs: StepInputs): Step | null {
-  const { family, regions, skip, status, isAnyBroken, needs } = inputs
+  const { family, regions, skip, status, isAnyBroken } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
-  if (keyless.length + needs.length === 0 || isAnyBroken) return null
+  if (keyless.length === 0 || isAnyBroken) return null
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>
@@ -73,7 +80,7 @@ function stepForKeyless(inputs: StepInputs): Step | null {
           verifiedCredentials(family.settings, state.document, clusterId).length > 1,
       ),
     )
-  if (hasBothPasswords && needs.length === 0) {
+  if (hasBothPasswords) {
     return {
       instruction: "Share the other user's keys, and then fail over again:",
       command: family.command('keys sync', { from: keyless, to: keyless, skip: skip.names }),

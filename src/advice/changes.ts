@@ -81,7 +81,7 @@ export function finishChange(inputs: StepInputs): ChangeStep | null {
  * password after a leak, so it must not be set again.
  */
 export function replaceInactivePassword(inputs: StepInputs): ChangeStep | null {
-  const isRefused = inputs.needs.some((need) => 'forInactiveUser' in need)
+  const isRefused = inputs.needs.some(({ needs }) => needs === 'inactive-password')
   if (!isRefused || inputs.isAnyBroken || !canRotate(inputs)) return null
   return rotate(inputs, 'Rotate, which gives the inactive user a new password:')
 }

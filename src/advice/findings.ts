@@ -147,6 +147,11 @@ export function isAboutKeys({ code }: Finding): boolean {
   return code.startsWith('KEYS_')
 }
 
+/** Returns the changes that findings call for, except a sync, whose Region a finding doesn't keep. */
+export function needsOf(findings: readonly Finding[]): Need[] {
+  return findings.flatMap(({ needs }) => (needs && needs !== 'keys' ? { needs } : []))
+}
+
 /** Sorts errors first and notes last. */
 export function worstFirst(findings: readonly Finding[]): Finding[] {
   const order = ['error', 'unknown', 'note']

@@ -40,7 +40,9 @@ export function nextStep(
   const step = chooseStep(inputs)
   const isFailover = step?.command instanceof LockstepCommand && step.command.name === 'dr failover'
   if (foreign === undefined) return step
-  return isFailover ? { ...step, alternative: undefined } : foreign.remedy
+  return isFailover
+    ? followedBy(foreign.remedy, { ...step, alternative: undefined })
+    : foreign.remedy
 }
 
 function chooseStep(inputs: StepInputs): Step | null {
@@ -150,6 +152,7 @@ function stepForNeed(inputs: StepInputs, need: Need): Step {
       // A first rotation does all that a repair would, and needs no current password.
       return history.decisions.length > 0 ? repair(inputs) : rotateNow(inputs)
     case 'rotation':
+    case 'inactive-password':
       return rotateNow(inputs)
     case 'admin-rotation':
       return rotateAdminsStep(family)

@@ -22,8 +22,8 @@ export interface Step<Command extends AnyCommand = AnyCommand> {
 /** A change of the family that cures a finding. `nextStep` chooses the exact command for it. */
 export type Need =
   | { readonly needs: 'repair' | 'rotation' | 'admin-rotation' }
-  /** The inactive alternating user refuses its password. */
-  | { readonly needs: 'rotation'; readonly forInactiveUser: true }
+  /** The inactive alternating user needs a new password, which a rotation gives it. */
+  | { readonly needs: 'inactive-password' }
   /** `from` is a Region that has the keys. */
   | { readonly needs: 'keys'; readonly from: RegionName }
 

@@ -81,13 +81,16 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
 /** Tells whether an error of `awsError` may pass by itself, as an outage or throttling does. */
 export function isTransient({ code, cause }: LockstepError): boolean {
   const isThrottled = THROTTLED.test((cause as SdkError | undefined)?.name ?? '')
-  return code === 'AWS_UNREACHABLE' || isThrottled || cause instanceof ProxyError
+  const isProxyDown = cause instanceof ProxyError && isOutage(cause)
+  return code === 'AWS_UNREACHABLE' || isThrottled || isProxyDown
 }
 
-/** Tells whether an error of the SDK is an outage, or a fault of this host's proxy or CA bundle. */
+/** Tells whether an error of the SDK is an outage, throttling, or a fault of the proxy or CA bundle. */
 export function isNetworkError(error: unknown): boolean {
-  const { code = '' } = error as SdkError
-  return isOutage(error) || error instanceof ProxyError || UNTRUSTED.test(code)
+  const { name, code = '' } = error as SdkError
+  return (
+    isOutage(error) || THROTTLED.test(name) || error instanceof ProxyError || UNTRUSTED.test(code)
+  )
 }
 
 /** Tells whether an error of the SDK could mean that the account hasn't enabled the Region. */

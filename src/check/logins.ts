@@ -29,7 +29,7 @@ import { readValidState } from '../regions/region.js'
 import { credentialFor, emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { watchForChange } from '../regions/watch.js'
-import { desiredGeneration, hasCredential } from '../state/history.js'
+import { desiredGeneration, hasCredential, hasUser } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
@@ -210,19 +210,19 @@ async function tryInactiveUser(
   const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
   const inactive = verified.find(({ user }) => !credentialFor([user], credentials))
   if (inactive === undefined) {
-    health.findings.note(
-      'NOT_CHECKED',
-      `the inactive user has no verified password on ${formatCluster(cluster)} yet`,
-    )
+    const unknown = `the inactive user has no verified password on ${formatCluster(cluster)}`
+    // A cluster that has started from a backup should have got both users' passwords together.
+    const { document } = cluster.state
+    const hasBoth = settings.users.every((user) => hasUser(document, user))
+    if (cluster.role === 'cold' && verified.length > 0 && hasBoth)
+      health.findings.add('error', 'BEHIND', unknown, { needs: 'inactive-password' })
+    else health.findings.note('NOT_CHECKED', unknown)
     return []
   }
   const fault = await findLoginFault(context, cluster, inactive)
   if (fault === null) return [inactive]
   const message = fault.withPrefix("the inactive user can't log in: ")
-  health.findings.add('error', 'LOGIN_REFUSED', message, {
-    needs: 'rotation',
-    forInactiveUser: true,
-  })
+  health.findings.add('error', 'LOGIN_REFUSED', message, { needs: 'inactive-password' })
   return []
 }
 
@@ -249,7 +249,7 @@ async function listKeys(
       error instanceof HsmFailure && (error.kind === 'busy' || error.code === 'UTILITY_FAILED')
     if (!hasAnswered || options.isFailover) throw error
     const message = error.text.withPrefix("couldn't list the keys: ")
-    health.findings.add('unknown', 'KEYS_UNKNOWN', message, 'If that lasts, add --no-keys.')
+    health.findings.add('unknown', 'KEYS_UNKNOWN', message, 'If that lasts, check with --no-keys.')
     await sessions.close()
   }
 }

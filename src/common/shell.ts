@@ -1,6 +1,6 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, openSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
@@ -73,9 +73,11 @@ export interface ShellOptions {
   readonly onlyParse?: boolean
   /** The shell gets SIGTERM when this aborts, and SIGKILL if that doesn't end it. */
   readonly signal?: AbortSignal
+  /** Whether `signal` also ends the programs that the shell is running. */
+  readonly endsChildren?: boolean
   /**
-   * Whether the shell gets a process group of its own, so that `signal` also ends the programs that
-   * it runs. They can't use the terminal then, for example to ask for a password.
+   * Whether the shell gets a process group of its own, so that `signal` even ends programs whose
+   * parent has exited. None of them can use the terminal then, for example to ask for a password.
    */
   readonly hasOwnGroup?: boolean
 }
@@ -165,17 +167,31 @@ async function waitForExit(child: ChildProcess, options: ShellOptions): Promise<
   }
 }
 
-async function terminate(child: ChildProcess, { hasOwnGroup }: ShellOptions): Promise<void> {
+async function terminate(child: ChildProcess, options: ShellOptions): Promise<void> {
+  const pid = Number(child.pid)
+  const children = options.endsChildren ? suspendTree(pid) : []
   function send(signal: NodeJS.Signals): void {
-    if (hasOwnGroup) tryOrNull(() => process.kill(-Number(child.pid), signal))
-    else child.kill(signal)
+    for (const one of [options.hasOwnGroup ? -pid : pid, ...children])
+      tryOrNull(() => process.kill(one, signal))
   }
 
   send('SIGTERM')
-  // A group counts as ended once its output is closed. Zombies can keep the group itself alive.
-  const ended = once(child, hasOwnGroup ? 'close' : 'exit')
+  send('SIGCONT')
+  // The programs count as ended once their output is closed, since zombies can stay for good.
+  const ended = once(child, options.endsChildren ? 'close' : 'exit')
   await Promise.race([ended, sleep(KILL_AFTER_MS, null, { ref: false })])
   send('SIGKILL')
+}
+
+/**
+ * Suspends a process and its descendants, so that they start no others, and returns the descendants.
+ * Source: proc_tid_children(5). It finds none on a kernel that lacks this file.
+ */
+function suspendTree(pid: number): number[] {
+  tryOrNull(() => process.kill(pid, 'SIGSTOP'))
+  const text = tryOrNull(() => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'))
+  const children = text?.match(/\d+/g)?.map(Number) ?? []
+  return [...children, ...children.flatMap(suspendTree)]
 }
 
 /**

@@ -5,6 +5,7 @@ import {
   type Finding,
   Findings,
   mergeFindings,
+  needsOf,
   uncuredByChange,
   withNextStep,
   worstFirst,
@@ -121,7 +122,7 @@ function stepFacts(
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
     seen: evidenceOfChecks(checked),
-    needs: findings.flatMap(({ needs }) => (needs === 'rotation' ? { needs } : [])),
+    needs: needsOf(findings),
     urgentRemedy: canSkip ? joinSteps({ instruction }, remedy) : remedy,
     failover: {
       isDone: outcome === 'done',

@@ -302,8 +302,8 @@ export class OpenFamily {
       LOCKSTEP_GENERATION: generation,
     }
     const { hookTimeoutMs } = this.settings
-    const isWatched = !isJob && hasControllingTerminal()
-    const timeout = isWatched ? null : AbortSignal.timeout(hookTimeoutMs)
+    const mayAskPerson = !isJob && hasControllingTerminal()
+    const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)
     const interrupt = name === 'before-change' ? this.operator.signal : null
     const startedAt = this.clock.now()
     const { error } = await this.runCommand(command, {
@@ -311,8 +311,9 @@ export class OpenFamily {
       output: 'both',
       onOutput: (text) => this.operator.showHookOutput?.(text),
       signal: AbortSignal.any([timeout, interrupt].filter((signal) => signal !== null)),
-      // Ending the group of `after-change` would kill the applications that it has started.
-      hasOwnGroup: !isWatched && name === 'before-change',
+      // The children of `after-change` may be the applications that it has started.
+      endsChildren: name === 'before-change',
+      hasOwnGroup: !mayAskPerson && name === 'before-change',
     })
     if (error === null) return
     const hasTimedOut = timeout?.aborted ?? false

@@ -134,7 +134,7 @@ async function listKeys(
     const keys = await orError(open.guard.listKeys(cluster, credential))
     if (!(keys instanceof LockstepError)) listings.push({ user, isInactive, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED' || !isInactive) throw keys
-    else addUnlisted([user], { needs: 'rotation', forInactiveUser: true })
+    else addUnlisted([user], { needs: 'inactive-password' })
   }
   for (const users of emptySlots(settings, cluster.credentials))
     if (users[0].type === 'CU') addUnlisted(users, { needs: 'repair' })

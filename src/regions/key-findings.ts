@@ -62,7 +62,10 @@ function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly Tok
     keysDetail(keys),
   )
   if (sharedBy === 'rotation')
-    findings.note('KEYS_MISSING', message.withDetails('The next switch of users shares them.'))
+    findings.note(
+      'KEYS_MISSING',
+      message.withDetails('The next switch of users shares those that the other user owns.'),
+    )
   else if (sharedBy === 'sync')
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: to.region })
   else findings.add('error', 'KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')

@@ -115,7 +115,7 @@ async function refuseForeignState(family: OpenFamily, region: RegionName): Promi
     `the ${stateName} in ${region} belongs to other clusters`,
     `${state.value} has passwords for another cluster certificate. The AWS account is ${account}.`,
   )
-  const remedy = `Check the AWS profile, or give ${name} another "${stateName}".`
+  const remedy = `Check the AWS profile, or give ${name} another "${stateName}", and secrets that no other family uses.`
   const error = new LockstepError('STATE_UNUSABLE', message, remedy)
   const isNews = !family.foreignStates.has(region)
   family.foreignStates.set(region, error)

@@ -1,4 +1,4 @@
-// Shares the keys of one alternating user with the other, for a rotation and for `keys sync`.
+// Shares the keys of one alternating user with the other, for a switch of users and for `keys sync`.
 
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { Operator } from '../common/operator.js'

@@ -21,7 +21,8 @@ export interface ChangeRules {
   readonly applicationsStop: 'everywhere' | 'where-replaced' | 'where-broken'
   /**
    * Whether its only aim is that applications run, with whichever password. If so, a stage that was
-   * undone has succeeded, and a broken hook doesn't keep it from starting stopped applications.
+   * undone has succeeded, and it goes on despite a failed `before-change`, credentials that end
+   * soon, or a key that can't be shared.
    */
   readonly onlyRestoresService: boolean
   /** With `alternate`, whether it also sets the other user on a cluster from a backup. */

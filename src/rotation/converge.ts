@@ -1,3 +1,4 @@
+import { mergeFindings } from '../advice/findings.js'
 import {
   hasCode,
   LockstepError,
@@ -12,7 +13,12 @@ import { isStopped } from '../regions/condition.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { renewCredentials, startApplications, stopApplications } from './phases/applications.js'
+import {
+  confirmKeys,
+  renewCredentials,
+  startApplications,
+  stopApplications,
+} from './phases/applications.js'
 import { buildGoals } from './phases/build-goals.js'
 import {
   bake,
@@ -74,7 +80,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
     const [notRecorded = null] = unreleased.values()
     return {
       error: pause ?? notRecorded,
-      findings: run.progress.findings,
+      findings: mergeFindings([run.progress]),
       seen: evidenceOfRun(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
@@ -214,13 +220,19 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
  * passwords on the HSMs. The state is written first, so that a kill can't lose a password.
  */
 async function stopAndSet(stage: StageRun): Promise<void> {
-  await recordBegin(stage)
+  // Don't wait for AWS only to stop applications: another Region may have failed by then.
+  retryIfStopped(stage)
+  await recordBegin(stage).finally(() => retryIfStopped(stage))
   await stopAndTestSessions(stage, stage.goals)
   // This comes first, since a cluster that is verified no longer counts as started from a backup.
   await setInactiveUsers(stage)
   const failure = await orError(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
   await shareKeys(stage)
+}
+
+function retryIfStopped({ goals, retries }: StageRun): void {
+  if (goals.some(isStopped)) retries.enable(regionNames(goals))
 }
 
 /**
@@ -257,7 +269,7 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
   const canStop = stage.family.settings.hooks['before-change'] !== undefined
   if (running.length === 0 || !isBlocked || !canStop) throw failure
 
-  await recordStop(stage, running)
+  await recordStop(stage, running).finally(() => retryIfStopped(stage))
   await stopAndTestSessions(stage, running)
   await setPasswords(stage)
 }
@@ -276,6 +288,8 @@ async function bakeAndEnd(stage: StageRun): Promise<void> {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure
     await bake(stage, bakeTimeMs)
+    // Applications that read the secret by themselves have switched users only meanwhile.
+    await waitForAll(started.map((goal) => confirmKeys(stage, goal)))
   }
   await recordEnd(stage, started)
   stage.progress.ended.push(...started)

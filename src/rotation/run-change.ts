@@ -3,6 +3,7 @@
 import { deliveryStep } from '../advice/delivery.js'
 import type { Outcome } from '../advice/ending.js'
 import { unchanged } from '../advice/ending.js'
+import { needsOf } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
 import { LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import { withSecondTry } from '../common/second-try.js'
@@ -164,7 +165,7 @@ function resultOf(plan: Plan, converged: ConvergeResult): ChangeResult {
   const status = describeFamily(family, regions, request.skip, seen)
   const next = nextStep(family, regions, request.skip, {
     seen,
-    needs: findings.flatMap(({ needs }) => (needs === 'rotation' ? { needs } : [])),
+    needs: needsOf(findings),
     otherRemedy: findings[0]?.remedy ?? null,
     ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })

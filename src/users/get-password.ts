@@ -1,6 +1,7 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
-import { LockstepError, Message, Quotation, throwIfInterrupted } from '../common/errors.js'
+import { isTransient } from '../aws/errors.js'
+import { LockstepError, Message, orError, Quotation, throwIfInterrupted } from '../common/errors.js'
 import { resolvePath } from '../common/files.js'
 import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
@@ -74,7 +75,8 @@ export async function getPassword(
   const users = chooseUsers(settings, request.user)
   const region = chooseRegion(settings, request.region)
   // A hook's run has checked the account, and starting applications must need as little as possible.
-  if (!env['LOCKSTEP_GENERATION']) await requireOwnAccount(family, region)
+  const isForOwnHook = request !== asked
+  if (!isForOwnHook) await checkAccount(family, region)
   let generation = await readGeneration(family, region, request.generation)
   if (generation === undefined && request.generation !== undefined) {
     await family.clock.wait(READ_LAG_MS, family.operator.signal)
@@ -152,7 +154,7 @@ async function getAdminPassword(
   const { at } = request
   const [user = settings.users[0]] = request.user ? chooseUsers(settings, request.user) : []
   const region = chooseRegion(settings, request.region)
-  await requireOwnAccount(admins, region)
+  await checkAccount(admins, region)
   const { document } = await readValidState(admins, region)
 
   function chooseGeneration(): string | null | undefined {
@@ -192,6 +194,17 @@ function withHookDefaults(
     region: request.region ?? LOCKSTEP_REGION,
     generation: request.generation ?? LOCKSTEP_GENERATION,
   }
+}
+
+/** A password may be needed most while CloudHSM's API is down, so that causes only a warning. */
+async function checkAccount(family: OpenFamily, region: RegionName): Promise<void> {
+  const error = await orError(requireOwnAccount(family, region))
+  if (error === undefined) return
+  if (!isTransient(error)) throw error
+  family.operator.report({
+    type: 'warning',
+    message: error.text.withPrefix("Can't check the AWS account: "),
+  })
 }
 
 function chooseRegion(settings: FamilySettings, typed: string | undefined): RegionName {

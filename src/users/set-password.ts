@@ -69,15 +69,15 @@ export async function setPassword(
       const label = `the password to set for ${formatUser(user)}`
       const passwordOf = clones.passwordsFrom(request.password, { label, user, isNew: true })
       // Each write calls this again, since the admin's password may have been retyped by then.
-      async function credentialFor(target: Target): Promise<Credential> {
+      async function checkedCredential(target: Target): Promise<Credential> {
         const credential = { user, password: await passwordOf(target) }
         requireNoAdminPassword([credential], await admins.readPasswords(target))
         return credential
       }
 
-      for (const target of writtenTargets(plan)) await credentialFor(target)
+      for (const target of writtenTargets(plan)) await checkedCredential(target)
       await confirmSplit(clones, plan, passwordOf)
-      return async (write) => setAndVerify(clones, write, await credentialFor(write.target))
+      return async (write) => setAndVerify(clones, write, await checkedCredential(write.target))
     },
   }).catch((error) => {
     throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, request, error)) : error
@@ -121,6 +121,7 @@ async function tryOneLeftOut(
   const siblings = leftOut.filter((one) =>
     to.some(({ target }) => target.clusterId === one.clusterId),
   )
+  let locked: Target | null = null
   for (const target of new Set([...siblings, ...leftOut])) {
     const login = await orError(
       passwordOf(target).then((password) => tryLogin(clones, target, { user, password })),
@@ -132,8 +133,10 @@ async function tryOneLeftOut(
       clones.operator.report({ type: 'warning', message })
     } else if (login.outcome === 'refused') return target
     else if (login.outcome === 'accepted') return null
+    else if (login.outcome === 'locked') locked = target
   }
-  return null
+  // Earlier tries with this very password may have locked the user there.
+  return locked
 }
 
 async function planWrites(

@@ -7,6 +7,7 @@ import { inspect } from 'node:util'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
 import type { Aws, AwsScope } from '../../src/aws/aws.js'
+import { isTransient } from '../../src/aws/errors.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import { findEndpoint } from '../../src/aws/profiles.js'
 import { proxyFor } from '../../src/aws/proxy.js'
@@ -317,6 +318,12 @@ describe('the credentials of a hook', () => {
     serveSts('eu-west-1', inMinutes(60))
     expect(await aws.renewCredentials(EU)).toBeLessThanOrEqual(600_000)
     expect(await aws.renewCredentials({ ...EU, roleArn: ROLE })).toBe(Infinity)
+  })
+
+  test('a sign-in that STS throttles is worth repeating', async () => {
+    process.env['AWS_MAX_ATTEMPTS'] = '1'
+    failSts('eu-west-1', 400, 'Throttling')
+    expect(isTransient(await errorOf(aws.variablesForHook({ ...EU, roleArn: ROLE })))).toBe(true)
   })
 
   test('a hook gets the profile itself if that gives only short credentials', async () => {

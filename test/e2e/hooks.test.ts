@@ -79,6 +79,15 @@ test("a person's hook can ask on the terminal, although lockstep's output goes t
   expect((await site.passwords()).hsms).toEqual(['new', 'new'])
 })
 
+test('in a terminal too, SIGTERM ends the programs of before-change before applications start', async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    'before-change': 'flock lock sh -c "kill $PPID; sleep 600"; echo late >> hooks.txt',
+    'after-change': 'flock lock echo start >> hooks.txt',
+  })
+  const { ended } = lockstepOnScreen(ROTATE.split(' '), site.host())
+  expect([await ended, await read(site, 'hooks.txt')]).toEqual([4, 'start\n'])
+})
+
 function read(site: Site, name: string): Promise<string> {
   return readFile(join(site.folder, name), 'utf8')
 }

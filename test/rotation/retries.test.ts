@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
+import { UTILITIES } from '../../src/common/utility.js'
 import { errorOf } from '../helpers/errors.js'
 import { isHook } from '../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
@@ -41,13 +42,31 @@ describe('a fault of AWS', () => {
   })
 
   test.each([
-    ['before-change', 5],
+    ['before-change', 6],
     ['listUsers', 0],
   ])('if it lasts from %s on, the run gives up after %d minutes', async (name, minutes) => {
     const world = new World(HOOKS)
     world.calls.at({ name }, () => world.cloud.disturb([US], 'outage', 60 * MINUTE))
     await world.startChange('rotate').stopped()
     expect(Math.round((world.time.now() - BEGINNING) / MINUTE)).toBe(minutes)
+  })
+
+  test("a stage doesn't wait for AWS in order to stop a Region", async () => {
+    const world = await rotated(HOOKS)
+    world.calls.at({ name: 'ping', region: EU }, () =>
+      world.calls.at({ name: 'PutSecretValue', region: EU }, 'drop-before'),
+    )
+    expect((await world.change('rotate')).error?.code).toBe('AWS_UNREACHABLE')
+    expect(world.hooks).not.toContain(`before-change ${EU}`)
+  })
+
+  test('if only the list of HSMs is missing, the undo comes within a minute', async () => {
+    const world = new World(HOOKS)
+    world.calls.at({ name: 'before-change' }, () =>
+      world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
+    )
+    expect([(await world.change('rotate')).undone, world.runs(US)]).toEqual([[US], true])
+    expect(world.time.now() - BEGINNING).toBeLessThan(MINUTE)
   })
 
   test("a put that is repeated doesn't overwrite another run's rollback", async () => {
@@ -73,6 +92,20 @@ describe('a fault of AWS', () => {
     await world.change('rollback')
     await world.time.pass(MINUTE)
     expect(world.works(US)).toBe(true)
+  })
+})
+
+test.each(
+  UTILITIES,
+)('with %s, eight seconds without the HSMs from any call on leave no Region stopped', async (utility) => {
+  await atEachCall({ ...HOOKS, utility }, async (world, nth) => {
+    function cutOff(): void {
+      world.hsms.setReachable(US, false)
+      world.time.after(8000, () => world.hsms.setReachable(US, true))
+    }
+    world.calls.at({}, cutOff, nth)
+    await world.startChange('rotate').stopped()
+    expect([nth, world.runs(US), world.runs(EU)]).toEqual([nth, true, true])
   })
 })
 

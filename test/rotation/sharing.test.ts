@@ -1,11 +1,12 @@
 // Every switch between alternating users shares the keys, or says that it couldn't.
 
 import { expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { commandsIn } from '../helpers/screens.js'
 import { keysSeenBy } from '../scenarios/keys.js'
 import { TWO_REGIONS } from '../world/each-call.js'
-import { B, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
+import { B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const ALTERNATING: Layout = {
@@ -91,6 +92,34 @@ test("a repair keeps the inactive user's password that a person has set, also on
   expect([(await world.change('repair')).outcome, world.hsms.accept(USER, byHand)]).toEqual([
     'done',
     true,
+  ])
+})
+
+test('a key that the former user makes during the bake time is shared too', async () => {
+  const world = new World({ ...ALTERNATING, settings: { bakeTimeMs: 60_000 } })
+  world.time.after(30_000, () => world.hsms.makeKey(US, 'late'))
+  expect([(await world.change('rotate')).outcome, hiddenKeys(world)]).toEqual(['done', []])
+})
+
+test("a started cluster doesn't get a password that may have leaked, and isn't ready before a rotation", async () => {
+  const world = await rotated({
+    ...ALTERNATING,
+    clusters: [
+      { region: US, hsms: 1 },
+      { region: EU, hsms: 0 },
+    ],
+  })
+  world.hsms.add(B)
+  world.hsms.setPassword(USER, new Secret('chosen-by-hand'))
+  await world.run(checkFamily)
+  expect([
+    (await world.change('repair')).outcome,
+    world.hsms.accept(USER, FIRST_PASSWORD, EU),
+  ]).toEqual(['partial', false])
+  const { regions, next } = await world.run(checkFamily)
+  expect([regions[1]?.state, commandsIn(next)]).toEqual([
+    'not-ready',
+    ['lockstep rotate start payments'],
   ])
 })
 

@@ -318,3 +318,14 @@ test("the plan doesn't promise that applications keep running where one HSM refu
   const plan = textOf(renderPlan(world.plans.at(-1) as PlanSummary, world.settings))
   expect([stops(world), plan]).toEqual([[US], expect.stringMatching(/us-east-1 .* stop if needed/)])
 })
+
+test('without a secret, applications restart if only some HSMs have the first stored password', async () => {
+  const world = new World({ utility: 'cmu', secrets: 'none', hooks: 'only-after' })
+  const byHand = new Secret('chosen-by-hand')
+  for (const region of ALL) world.applications.stop(region)
+  world.hsms.setPassword(USER, byHand, world.hsms.in(US)[0]?.hsmId)
+  await world.change('repair', {
+    currentPasswords: [{ user: null, source: world.sourceOf(byHand) }],
+  })
+  expect(running(world)).toEqual(ALL)
+})

@@ -25,6 +25,8 @@ export class Intentions {
   readonly #choices: Choice[] = []
   /** When each Region's secret was last written by a person or another tool. */
   readonly #overwrittenAt = new Map<string, number>()
+  /** The passwords that Regions had before lockstep verified any of their clusters. */
+  readonly #fromBefore: Credential[] = []
 
   constructor(
     private readonly world: World,
@@ -103,6 +105,9 @@ export class Intentions {
 
   #noteChoices({ region = '' }: Call, run: StartedCommand): void {
     const { world } = this
+    const { clusters = {}, lastPublished } = world.state(region) ?? {}
+    if (!Object.values(clusters).some(({ verifiedAt }) => verifiedAt))
+      this.#fromBefore.push(...world.credentialsOf(region, lastPublished))
     for (const { at, kind, generation } of world.state(region)?.decisions ?? []) {
       const key = `${at} ${generation}`
       if (this.#choices.some((choice) => choice.key === key)) continue
@@ -142,7 +147,7 @@ export class Intentions {
       ({ verifiedAt }) => verifiedAt && Date.parse(verifiedAt) < run.startedAt - MAX_READ_LAG_MS,
     )
     if (isRotation || isNamed || !wasSeen || !wasVerified) return
-    const chosen = this.#choices.flatMap(({ credentials }) => credentials)
+    const chosen = [...this.#fromBefore, ...this.#choices.flatMap(({ credentials }) => credentials)]
     const byHand = world
       .published(region)
       .find(

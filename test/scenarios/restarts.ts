@@ -16,6 +16,8 @@ interface Stop {
   /** The index of the stage's first call among all calls, and of the undo's, if there is one. */
   readonly firstCall: number
   undoCall: number
+  /** The write that has marked the Region as stopped. */
+  readonly mark: Call
   /** Whether an earlier run had stopped the Region already. */
   readonly wasStopped: boolean
   /** Whether the stage sets the password that the Region published when it began. */
@@ -59,7 +61,7 @@ export class Restarts {
     if (!after.changing?.stopped) this.#stops = this.#stops.filter((one) => one.region !== region)
     else if (stage.includes(region) && !this.#stopOf(run, region)) {
       const wasStopped = before?.changing?.stopped ?? false
-      const stop = { run, region, stage, firstCall, undoCall: Infinity, wasStopped }
+      const stop = { run, region, stage, firstCall, undoCall: Infinity, mark: call, wasStopped }
       this.#stops.push({ ...stop, ...this.#describePassword(run, region, after) })
     }
   }
@@ -88,6 +90,8 @@ export class Restarts {
     const calls = this.#callsSince(stop, stop.firstCall)
     // Exception "taken-over": the run that has taken over decides which password applications get.
     if (this.#wasTakenOver(stop)) return 'taken-over'
+    // Exception "only-marked": the run has paused at that write, before it has stopped anything.
+    if (wasOnlyMarked(stop, calls)) return 'only-marked'
     // Exception "secrets-manager": without it, a run can neither confirm its lease nor publish.
     // An undo that needs no write needs only the state.
     const needsSecret =
@@ -209,6 +213,13 @@ export class Restarts {
     const calls = this.world.calls.all.slice(index)
     return calls.filter((call) => call.pid === run.process.pid && call.region === region)
   }
+}
+
+function wasOnlyMarked({ mark, wasStopped }: Stop, calls: readonly Call[]): boolean {
+  const hasActed = calls.some(
+    (call) => isHook(call) || (HSM_WRITES.includes(call.name) && call.outcome === 'done'),
+  )
+  return !mark.isAnswered && !wasStopped && !hasActed
 }
 
 /** Tells whether a call to AWS has failed in a way that lockstep must wait out. */

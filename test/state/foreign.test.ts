@@ -130,7 +130,27 @@ test.each([
   const { generation } = await get()
   world.settings = { ...world.settings, members: [{ ...world.settings.members[0], clusterId: C }] }
   expect((await errorOf(get())).code).toBe('CLUSTER_NOT_FOUND')
+  const inOtherHook = { LOCKSTEP_FAMILY: 'other', LOCKSTEP_GENERATION: generation }
+  expect((await errorOf(get(inOtherHook))).code).toBe('CLUSTER_NOT_FOUND')
   expect(await get({ LOCKSTEP_GENERATION: generation })).toMatchObject({ generation })
+})
+
+test("password get works while CloudHSM's API doesn't answer", async () => {
+  const world = await rotated()
+  world.calls.at({ name: 'DescribeClusters' }, 'drop-before')
+  const { password } = await world.run((family) => getPassword(family, {}, {}))
+  expect(world.hsms.accept(USER, password)).toBe(true)
+})
+
+test("without a secret, a failover doesn't set a foreign state's password", async () => {
+  const world = await rotated({ secrets: 'none' })
+  const own = new Secret('TEST-production')
+  makeForeign(world, EU)
+  world.hsms.setPassword(USER, own, EU)
+  expect([(await failOver(world)).outcome, world.hsms.accept(USER, own, EU)]).toEqual([
+    'partial',
+    true,
+  ])
 })
 
 /** Gives a state another certificate, and one more decision. */

@@ -284,6 +284,12 @@ describe.each([
   })
 })
 
+test('--to also asks if the user is locked on all the other HSMs', async () => {
+  const world = newWorld({})
+  world.hsms.lock(BATCH.name)
+  expect((await errorOf(set(world, { to: [EU] }))).code).toBe('APPROVAL_NEEDED')
+})
+
 test('with CMU, the password of --to is tried on an HSM of the same cluster', async () => {
   const world = newWorld({ clusters: [US, EU].map((region) => ({ region, hsms: 2 })) })
   world.hsms.setPassword(BATCH.name, OTHER, US)

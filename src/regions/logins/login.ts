@@ -120,7 +120,7 @@ export function noKeysError(user: string, cluster: Member): LockstepError {
   return new LockstepError(
     'KEYS_MISSING',
     `${user} sees no key on ${formatCluster(cluster)}`,
-    'Applications can log in there, but they have no key to use. The cluster may come from a backup that is older than this user or its shares. If the other alternating user owns the keys, the next rotation switches to that user. Otherwise their owner must share them in CloudHSM CLI.',
+    'Applications can log in there, but have no key to use. If the cluster has their keys, share them in CloudHSM CLI, as their owner.',
   )
 }
 

@@ -81,6 +81,9 @@ function needsFailover(
   const { settings } = situation.family
   const { region } = listed
   if (credentialsSetByHand(settings, region, region.state.document).length > 0) return false
+  // A state of other clusters doesn't say which password these applications have. Only a secret can.
+  const isForeign = situation.family.foreignStates.has(region.name)
+  if (isForeign && !region.secrets.some(({ credential }) => credential)) return false
   if (started.includes(region.name)) return true
   return CONDITIONS[conditionInChange(situation, listed)].needsRepair
 }

@@ -79,7 +79,7 @@ export async function stopApplications(
     throwIfInterrupted(family.operator.signal)
     // The hook may need a lost Region, for example to move the traffic there.
     if (!rules.onlyRestoresService) throw error
-    const message = `${error.text.headline}. That Region doesn't work anyway, so lockstep goes on.`
+    const message = `${error.text.headline}. The failover goes on without it.`
     family.operator.report({ type: 'warning', message })
   }
   return toStop.length > 0
@@ -91,13 +91,13 @@ export async function stopApplications(
  * @param toPublish the Regions whose secrets may need a write
  */
 export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
-  const { family, goals, rules, retries, progress } = stage
+  const { family, goals, rules, retries } = stage
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
   for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
   // A hook that keeps failing must not hold up the other Regions, so they have all had a call by now.
   for (const goal of stopped) await repeatFailedHook(stage, goal)
-  for (const { region } of goals) retries.urgent.delete(region.name)
+  retries.disable(regionNames(goals))
 
   // Applications that have restarted with an old password lock their user. Logging in again reveals
   // that before the next stage begins.
@@ -109,12 +109,14 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
     (goal) => rules.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
-  await inEachRegion(stage, testable, null, async (goal) => {
-    // Every Region that has got this far has just accepted a login, here or after its write.
-    const error = await orError(shareKeysAgain(stage, goal))
-    progress.lastContact.set(goal.region.name, error ?? null)
-    if (error) throw error
-  })
+  await inEachRegion(stage, testable, null, (goal) => confirmKeys(stage, goal))
+}
+
+/** Makes the last contact with a Region that has just accepted a login. See `shareKeysAgain`. */
+export async function confirmKeys(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const error = await orError(shareKeysAgain(stage, goal))
+  stage.progress.lastContact.set(goal.region.name, error ?? null)
+  if (error) throw error
 }
 
 /** Repeats a Region's `after-change` while it fails, unless that has taken too long. */

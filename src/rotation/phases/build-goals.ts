@@ -196,7 +196,8 @@ function goalOf(
   // stop and restart even if the HSMs have that password already.
   const delivered = publishedCredentials(settings, region)
   const tried = published.isAccepted ? { ...planned, contact: 'accepted' as const } : planned
-  const needsDelivery = delivered.length > 0 && mustStop(plan, tried, delivered, credentials)
+  const mayHaveAnother = delivered.length > 0 || !published.isAccepted
+  const needsDelivery = mayHaveAnother && mustStop(plan, tried, delivered, credentials)
   const losesService = needsDelivery || mustStop(plan, tried, published.credentials, credentials)
   // A login can replace a write only if the utility addresses single HSMs. A login on a whole
   // cluster doesn't show that each of its HSMs has the password.

@@ -3,6 +3,7 @@
 import type { Finding } from '../../advice/findings.js'
 import { formatCluster } from '../../clusters/cluster.js'
 import {
+  type Detail,
   hasCode,
   LockstepError,
   Message,
@@ -22,13 +23,14 @@ import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import { isUnfinished, rollbackToSuggest } from '../../state/history.js'
 import { wasRefused } from '../../state/refusals.js'
+import type { InactiveUser } from '../plan/inactive-user.js'
 import type { RegionGoal } from './goal.js'
 import { inPhase, isBeingChanged, type StageRun } from './run.js'
 import { reconnect } from './set.js'
 import { recordInactive } from './state-writes.js'
 
 /** The way out if lockstep can't log in as the inactive user, who then gets a new password. */
-const ROTATION = { needs: 'rotation', remedy: null } as const
+const ROTATION = { needs: 'inactive-password', remedy: null } as const
 
 /**
  * Sets the inactive user's password on the clusters that have started from a backup. Applications
@@ -36,20 +38,29 @@ const ROTATION = { needs: 'rotation', remedy: null } as const
  */
 export async function setInactiveUsers(stage: StageRun): Promise<void> {
   for (const goal of stage.goals) {
-    for (const inactive of goal.inactiveToSet) {
-      const { cluster, credential } = inactive
-      const set = () => stage.writer.setOtherUser(cluster, credential)
-      const error = await orError(inPhase(stage, { phase: 'set' }, set))
-      if (error === undefined) {
-        await recordInactive(stage, goal, inactive)
-        continue
-      }
-      if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
-      const message = error.text.withDetails('That user may still have the password of its backup.')
-      noteKeysAtRisk(stage, cluster, message, ROTATION)
-      await reconnect(stage)
-    }
+    for (const inactive of goal.inactiveToSet) await setInactiveUser(stage, goal, inactive)
   }
+}
+
+async function setInactiveUser(
+  stage: StageRun,
+  goal: RegionGoal,
+  inactive: InactiveUser,
+): Promise<void> {
+  const { cluster, credential, isSuspect } = inactive
+  function noteNotSet(...reason: readonly Detail[]): void {
+    const headline = `${formatUser(credential.user)} may still have its backup's password on ${formatCluster(cluster)}`
+    noteKeysAtRisk(stage, cluster, new Message(headline, ...reason), ROTATION)
+  }
+
+  if (isSuspect)
+    return noteNotSet("Another cluster refuses its newest one, so lockstep didn't set that.")
+  const set = () => stage.writer.setOtherUser(cluster, credential)
+  const error = await orError(inPhase(stage, { phase: 'set' }, set))
+  if (error === undefined) return recordInactive(stage, goal, inactive)
+  if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
+  noteNotSet(...error.text.lines)
+  await reconnect(stage)
 }
 
 /**

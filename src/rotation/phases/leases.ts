@@ -58,15 +58,17 @@ export class Leases {
 
   /**
    * Confirms that this run still has these Regions' leases. Call it before each write to an HSM or
-   * a secret there, and before each hook for them.
+   * a secret there, and before each hook for them. While applications are stopped, it waits out a
+   * fault of AWS, which can take minutes.
    * @throws {LockstepError} `IN_USE`, `INTERRUPTED`, or the error of a Region that doesn't answer
    */
   async confirm(regions: readonly RegionName[]): Promise<void> {
     const { retries } = this
-    const urgent = regions.filter((region) => retries.urgent.has(region))
+    const urgent = regions.filter((region) => retries.isEnabled(region))
     await waitForAll(
       urgent.map((one) => retries.keepTrying(one, () => this.#confirmTogether([one]))),
     )
+    // That wait may have let another Region's confirmation grow old.
     await this.#confirmTogether(regions)
   }
 

@@ -7,34 +7,55 @@ import type { OpenFamily } from '../../family/family.js'
 /** No repetition begins later than this after the first try began. */
 export const KEEP_TRYING_MS = 5 * 60_000
 
+/** The limit for a fault that an undo gets around, or that seldom passes after that long. */
+export const TRY_BRIEFLY_MS = 60_000
+
 const FIRST_PAUSE_MS = 1000
 const LONGEST_PAUSE_MS = 15_000
 
 /**
- * Repeats calls to AWS while applications are stopped. At any other time, an error just pauses the
+ * Repeats failed calls while applications are stopped. At any other time, an error just pauses the
  * run. But now that would keep them stopped until a person comes.
  */
 export class Retries {
-  /** The Regions for which stopped applications are waiting. Only their work is repeated. */
-  readonly urgent = new Set<RegionName>()
+  readonly #regions = new Set<RegionName>()
 
   constructor(private readonly family: OpenFamily) {}
 
+  /** From now on, repeats the work in these Regions, since stopped applications are waiting for it. */
+  enable(regions: readonly RegionName[]): void {
+    for (const region of regions) this.#regions.add(region)
+  }
+
+  disable(regions: readonly RegionName[]): void {
+    for (const region of regions) this.#regions.delete(region)
+  }
+
+  isEnabled(region: RegionName): boolean {
+    return this.#regions.has(region)
+  }
+
   /**
-   * Does some work in a Region, and repeats it while AWS fails for a reason that may pass.
+   * Does some work in a Region, and repeats it while it fails for a reason that may pass. By default,
+   * only AWS's faults count as such.
    * @param work must confirm the lease itself if it needs one, since minutes may have passed
    * @throws {LockstepError} the last error, or `INTERRUPTED`
    */
-  async keepTrying<T>(region: RegionName, work: (isRepeated: boolean) => Promise<T>): Promise<T> {
+  async keepTrying<T>(
+    region: RegionName,
+    work: (isRepeated: boolean) => Promise<T>,
+    { limitMs = KEEP_TRYING_MS, mayPass = isTransient } = {},
+  ): Promise<T> {
     const { clock } = this.family
-    const deadline = clock.now() + KEEP_TRYING_MS
+    const startedAt = clock.now()
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const result = await orError(work(pauseMs > FIRST_PAUSE_MS))
       if (!(result instanceof LockstepError)) return result
-      if (!isTransient(result)) throw result
+      if (!mayPass(result)) throw result
+      const spentMs = clock.now() + pauseMs - startedAt
       // A Region that is lost holds up the others of its stage, so it's waited for only once.
-      if (clock.now() + pauseMs > deadline) this.urgent.delete(region)
-      if (!this.urgent.has(region)) throw result
+      if (spentMs > KEEP_TRYING_MS) this.disable([region])
+      if (spentMs > limitMs || !this.isEnabled(region)) throw result
       await this.pauseAfter(result, pauseMs)
     }
   }

@@ -7,7 +7,8 @@ import {
   changeableClusters,
 } from '../../regions/targets.js'
 import { regionNames } from '../plan/stages.js'
-import type { RegionGoal } from './goal.js'
+import { type RegionGoal, wasStopped } from './goal.js'
+import { KEEP_TRYING_MS, TRY_BRIEFLY_MS } from './retries.js'
 import { inPhase, type Run, type StageRun } from './run.js'
 
 /** Asks AWS again which HSMs a stage has, and returns the clusters on which to set the password. */
@@ -86,9 +87,10 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
   await waitForAll(
     goals.map(async (goal) => {
       const { region } = goal
-      region.clusters = await retries.keepTrying(region.name, () =>
-        family.listClusters(region.name),
-      )
+      // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
+      const limitMs = wasStopped(goal) || goal.wasRefusing ? KEEP_TRYING_MS : TRY_BRIEFLY_MS
+      const list = () => family.listClusters(region.name)
+      region.clusters = await retries.keepTrying(region.name, list, { limitMs })
       goal.clusters = changeableClusters(
         family.settings,
         region,

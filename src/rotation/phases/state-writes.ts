@@ -40,7 +40,6 @@ export async function recordDecision(run: Run): Promise<void> {
  * set as unknown.
  */
 export function recordBegin(stage: StageRun): Promise<void> {
-  if (stage.goals.some(({ stops }) => stops)) markUrgent(stage, stage.goals)
   return updateEach(stage, stage.goals, (draft, goal) => beginChange(draft, stage, goal))
 }
 
@@ -48,7 +47,6 @@ export function recordBegin(stage: StageRun): Promise<void> {
  * Records that these Regions' applications, which were left running at first, are about to stop.
  */
 export function recordStop(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
-  markUrgent(stage, stage.goals)
   return updateEach(stage, goals, (draft, goal) => {
     draft.changing = changingTo(goal, { stopped: true })
   })
@@ -75,7 +73,7 @@ export function recordInactive(
  */
 export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> {
   const stopped = stage.rules.hasApplications
-  if (stopped) markUrgent(stage, [goal])
+  if (stopped) stage.retries.enable([goal.region.name])
   return updateEach(stage, [goal], (draft) => {
     draft.lastPublished = goal.generation.id
     draft.changing = changingTo(goal, { stopped })
@@ -135,10 +133,6 @@ export function recordRelease(
 /** Returns the state's `changing` for a Region that is on its way to a goal. */
 function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
   return { kind: goal.changingKind, generation: goal.generation.id, stopped }
-}
-
-function markUrgent({ retries }: Run, goals: readonly RegionGoal[]): void {
-  for (const { region } of goals) retries.urgent.add(region.name)
 }
 
 /** A write of the state fails by itself if the lease is lost, so it's always safe to repeat. */

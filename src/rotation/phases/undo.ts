@@ -4,6 +4,7 @@
 import { LockstepError, orError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
+import { HsmFailure } from '../../hsm/hsm-client.js'
 import type { Target } from '../../hsm/target.js'
 import { isStopped } from '../../regions/condition.js'
 import { credentialsOf, emptySlots, includesCredentials } from '../../regions/slots.js'
@@ -15,8 +16,9 @@ import { startApplications } from './applications.js'
 import type { RegionGoal } from './goal.js'
 import { wasStopped } from './goal.js'
 import { HsmWriter } from './hsm-writer.js'
+import { TRY_BRIEFLY_MS } from './retries.js'
 import { beginStage, type StageRun } from './run.js'
-import { listActiveClusters, setPasswords } from './set.js'
+import { listActiveClusters, reconnect, setPasswords } from './set.js'
 import { recordBegin, recordEnd } from './state-writes.js'
 import { awaitInFlightWrites } from './waits.js'
 
@@ -150,7 +152,15 @@ async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
     // The failure may have broken a session.
     const [clusters] = await Promise.all([relist(), sessions.close()])
     await recordBegin(stage)
-    await setPasswords(stage, clusters, relist)
+    await retries.keepTrying(
+      goal.region.name,
+      async (isRepeated) =>
+        setPasswords(stage, isRepeated ? await reconnect(stage, relist) : clusters, relist),
+      {
+        limitMs: TRY_BRIEFLY_MS,
+        mayPass: (error) => error instanceof HsmFailure && error.kind === 'unreachable',
+      },
+    )
   }
 
   // If nothing was written, don't even read secrets that had this password when the run began.

@@ -14,6 +14,8 @@ import { type ListedRegion, type Situation, storedHistory } from '../situation.j
 export interface InactiveUser {
   readonly cluster: ActiveClusterWithState
   readonly credential: Credential
+  /** Whether another cluster has stopped accepting it. It isn't set then, since it may have leaked. */
+  readonly isSuspect: boolean
 }
 
 /**
@@ -41,7 +43,22 @@ export function inactiveToSet(
   return clusters
     .filter((cluster) => isFromBackup(state, cluster, credential.user))
     .filter(({ clusterId }) => !inUse || wasRefused(state, { clusterId }, inUse))
-    .map((cluster) => ({ cluster, credential }))
+    .map((cluster) => ({
+      cluster,
+      credential,
+      isSuspect: isRefusedElsewhere(situation, cluster, credential),
+    }))
+}
+
+function isRefusedElsewhere(
+  { regions }: Situation,
+  started: ActiveClusterWithState,
+  credential: Credential,
+): boolean {
+  return regions
+    .flatMap(({ clusters }) => clusters)
+    .filter(({ clusterId }) => clusterId !== started.clusterId)
+    .some(({ state, clusterId }) => wasRefused(state.document, { clusterId }, credential))
 }
 
 /** Tells whether the state has verified none of a cluster's HSMs, and can't vouch for this user there. */

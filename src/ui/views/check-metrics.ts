@@ -11,7 +11,7 @@ const METRICS = {
   Ready: ['ready', "1 if the family is ready, 0 if it isn't or couldn't be checked."],
   NeedsAttention: [
     'needs_attention',
-    "1 if the family isn't ready, and neither its keys nor a running or planned change explain that.",
+    "1 if the family isn't ready, and neither differing keys nor a running or planned change explain that.",
   ],
   KeysDiffer: ['keys_differ', "1 if keys are missing, differ between HSMs, or couldn't be listed."],
   RegionReady: ['region_ready', "1 if the Region is ready, 0 if it isn't or couldn't be checked."],

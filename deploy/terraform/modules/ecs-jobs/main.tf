@@ -11,7 +11,7 @@ locals {
   commands = {
     # CloudWatch Logs turns the output into metrics.
     check = ["lockstep", "check", "--role-name", "${var.name}-check", "--format", "emf"]
-    # ECS has no time limit, and a hook that hangs would keep its leases forever.
+    # ECS has no time limit, and a run that hangs would keep its leases forever.
     rotate = ["timeout", "--foreground", "--kill-after=10m", "6h", "lockstep", "rotate", "start", "--all", "--due", "--yes"]
   }
 
