@@ -203,7 +203,11 @@ export async function attempt(
   if (layout.hooks !== true)
     for (const region of world.settings.regions) world.applications.stop(region)
   synchronizeClusters(scenario)
-  for (const { hsmId } of checker.admins.findStranded()) world.hsms.remove(hsmId)
+  for (const { hsmId, clusterId } of checker.admins.findStranded()) {
+    world.hsms.remove(hsmId)
+    // Exception "stranded-hsm": the state remembers that HSM's refusals for its cluster.
+    checker.excuse(clusterId)
+  }
   const restored = world.settings.members
     .filter(({ region, clusterId }) => checker.admins.hasAdoptedWrong(region, clusterId))
     .map(({ clusterId }) => clusterId)
