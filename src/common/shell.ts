@@ -1,6 +1,6 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
@@ -177,9 +177,10 @@ async function terminate(child: ChildProcess, options: ShellOptions): Promise<vo
 
   send('SIGTERM')
   send('SIGCONT')
-  // The programs count as ended once their output is closed, since zombies can stay for good.
-  const ended = once(child, options.endsChildren ? 'close' : 'exit')
-  await Promise.race([ended, sleep(KILL_AFTER_MS, null, { ref: false })])
+  // Don't wait for the whole group to be gone, since zombies can stay for good. They have no cmdline.
+  const isRunning = () => [pid, ...children].some((one) => readProc(`${one}/cmdline`) !== '')
+  const deadline = Date.now() + KILL_AFTER_MS
+  while (isRunning() && Date.now() < deadline) await sleep(50)
   send('SIGKILL')
 }
 
@@ -189,9 +190,16 @@ async function terminate(child: ChildProcess, options: ShellOptions): Promise<vo
  */
 function suspendTree(pid: number): number[] {
   tryOrNull(() => process.kill(pid, 'SIGSTOP'))
-  const text = tryOrNull(() => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'))
-  const children = text?.match(/\d+/g)?.map(Number) ?? []
+  const threads = tryOrNull(() => readdirSync(`/proc/${pid}/task`)) ?? []
+  const children = threads
+    .flatMap((id) => readProc(`${pid}/task/${id}/children`).match(/\d+/g) ?? [])
+    .map(Number)
   return [...children, ...children.flatMap(suspendTree)]
+}
+
+/** Returns an empty text if the process is gone. */
+function readProc(path: string): string {
+  return tryOrNull(() => readFileSync(`/proc/${path}`, 'utf8')) ?? ''
 }
 
 /**

@@ -1,6 +1,5 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
-import { isTransient } from '../aws/errors.js'
 import { LockstepError, Message, orError, Quotation, throwIfInterrupted } from '../common/errors.js'
 import { resolvePath } from '../common/files.js'
 import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
@@ -200,10 +199,10 @@ function withHookDefaults(
 async function checkAccount(family: OpenFamily, region: RegionName): Promise<void> {
   const error = await orError(requireOwnAccount(family, region))
   if (error === undefined) return
-  if (!isTransient(error)) throw error
+  if (error.code !== 'AWS_UNREACHABLE') throw error
   family.operator.report({
     type: 'warning',
-    message: error.text.withPrefix("Can't check the AWS account: "),
+    message: error.text.withPrefix("Can't check that this password is for your clusters: "),
   })
 }
 

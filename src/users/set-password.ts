@@ -99,7 +99,7 @@ async function confirmSplit(
   const refusing = await tryOneLeftOut(clones, plan, passwordOf)
   if (refusing === null) return
   const { name } = plan.user
-  const refusal = `${formatTarget(refusing)} refuses this password, and --to leaves it out`
+  const refusal = `${formatTarget(refusing)} refuses this password or has locked ${name}, and --to leaves it out`
   if (await personAgrees(clones.operator, `${refusal}. Give ${name} two passwords?`)) return
   throw new LockstepError(
     'APPROVAL_NEEDED',

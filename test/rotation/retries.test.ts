@@ -54,10 +54,11 @@ describe('a fault of AWS', () => {
   test("a stage doesn't wait for AWS in order to stop a Region", async () => {
     const world = await rotated(HOOKS)
     world.calls.at({ name: 'ping', region: EU }, () =>
-      world.calls.at({ name: 'PutSecretValue', region: EU }, 'drop-before'),
+      world.calls.at({ name: 'PutSecretValue', region: EU }, 'drop-after'),
     )
     expect((await world.change('rotate')).error?.code).toBe('AWS_UNREACHABLE')
     expect(world.hooks).not.toContain(`before-change ${EU}`)
+    expect(world.state(EU)?.changing?.stopped).toBe(false)
   })
 
   test('if only the list of HSMs is missing, the undo comes within a minute', async () => {
@@ -67,6 +68,17 @@ describe('a fault of AWS', () => {
     )
     expect([(await world.change('rotate')).undone, world.runs(US)]).toEqual([[US], true])
     expect(world.time.now() - BEGINNING).toBeLessThan(MINUTE)
+  })
+
+  test('if there is no password to go back to, the run waits longer for that list', async () => {
+    const world = new World({ ...HOOKS, secrets: 'empty' })
+    world.calls.at({ name: 'before-change' }, () =>
+      world.time.after(
+        4 * MINUTE,
+        world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
+      ),
+    )
+    expect([(await world.change('rotate')).outcome, world.runs(US)]).toEqual(['done', true])
   })
 
   test("a put that is repeated doesn't overwrite another run's rollback", async () => {

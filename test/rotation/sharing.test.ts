@@ -95,8 +95,9 @@ test("a repair keeps the inactive user's password that a person has set, also on
   ])
 })
 
-test('a key that the former user makes during the bake time is shared too', async () => {
+test('a key that the former user makes during the bake time is shared too, although an HSM is gone', async () => {
   const world = new World({ ...ALTERNATING, settings: { bakeTimeMs: 60_000 } })
+  world.time.after(20_000, () => world.hsms.remove(world.hsms.in(US)[1]?.hsmId ?? ''))
   world.time.after(30_000, () => world.hsms.makeKey(US, 'late'))
   expect([(await world.change('rotate')).outcome, hiddenKeys(world)]).toEqual(['done', []])
 })

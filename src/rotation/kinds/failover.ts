@@ -13,6 +13,7 @@ import {
   desiredGeneration,
   fallbackGeneration,
   generationById,
+  isKnown,
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import { HsmWriter } from '../phases/hsm-writer.js'
@@ -83,7 +84,10 @@ function needsFailover(
   if (credentialsSetByHand(settings, region, region.state.document).length > 0) return false
   // A state of other clusters doesn't say which password these applications have. Only a secret can.
   const isForeign = situation.family.foreignStates.has(region.name)
-  if (isForeign && !region.secrets.some(({ credential }) => credential)) return false
+  const isVouchedFor = region.secrets.some(
+    ({ credential }) => credential && isKnown(region.state.document, credential),
+  )
+  if (isForeign && !isVouchedFor) return false
   if (started.includes(region.name)) return true
   return CONDITIONS[conditionInChange(situation, listed)].needsRepair
 }

@@ -26,7 +26,7 @@ import { wasRefused } from '../../state/refusals.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
 import type { RegionGoal } from './goal.js'
 import { inPhase, isBeingChanged, type StageRun } from './run.js'
-import { reconnect } from './set.js'
+import { listActiveClusters, reconnect } from './set.js'
 import { recordInactive } from './state-writes.js'
 
 /** The way out if lockstep can't log in as the inactive user, who then gets a new password. */
@@ -83,7 +83,7 @@ export async function shareKeys(stage: StageRun): Promise<void> {
 }
 
 /**
- * Shares the keys that applications have made as the former user while `after-change` ran, and adds a
+ * Shares the keys that applications have made as the former user since the switch began, and adds a
  * finding for each cluster on which they may lack a key.
  * @throws {LockstepError} if a cluster doesn't answer, or refuses the applications' password
  */
@@ -91,7 +91,7 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
   const { family, request } = stage
   const [next] = goal.credentials
   if (!family.settings.alternate || next === undefined) return
-  for (const cluster of goal.clusters) {
+  for (const cluster of await listActiveClusters(stage, goal)) {
     const error = await shareOnCluster(stage, goal, cluster)
     if (error?.code === 'HSM_UNREACHABLE') throw error
     if (error) {

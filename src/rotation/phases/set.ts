@@ -6,6 +6,7 @@ import {
   activeClustersWithState,
   changeableClusters,
 } from '../../regions/targets.js'
+import { isKnown } from '../../state/history.js'
 import { regionNames } from '../plan/stages.js'
 import { type RegionGoal, wasStopped } from './goal.js'
 import { KEEP_TRYING_MS, TRY_BRIEFLY_MS } from './retries.js'
@@ -88,7 +89,7 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
     goals.map(async (goal) => {
       const { region } = goal
       // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
-      const limitMs = wasStopped(goal) || goal.wasRefusing ? KEEP_TRYING_MS : TRY_BRIEFLY_MS
+      const limitMs = goals.every((one) => canGoBack(stage, one)) ? TRY_BRIEFLY_MS : KEEP_TRYING_MS
       const list = () => family.listClusters(region.name)
       region.clusters = await retries.keepTrying(region.name, list, { limitMs })
       goal.clusters = changeableClusters(
@@ -101,6 +102,12 @@ export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWit
   )
   requireDistinctAddresses(stage.regions.flatMap(({ region }) => region.clusters))
   return clustersOf(goals)
+}
+
+/** Tells whether a Region's applications were running with passwords that the state has. */
+function canGoBack({ history }: Run, goal: RegionGoal): boolean {
+  const isStored = goal.publishedId !== null && goal.published.every((one) => isKnown(history, one))
+  return isStored && !wasStopped(goal) && !goal.wasRefusing
 }
 
 /**

@@ -122,6 +122,9 @@ export function recordRelease(
     const goal = last?.goals.find((one) => one.region.name === region)
     if (last === undefined || goal === undefined || draft.changing === null) return
     draft.changing.error = pause ? new ForeignText(pause.code) : undefined
+    // A write whose answer was lost may have marked applications as stopped that nothing has touched.
+    if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
+      draft.changing.stopped = false
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
     // person, and stops a repair (see `credentialsSetByHand`). So don't mark any while the applications
     // still have a password from before lockstep.
