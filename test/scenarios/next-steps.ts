@@ -101,9 +101,19 @@ function chooseStep(scenario: Scenario, { next, after }: Screen): Pasted | null 
       (instruction.includes('If you have changed') &&
         findByHand(scenario).length === 0 &&
         choices.length > 1)
-    return line === null || isFalse ? [] : { line, isAfterHelp }
+    return line === null || isFalse || isFutile(scenario, line, after) ? [] : { line, isAfterHelp }
   })
   return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
+}
+
+/** Tells whether failing over again can't help, so that the person runs `check` instead. */
+function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boolean {
+  if (line.command !== 'failover' || last.command !== 'failover') return false
+  // The screen says to create a cluster first, which the world can't do.
+  const { backupRegions } = scenario.world.settings
+  if (backupRegions.some(({ region }) => last.start?.includes(region))) return true
+  // Exception "hidden-refusal": only a repair fixes that.
+  return isRefusalHidden(scenario)
 }
 
 /** Returns null for a command that isn't one of `COMMANDS`, or needs a password that the person lacks. */
