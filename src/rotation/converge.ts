@@ -8,6 +8,7 @@ import {
 } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { typedCredentials } from '../family/given-passwords.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { EvidenceByRegion } from '../regions/condition.js'
 import { isStopped } from '../regions/condition.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
@@ -49,7 +50,7 @@ import {
 } from './phases/state-writes.js'
 import { undoOrThrow } from './phases/undo.js'
 import { awaitInFlightWrites } from './phases/waits.js'
-import type { Plan } from './plan/plan.js'
+import { expectedStages, type Plan } from './plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
 import type { GivenPasswords } from './situation.js'
 import { conditionInChange, mustStop } from './situation.js'
@@ -109,6 +110,7 @@ async function prepare(
   const { settings } = family
   const regions = plan.regions.map(({ region }) => region)
 
+  openAdminSessions(plan)
   // No other run may write from here on, not even by a command that is still on its way.
   await leases.take(regions, request.attempt)
   await awaitInFlightWrites(
@@ -140,6 +142,18 @@ async function prepare(
   requireNoBlockerElsewhere(request, stages[0] ?? [])
   const progress = newProgress(plan, change.acceptedAtStart)
   return { ...plan, ...change, rules, leases, retries, guard, writer, stages, progress }
+}
+
+/**
+ * Starts the admins' utilities without waiting, since that takes about as long as getting the leases.
+ * A failure shows when the session is used. With `syncUser`, it's too early to know a session's HSMs.
+ */
+function openAdminSessions(plan: Plan): void {
+  const { sessions } = plan
+  if (capabilitiesOf(sessions.client.utility).copyReplacesPassword) return
+  for (const { clusters } of expectedStages(plan).flat()) {
+    for (const { targets } of clusters) sessions.get('admin', targets).catch(() => undefined)
+  }
 }
 
 /**
@@ -204,11 +218,14 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
   // Ask AWS before the HSMs. If a Region is lost, AWS times out much sooner than its HSMs do.
   await leases.confirmAllNow()
   const earlier = stage.progress.ended.filter((goal) => !hasFreshLogin(stage, goal))
+  const wasBroken = closeSessionsIfBroken(stage)
   await waitForAll<unknown>([
     requireStillWorking(stage, earlier),
     refreshClusters(stage).catch(failStage),
-    sessions.closeBroken(clustersOf(goals), family.clock),
+    wasBroken,
   ])
+  // Whatever has broken an admin's session has probably hit the user's too.
+  if (await wasBroken) await sessions.closeBroken(clustersOf(goals), family.clock, 'user')
   await writer.logInAdmins(clustersOf(goals)).catch(failStage)
   await renewCredentials(stage, goals)
   // The admin's login may have waited a long time for a signature, so check the leases again.
@@ -240,16 +257,20 @@ function retryIfStopped({ goals, retries }: StageRun): void {
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
  */
 async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
-  const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
-  // Each test adds to the downtime. A user's session that has broken alone only makes
-  // `setPasswords` try again, which is cheap. But if that needs signatures, they may not come, so
-  // it's better to find out before the first write.
+  const wasBroken = await closeSessionsIfBroken(stage)
+  throwIfInterrupted(stage.family.operator.signal)
+  if (wasBroken) await reconnect(stage)
+}
+
+/** Tests a stage's sessions, closes those that have broken, and tells whether there were any. */
+function closeSessionsIfBroken({ family, sessions, goals }: StageRun): Promise<boolean> {
+  // Each test takes time. A user's session that has broken alone only makes `setPasswords` try
+  // again, which is cheap. But if that needs signatures, they may not come, so it's better to find
+  // out before the first write.
   const { approvers, adminMfa } = family.settings.signers
   const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
-  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)
-  throwIfInterrupted(family.operator.signal)
-  if (wasBroken) await reconnect(stage)
+  return sessions.closeBroken(clustersOf(goals), family.clock, role)
 }
 
 /**
