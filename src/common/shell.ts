@@ -178,6 +178,7 @@ async function terminate(child: ChildProcess, options: ShellOptions): Promise<vo
   send('SIGTERM')
   send('SIGCONT')
   // Don't wait for the whole group to be gone, since zombies can stay for good. They have no cmdline.
+  // A program whose parent had already exited isn't among these, so it may get less time.
   const isRunning = () => [pid, ...children].some((one) => readProc(`${one}/cmdline`) !== '')
   const deadline = Date.now() + KILL_AFTER_MS
   while (isRunning() && Date.now() < deadline) await sleep(50)

@@ -214,18 +214,17 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
     noteFailure(stage, error)
     throw error
   }
+  async function checkRegions(): Promise<void> {
+    // Ask AWS before logging in. If a Region is lost, AWS times out much sooner than a login does.
+    await leases.confirmAllNow()
+    const earlier = stage.progress.ended.filter((goal) => !hasFreshLogin(stage, goal))
+    await waitForAll<unknown>([
+      requireStillWorking(stage, earlier),
+      refreshClusters(stage).catch(failStage),
+    ])
+  }
 
-  // Ask AWS before the HSMs. If a Region is lost, AWS times out much sooner than its HSMs do.
-  await leases.confirmAllNow()
-  const earlier = stage.progress.ended.filter((goal) => !hasFreshLogin(stage, goal))
-  const wasBroken = closeSessionsIfBroken(stage)
-  await waitForAll<unknown>([
-    requireStillWorking(stage, earlier),
-    refreshClusters(stage).catch(failStage),
-    wasBroken,
-  ])
-  // Whatever has broken an admin's session has probably hit the user's too.
-  if (await wasBroken) await sessions.closeBroken(clustersOf(goals), family.clock, 'user')
+  await waitForAll<unknown>([checkRegions(), sessions.closeBroken(clustersOf(goals), family.clock)])
   await writer.logInAdmins(clustersOf(goals)).catch(failStage)
   await renewCredentials(stage, goals)
   // The admin's login may have waited a long time for a signature, so check the leases again.
@@ -257,20 +256,16 @@ function retryIfStopped({ goals, retries }: StageRun): void {
  * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
  */
 async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  const { family, sessions } = stage
   if (!(await stopApplications(stage, goals))) return
-  const wasBroken = await closeSessionsIfBroken(stage)
-  throwIfInterrupted(stage.family.operator.signal)
-  if (wasBroken) await reconnect(stage)
-}
-
-/** Tests a stage's sessions, closes those that have broken, and tells whether there were any. */
-function closeSessionsIfBroken({ family, sessions, goals }: StageRun): Promise<boolean> {
-  // Each test takes time. A user's session that has broken alone only makes `setPasswords` try
-  // again, which is cheap. But if that needs signatures, they may not come, so it's better to find
-  // out before the first write.
+  // Each test adds to the downtime. A user's session that has broken alone only makes
+  // `setPasswords` try again, which is cheap. But if that needs signatures, they may not come, so
+  // it's better to find out before the first write.
   const { approvers, adminMfa } = family.settings.signers
   const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
-  return sessions.closeBroken(clustersOf(goals), family.clock, role)
+  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)
+  throwIfInterrupted(family.operator.signal)
+  if (wasBroken) await reconnect(stage)
 }
 
 /**
