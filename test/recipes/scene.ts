@@ -86,7 +86,7 @@ export class Scene implements AsyncDisposable {
 
   /**
    * Expects a rotation to restart each application once, with the new password. Then it expects a rehearsal
-   * to stop at the first unhealthy application, and to leave the other Region alone.
+   * to give up on the first unhealthy application after three starts, and to leave the other Region alone.
    * @returns all that lockstep and the hooks have printed
    */
   async expectToWork(): Promise<string> {
@@ -99,8 +99,10 @@ export class Scene implements AsyncDisposable {
     for (const signer of signers) signer.isBroken = true
     const rehearsal = await this.run('repair --restart --yes', 4)
     expect(rehearsal).toMatch(/Paused: the hook after-change.*lockstep repair.* --restart/s)
-    expect(signers.map(({ starts }) => starts).sort()).toEqual([2, 3])
-    expect(signers.map(({ isLoggedIn }) => isLoggedIn)).toEqual([true, true])
+    // A rolling restart replaces a Region's instance.
+    const running = Object.values(this.signers)
+    expect(running.map(({ starts }) => starts).sort()).toEqual([2, 5])
+    expect(running.map(({ isLoggedIn }) => isLoggedIn)).toEqual([true, true])
     return rotation + rehearsal
   }
 

@@ -24,9 +24,9 @@ export class SignerApp {
     return this.isLoggedIn && !this.isBroken
   }
 
-  /** Returns another instance of this application, which hasn't started yet. */
+  /** Returns another instance of this application, which isn't running yet, and goes on counting the starts. */
   sibling(): SignerApp {
-    return new SignerApp(this.fleet, this.clusterId)
+    return Object.assign(new SignerApp(this.fleet, this.clusterId), { starts: this.starts })
   }
 
   /** Starts a new process with `USER:PASSWORD`, and waits for the answer to its login. */
