@@ -12,7 +12,8 @@ import { helpWithKeys } from './key-owners.js'
 import { attempt, currentCredentials, isRefusalHidden } from './recovery.js'
 import type { Scenario } from './scenario.js'
 
-const MAX_STEPS = 5
+/** A refused admin, another run's lease and a paused rotation together take this many. */
+const MAX_STEPS = 6
 
 /** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
 const MAX_EXTRA_STEPS = 3

@@ -1,5 +1,6 @@
 import type { RunEvent } from '../../src/common/operator.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
+import { includesCredentials } from '../../src/regions/slots.js'
 import { IN_FLIGHT_WRITES } from '../../src/rotation/phases/waits.js'
 import { drawLines } from '../../src/ui/lines.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
@@ -27,6 +28,8 @@ export class Stages {
   /** Each Region's newest revision, and the one on which its lease was last taken. */
   readonly #states = new Map<string, State>()
   readonly #beforeLease = new Map<string, State | undefined>()
+  /** Whether another tool had changed a Region's secret by then. */
+  readonly #wasOverwritten = new Map<string, boolean>()
   /** When each Region that is stopped was marked as that, by any run. */
   readonly #stoppedAt = new Map<string, number>()
   /** The stage that each run has begun last, and when. */
@@ -89,6 +92,8 @@ export class Stages {
     if (after.lease && after.lease.holder !== before?.lease?.holder) {
       if (before?.changing && before.lease) this.#takeovers += 1
       this.#beforeLease.set(region, before)
+      const recorded = this.world.credentialsOf(region, before?.lastPublished)
+      this.#wasOverwritten.set(region, !includesCredentials(recorded, this.world.published(region)))
     }
     if (!after.changing?.stopped) this.#stoppedAt.delete(region)
     else if (!this.#stoppedAt.has(region)) {
@@ -145,6 +150,8 @@ export class Stages {
     const before = this.#beforeLease.get(region)
     const hsms = this.world.hsms.in(region)
     if (!before || before.changing?.stopped || this.witness.isExcused(region)) return false
+    // Only HSMs are excused, and a cold Region has none.
+    if (hsms.length === 0 && this.#wasOverwritten.get(region)) return false
     if (hsms.length > 0 && !to.some((one) => one === region)) return this.#hadNoRefusal(before)
     const desired = this.world.state(region)?.decisions.at(-1)?.generation
     const isVerified = hsms.every(({ clusterId }) =>
