@@ -3,7 +3,7 @@
 
 import * as z from 'zod'
 import { canonicalUser, type HsmUserRef, isUserName } from '../common/hsm-user.js'
-import { type ClusterId, isClusterId, isHsmId } from '../common/ids.js'
+import { type ClusterId, isClusterId, isHsmId, isRegionName } from '../common/ids.js'
 import { formatAbove, parseJson } from '../common/json.js'
 import { isTypable } from '../common/password.js'
 import { ForeignText } from '../common/printable.js'
@@ -51,6 +51,19 @@ const decisionSchema = z.strictObject({
   /** The caller's ARN, and after "as" the role that it has assumed. */
   by: freeText,
   reason: freeText.optional(),
+})
+
+const attribution = decisionSchema.pick({ at: true, by: true, reason: true })
+
+const outageSchema = attribution.extend({
+  lost: z.array(z.string().refine(isRegionName)).min(1),
+  /**
+   * When a later failover last named the same Regions. One of them may have had the traffic in
+   * between, and the outage in its own state must not count as the latest.
+   */
+  repeatedAt: time.optional(),
+  /** Null while the outage is open. A `failover` ends it by naming other Regions as lost. */
+  ended: attribution.extend({ kind: z.enum(['failback', 'failover']) }).nullable(),
 })
 
 /** The HSMs that refused a login. Left out with CloudHSM CLI, which doesn't tell which did. */
@@ -107,6 +120,8 @@ export const stateSchema = z.strictObject({
    * Oldest first. The last decision's generation is the "desired" one, which clusters should get.
    */
   decisions: z.array(decisionSchema),
+  /** The failovers in which this Region has remained, oldest first. Only the last can be open. */
+  outages: z.array(outageSchema),
   /** The generation that this Region's applications were last given. */
   lastPublished: id.nullable(),
   /** A change that has begun here and hasn't ended. */
@@ -141,6 +156,9 @@ export type Decision = z.output<typeof decisionSchema>
 /** What a decision does: it adopts a password, rotates, or rolls back. */
 export type DecisionKind = Decision['kind']
 
+/** The time from a failover until its failback. See outages.ts. */
+export type Outage = z.output<typeof outageSchema>
+
 /** What was last seen on a cluster. */
 export type ClusterRecord = z.output<typeof clusterRecordSchema>
 type UserRecord = z.output<typeof userRecordSchema>
@@ -171,6 +189,7 @@ export function emptyState(): RegionState {
     certificate: null,
     generations: [],
     decisions: [],
+    outages: [],
     lastPublished: null,
     changing: null,
     attempts: 0,
@@ -249,10 +268,12 @@ export function unlessExpired<T extends { until: string }>(
   return period !== null && Date.parse(period.until) > now ? period : null
 }
 
-function timesIn({ generations, decisions, clusters, lease, inFlight }: RegionState): string[] {
+function timesIn(state: RegionState): string[] {
+  const { generations, decisions, outages, clusters, lease, inFlight } = state
   return [
     ...generations.map(({ createdAt }) => createdAt),
     ...decisions.map(({ at }) => at),
+    ...outages.flatMap(({ at, repeatedAt, ended }) => [at, repeatedAt, ended?.at]),
     ...Object.values(clusters).map(({ verifiedAt }) => verifiedAt),
     lease?.until,
     inFlight?.until,
