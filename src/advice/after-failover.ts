@@ -11,29 +11,16 @@ import {
   rotate,
   typeCurrentPassword,
 } from './changes.js'
+import { failBackWhenBack, finishStart } from './during-outage.js'
 import type { EndedFailover, StepInputs } from './facts.js'
 import { followedBy, type Step } from './step.js'
 
 export const CHECK_NETWORK =
   "No Region answers, so check this host's network and HTTPS_PROXY first."
 
-/** A failover asks nothing unless it must change something, so its step says what it does. */
-export const FAILOVER_COST = 'That logs in to the other Regions, and asks before any change:'
-
 export function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): Step | null {
-  const step = failover.isDone ? failbackStep(inputs, failover) : completeFailover(inputs, failover)
-  // Once the lost Region answers, a job that is due would stop the Regions that have the traffic.
-  const hasJobs = inputs.family.settings.everyMs !== undefined && failover.lost.length > 0
-  const instruction = 'Turn scheduled rotations off until you have failed back.'
-  return step && hasJobs ? followedBy({ instruction }, step) : step
-}
-
-function failbackStep({ family }: StepInputs, { lost }: EndedFailover): Step | null {
-  if (lost.length === 0) return null
-  return {
-    instruction: `When you have ${formatList(lost)} back, fail back before applications start there:`,
-    command: family.command('dr failback', { to: lost }),
-  }
+  if (!failover.isDone) return completeFailover(inputs, failover)
+  return inputs.status.outage && (finishStart(inputs) ?? failBackWhenBack(inputs))
 }
 
 function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
@@ -72,6 +59,8 @@ function stepForKeyless(inputs: StepInputs): Step | null {
   const { family, regions, skip, status, isAnyBroken } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
   if (keyless.length === 0 || isAnyBroken) return null
+  // With only one user, the keys can come from nowhere but the lost Region.
+  if (!family.settings.alternate) return finishStart(inputs) ?? failBackWhenBack(inputs)
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>

@@ -2,6 +2,7 @@
 // its change isn't called for.
 
 import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import { isLockedEverywhere } from '../hsm/listed-users.js'
 import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
@@ -17,6 +18,9 @@ import {
 } from '../state/history.js'
 import type { FlagsOf } from './command.js'
 import type { ChangeCommandName, ChangeStep, StepInputs } from './facts.js'
+import { followedBy, type Step } from './step.js'
+
+export const WAIT_FOR_OTHER_RUN = 'If another run is still at work, wait until it has ended.'
 
 const FINISH = {
   rotate: 'Finish the rotation:',
@@ -26,7 +30,7 @@ const FINISH = {
 
 /** A person may have changed the password after a leak, so neither command brings a previous one back. */
 export function keepPasswordSetByHand(inputs: StepInputs): ChangeStep | null {
-  const { family, regions, history, refusing } = inputs
+  const { family, regions, history, refusing, skip } = inputs
   const region = regions.find(
     (one) => credentialsSetByHand(family.settings, one, history).length > 0,
   )
@@ -34,12 +38,12 @@ export function keepPasswordSetByHand(inputs: StepInputs): ChangeStep | null {
     inputs.unknownPasswordOf ??
     (region && credentialsSetByHand(family.settings, region, history)[0]?.user)
   if (user === undefined) return null
-  if (region === undefined || !refusing.includes(region.name))
+  if (region === undefined || ![...refusing, ...skip.lost].includes(region.name))
     return typeCurrentPassword(inputs, user, 'To keep the password that was set by hand, type it:')
 
-  // The HSMs don't have the secret's password, so perhaps no person knows it.
+  // The HSMs may not have the secret's password, so perhaps no person knows it.
   const keep = 'If you have changed the secret on purpose, type its password:'
-  if (!canRotate(inputs)) {
+  if (!canRotate(inputs) || skip.lost.includes(region.name)) {
     const restore = 'If a tool has overwritten the secret, restore its previous version in AWS.'
     return typeCurrentPassword(inputs, user, `${restore} ${keep}`)
   }
@@ -55,22 +59,29 @@ export function canRotate({ family, regions }: StepInputs): boolean {
   return !family.settings.alternate || new Set(published.map(({ user }) => user.name)).size <= 1
 }
 
-/** Runs a paused failback or rehearsal again. */
-export function repeatPausedChange(inputs: StepInputs): ChangeStep | null {
-  const { toRepeat } = inputs
-  if (!toRepeat) return null
-  return toRepeat.kind === 'failback'
-    ? changeStep(inputs, 'Fail back again:', 'dr failback', { to: toRepeat.to })
-    : changeStep(inputs, 'Rehearse again:', 'repair', { restart: true })
+/** Runs a paused rehearsal again. */
+export function repeatRehearsal(inputs: StepInputs): ChangeStep | null {
+  if (inputs.toRepeat?.kind !== 'rehearsal') return null
+  return changeStep(inputs, 'Rehearse again:', 'repair', { restart: true })
+}
+
+/** Returns the failback. If only some of the lost Regions answer, it skips the others. */
+export function failbackStep(
+  { family, skip, returned, toRepeat }: StepInputs,
+  instruction: string,
+  flags: FlagsOf<'dr failback'> = {},
+): ChangeStep {
+  const away = skip.lost.filter((name) => !returned.some((one) => one.name === name))
+  const own = toRepeat?.kind === 'failback' ? toRepeat.flags : { skip: returned.length > 0 && away }
+  return { instruction, command: family.command('dr failback', { ...own, ...flags }) }
 }
 
 /** Resumes a rotation or a rollback that is unfinished. */
 export function finishChange(inputs: StepInputs): ChangeStep | null {
-  const { family, regions, history } = inputs
+  const { regions, history } = inputs
   const last = history.decisions.at(-1)
   if (!last || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
-  const traffic = family.keepsRecord ? 'If you have moved traffic, move it back first. ' : ''
-  const resume = changeStep(inputs, traffic + FINISH[last.kind], 'rotate resume')
+  const resume = changeStep(inputs, FINISH[last.kind], 'rotate resume')
   if (rollbackToSuggest(history) === undefined) return resume
   const back = 'If you want to keep the previous password, roll back:'
   return { ...resume, alternative: changeStep(inputs, back, 'rotate rollback') }
@@ -171,7 +182,10 @@ export function typeCurrentPassword(
     return credentialFor(slot, byHand) || !credentialFor(slot, known) ? slot[0] : []
   })
   const prompts = users.map((one) => promptFor(inputs, one))
-  return changeStep(inputs, instruction, 'repair', { 'current-password': prompts })
+  const flags = { 'current-password': prompts }
+  // A repair would leave out the Regions that have returned.
+  if (inputs.returned.length > 0) return failbackStep(inputs, instruction, { ...flags, all: false })
+  return changeStep(inputs, instruction, 'repair', flags)
 }
 
 /**
@@ -190,7 +204,7 @@ export function typeNewPassword(
 /**
  * Builds a step that skips the same HSMs as this run. It skips no Region, because that one may be
  * down, and the change would then stop the last Region that works. The step says to wait instead.
- * Only a failover or a failback goes on without the Regions that a person has left out.
+ * Only after a failover does it go on without the Regions that a person has left out.
  */
 function changeStep<Name extends ChangeCommandName>(
   { family, skip, unreachable, failover }: StepInputs,
@@ -198,12 +212,26 @@ function changeStep<Name extends ChangeCommandName>(
   name: Name,
   flags: FlagsOf<Name> = {},
 ): ChangeStep {
-  const skipped = failover || name === 'dr failback' ? skip : skip.withoutRegions(skip.regions)
+  const skipped = failover ? skip : new Skip([], skip.hsms, skip.lost)
   const awaited = [...skip.withoutRegions(skipped.regions).regions, ...unreachable]
   const wait = awaited.length > 0 ? `Wait until you can use ${formatList(awaited)} again. ` : ''
   return {
     instruction: wait + instruction,
     command: family.command(name, { ...flags, skip: skipped.names }),
+  }
+}
+
+/** Returns a change for a family whose leases another run has. */
+export function waitOrTakeOver(step: ChangeStep): Step {
+  const instruction = `${WAIT_FOR_OTHER_RUN} If it was killed, take over from it.`
+  return followedBy({ instruction }, withTakeOver(step))
+}
+
+function withTakeOver({ instruction, command, alternative }: ChangeStep): ChangeStep {
+  return {
+    instruction,
+    command: command.withFlags({ 'take-over': true }),
+    alternative: alternative && withTakeOver(alternative),
   }
 }
 

@@ -24,12 +24,21 @@ export const COMMANDS_WITHOUT_PLAN = {
 
 /** The commands that show a plan and ask before they change an HSM. No step may give them `--yes`. */
 export const COMMANDS_WITH_PLAN = {
-  'dr failback': ['to', 'skip', 'take-over', 'all', 'reason', 'out'],
+  'dr failback': [
+    'current-password',
+    'except',
+    'no-keys',
+    'skip',
+    'take-over',
+    'all',
+    'reason',
+    'out',
+  ],
   'dr failover': ['lost', 'start', 'skip', 'all', 'reason', 'out'],
-  'keys sync': ['from', 'to', 'skip', 'all', 'reason', 'out'],
+  'keys sync': ['from', 'to', 'skip'],
   repair: ['current-password', 'restart', 'skip', 'take-over'],
   'rotate admin': ['take-over'],
-  'rotate resume': ['skip', 'take-over', 'all', 'reason', 'out'],
+  'rotate resume': ['skip', 'take-over', 'all'],
   'rotate rollback': ['skip', 'take-over'],
   'rotate start': ['new-password', 'skip', 'take-over'],
   'users set-password': ['cluster', 'profile', 'skip', 'user', 'password', 'to', 'admin'],

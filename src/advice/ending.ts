@@ -13,7 +13,9 @@ export const OUTCOMES = {
   'not-due': { exitCode: EXIT.done, notifies: false },
   /** A job for all families has found that this one has no `every`. */
   unscheduled: { exitCode: EXIT.done, notifies: false },
-  /** A resume of all families has found nothing to resume in this one. */
+  /** A job has found that the family is failed over. */
+  'on-hold': { exitCode: EXIT.done, notifies: false },
+  /** A failback, or a resume of all families, has found nothing to do in this one. */
   'up-to-date': { exitCode: EXIT.done, notifies: false },
   done: { exitCode: EXIT.done, notifies: true },
   /** A dry run has found no blocker. */

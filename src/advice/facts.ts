@@ -6,10 +6,16 @@ import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { EvidenceByRegion } from '../regions/condition.js'
 import { CONDITIONS, isRefusing } from '../regions/condition.js'
-import { historyOf, type Region, type RegionsByName, readableRegions } from '../regions/region.js'
+import {
+  historyOf,
+  lostRegions,
+  type Region,
+  type RegionsByName,
+  readableRegions,
+} from '../regions/region.js'
 import { describeFamily, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
-import type { LockstepCommand } from './command.js'
+import type { FlagsOf, LockstepCommand } from './command.js'
 import type { Need, Step } from './step.js'
 
 /** What a command has found out beyond the family's states and secrets. */
@@ -35,7 +41,7 @@ export interface RunFacts {
 
 /** A change that is finished by running it again. */
 export type RepeatedChange =
-  | { readonly kind: 'failback'; readonly to: readonly RegionName[] }
+  | { readonly kind: 'failback'; readonly flags: FlagsOf<'dr failback'> }
   | { readonly kind: 'rehearsal' }
 
 /** How a failover has ended. */
@@ -43,7 +49,6 @@ export interface EndedFailover {
   readonly isDone: boolean
   /** Whether a Region can't be repaired, because its state has no password to set. */
   readonly lacksPassword: boolean
-  readonly lost: readonly RegionName[]
   /** The cold Regions that `again` would start, if the family has no other Region left. */
   readonly startable: readonly RegionName[]
   /** The flags that repeat this failover. */
@@ -69,6 +74,8 @@ export interface StepInputs extends RunFacts {
   readonly skip: Skip
   /** The Regions that could be read. */
   readonly regions: readonly Region[]
+  /** Those of them that are lost, and that `status` leaves out. */
+  readonly returned: readonly Region[]
   readonly history: History
   readonly status: Status
   /** The Regions in which an HSM refuses a published password. */
@@ -84,16 +91,18 @@ export interface StepInputs extends RunFacts {
 export function stepInputs(
   family: OpenFamily,
   allRegions: RegionsByName,
-  skip: Skip,
+  given: Skip,
   facts: RunFacts = {},
 ): StepInputs {
   const regions = readableRegions(allRegions)
+  const skip = given.lost.length > 0 ? given : given.withLost(lostRegions(family.settings, regions))
   const status = describeFamily(family, allRegions, skip, facts.seen)
   return {
     ...facts,
     family,
     skip,
     regions,
+    returned: regions.filter(({ name }) => skip.lost.includes(name)),
     history: historyOf(regions),
     status,
     refusing: regionsWhere(status, isRefusing),

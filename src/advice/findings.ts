@@ -9,6 +9,7 @@ import type { Need, OwnRemedy, Remedy, Step } from './step.js'
 export const FINDING_CODES = [
   'BEHIND',
   'CLONE_NOT_LISTED',
+  'FAILED_OVER',
   'KEYS_DIFFER',
   'KEYS_UNKNOWN',
   'NO_BACKUP',
@@ -147,9 +148,9 @@ export function isAboutKeys({ code }: Finding): boolean {
   return code.startsWith('KEYS_')
 }
 
-/** Returns the changes that findings call for, except a sync, whose Region a finding doesn't keep. */
+/** Returns the changes that findings call for. */
 export function needsOf(findings: readonly Finding[]): Need[] {
-  return findings.flatMap(({ needs }) => (needs && needs !== 'keys' ? { needs } : []))
+  return findings.flatMap(({ needs }) => (needs ? { needs } : []))
 }
 
 /** Sorts errors first and notes last. */

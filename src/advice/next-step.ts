@@ -5,19 +5,28 @@ import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { RegionsByName } from '../regions/region.js'
+import { regionsWhere } from '../regions/status.js'
 import { unlessExpired } from '../state/document.js'
-import { CHECK_NETWORK, FAILOVER_COST, stepAfterFailover } from './after-failover.js'
+import { CHECK_NETWORK, stepAfterFailover } from './after-failover.js'
 import {
   canRepair,
   finishChange,
   keepPasswordSetByHand,
   repair,
   repairRegions,
-  repeatPausedChange,
+  repeatRehearsal,
   replaceInactivePassword,
   rotate,
+  WAIT_FOR_OTHER_RUN,
+  waitOrTakeOver,
 } from './changes.js'
 import { LockstepCommand } from './command.js'
+import {
+  FAILOVER_COST,
+  failBackWhenBack,
+  stepDuringOutage,
+  stepForReturnedRegion,
+} from './during-outage.js'
 import { type ChangeStep, type RunFacts, type StepInputs, stepInputs } from './facts.js'
 import { followedBy, type Need, type Step } from './step.js'
 
@@ -51,9 +60,11 @@ function chooseStep(inputs: StepInputs): Step | null {
   const [need] = inputs.needs
   return (
     stepForLostRegion(inputs) ??
+    stepForReturnedRegion(inputs) ??
     stepForOtherRun(inputs) ??
     keepPasswordSetByHand(inputs) ??
     stepForBlocker(inputs) ??
+    stepDuringOutage(inputs) ??
     stepForKeys(inputs) ??
     neededChange(inputs) ??
     stepForOtherFinding(inputs) ??
@@ -67,7 +78,7 @@ function chooseStep(inputs: StepInputs): Step | null {
 function neededChange(inputs: StepInputs): ChangeStep | null {
   return (
     keepPasswordSetByHand(inputs) ??
-    repeatPausedChange(inputs) ??
+    repeatRehearsal(inputs) ??
     finishChange(inputs) ??
     replaceInactivePassword(inputs) ??
     repairRegions(inputs)
@@ -79,8 +90,8 @@ function neededChange(inputs: StepInputs): ChangeStep | null {
  * down: any other change would have to wait, while a failover starts that Region at once.
  */
 function stepForLostRegion(inputs: StepInputs): Step | null {
-  const { family, skip, unreachable, isAnyBroken, change } = inputs
-  const needed = neededChange(inputs)
+  const { family, skip, unreachable, isAnyBroken, change, status, returned } = inputs
+  const needed = status.outage ? null : neededChange(inputs)
   const isStuck = needed !== null && skip.regions.length > 0 && isAnyBroken
   if (unreachable.length === 0 && !isStuck) return null
 
@@ -88,7 +99,9 @@ function stepForLostRegion(inputs: StepInputs): Step | null {
   const later = needed && (change || isStuck) ? { ...needed, alternative: undefined } : undefined
   const lost = [...skip.regions, ...unreachable]
   if (lost.length === family.settings.regions.length) {
-    return followedBy({ instruction: CHECK_NETWORK }, later ?? lookAgain(inputs))
+    const turnBack = `No Region with your traffic answers. If you have lost ${formatList(unreachable)} too, you can fail over from there, but newer keys would be missing.`
+    const instruction = returned.length > 0 ? turnBack : CHECK_NETWORK
+    return followedBy({ instruction }, later ?? lookAgain(inputs))
   }
   return {
     instruction: `If you have lost ${formatList(lost)}, fail over. ${FAILOVER_COST}`,
@@ -101,11 +114,11 @@ function stepForOtherRun(inputs: StepInputs): Step | null {
   const { family, regions } = inputs
   if (!regions.some(({ state }) => unlessExpired(state.document.lease, family.clock.now())))
     return null
+  const inOutage = stepDuringOutage(inputs)
+  if (inOutage) return followedBy({ instruction: WAIT_FOR_OTHER_RUN }, inOutage)
   const needed =
     neededChange(inputs) ?? (canRepair(inputs) ? repair(inputs) : rotateIfNeeded(inputs))
-  const instruction =
-    'If another run is still at work, wait until it has ended. If it was killed, take over from it.'
-  return needed && followedBy({ instruction }, withTakeOver(needed))
+  return needed && waitOrTakeOver(needed)
 }
 
 function stepForBlocker(inputs: StepInputs): Step | null {
@@ -156,8 +169,13 @@ function stepForNeed(inputs: StepInputs, need: Need): Step {
       return rotateNow(inputs)
     case 'admin-rotation':
       return rotateAdminsStep(family)
+    case 'failback':
+      return failBackWhenBack(inputs)
     case 'keys': {
-      const from = [...new Set(needs.flatMap((one) => ('from' in one ? one.from : [])))]
+      const running = regionsWhere(inputs.status, (condition) => condition === 'works')
+      const from = [
+        ...new Set(needs.flatMap((one) => (one.needs === 'keys' ? (one.from ?? running) : []))),
+      ]
       return {
         instruction: 'Sync the missing keys, unless they were deleted on purpose:',
         command: family.command('keys sync', { from, skip: skip.names }),
@@ -191,14 +209,6 @@ function rotateAdminsStep(family: OpenFamily): Step {
   return {
     instruction: "Replace both admins' passwords on every HSM:",
     command: family.command('rotate admin'),
-  }
-}
-
-function withTakeOver({ instruction, command, alternative }: ChangeStep): ChangeStep {
-  return {
-    instruction,
-    command: command.withFlags({ 'take-over': true }),
-    alternative: alternative && withTakeOver(alternative),
   }
 }
 

@@ -21,11 +21,11 @@ export interface Step<Command extends AnyCommand = AnyCommand> {
 
 /** A change of the family that cures a finding. `nextStep` chooses the exact command for it. */
 export type Need =
-  | { readonly needs: 'repair' | 'rotation' | 'admin-rotation' }
+  | { readonly needs: 'repair' | 'rotation' | 'admin-rotation' | 'failback' }
   /** The inactive alternating user needs a new password, which a rotation gives it. */
   | { readonly needs: 'inactive-password' }
-  /** `from` is a Region that has the keys. */
-  | { readonly needs: 'keys'; readonly from: RegionName }
+  /** `from` is a Region that has the keys. Without it, any may have them. */
+  | { readonly needs: 'keys'; readonly from?: RegionName }
 
 /**
  * The way out of a finding: something that a person does, or a change that the family needs. A

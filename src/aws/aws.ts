@@ -27,6 +27,8 @@ export interface AwsScope extends Identity {
  * in, so it works while other Regions are down.
  */
 export interface Aws {
+  /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
+  readonly givenUp: Set<RegionName>
   /** @param retries false for a call that must not be repeated, whatever the profile says */
   cloudHsm(scope: AwsScope, options?: { retries: boolean }): Promise<CloudHSMV2Client>
   secretsManager(scope: AwsScope): Promise<SecretsManagerClient>
@@ -79,6 +81,12 @@ export function findCaller(aws: Aws, scope: AwsScope): Promise<string> {
 /** Works like `findCaller`, but returns the person or job that assumes the scope's role. */
 export function findCallerBehindRole(aws: Aws, scope: AwsScope): Promise<string> {
   return findCaller(aws, { ...scope, roleArn: undefined })
+}
+
+/** Returns who acts, for the history: the caller's ARN, followed by the role that it has assumed. */
+export async function describeCaller(aws: Aws, scope: AwsScope): Promise<string> {
+  const caller = await findCallerBehindRole(aws, scope)
+  return scope.roleArn === undefined ? caller : `${caller} as ${scope.roleArn}`
 }
 
 /**

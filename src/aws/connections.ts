@@ -1,5 +1,6 @@
 import type { Pluggable } from '@smithy/types'
 import { isoTime } from '../common/clock.js'
+import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
 import type { AwsScope } from './aws.js'
@@ -25,7 +26,10 @@ export class Connections {
    */
   readonly #endpoints = new Map<string, 'answered' | Error>()
 
-  constructor(private readonly operator: Operator) {}
+  constructor(
+    private readonly operator: Operator,
+    private readonly givenUp: ReadonlySet<RegionName>,
+  ) {}
 
   /** Returns the constructor options for an SDK client, except for its credentials. */
   async optionsFor(service: Service, scope: AwsScope) {
@@ -56,7 +60,7 @@ export class Connections {
           (next, { clientName }) =>
             (args) =>
               this.#unlessUnreachable(`${clientName} ${region}`, () =>
-                this.#reportWait(`AWS in ${region}`, next(args)),
+                this.#reportWait(region, next(args)),
               ),
         ),
     }
@@ -81,11 +85,12 @@ export class Connections {
     }
   }
 
-  async #reportWait<T>(what: string, call: Promise<T>): Promise<T> {
+  async #reportWait<T>(region: RegionName, call: Promise<T>): Promise<T> {
+    const what = `AWS in ${region}`
     const until = isoTime(Date.now() + ATTEMPTS * REQUEST_MS)
     let isReported = false
     const timer = setTimeout(() => {
-      if (this.#waits.has(what)) return
+      if (this.#waits.has(what) || this.givenUp.has(region)) return
       this.#waits.add(what)
       isReported = true
       this.operator.report({ type: 'wait-started', what, until })

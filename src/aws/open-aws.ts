@@ -30,6 +30,7 @@ export function openAws(operator: Operator): Aws {
 }
 
 class SdkAws implements Aws {
+  readonly givenUp = new Set<RegionName>()
   #shared: Promise<{ connections: Connections; signIn: SignIn }> | undefined
   readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
@@ -148,6 +149,6 @@ class SdkAws implements Aws {
 async function loadShared(operator: Operator, aws: Aws) {
   const { Connections } = await import('./connections.js')
   const { SignIn } = await import('./sign-in.js')
-  const connections = new Connections(operator)
+  const connections = new Connections(operator, aws.givenUp)
   return { connections, signIn: new SignIn(operator, connections, aws) }
 }

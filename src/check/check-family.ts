@@ -33,14 +33,21 @@ import { Skip } from '../common/skip.js'
 import { formatDay, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { includedRegions } from '../family/skip.js'
 import { isLocked, lacksUser, rowsByUser } from '../hsm/listed-users.js'
-import { compareKeys, keysByCluster } from '../regions/compare-keys.js'
+import { compareKeys, countKeys } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
 import { CONDITIONS, isStopped } from '../regions/condition.js'
 import { reportGaps } from '../regions/key-findings.js'
-import type { DecisionStatus } from '../regions/status.js'
-import { describeFamily, type Status } from '../regions/status.js'
+import { askUnlessLost, type FamilyReading, regionFrom } from '../regions/read-family.js'
+import { fetchState, type Region } from '../regions/region.js'
+import { readSecrets } from '../regions/secrets/published-secret.js'
+import {
+  type DecisionStatus,
+  describeFamily,
+  describeOutage,
+  type OutageStatus,
+  type Status,
+} from '../regions/status.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
 import {
@@ -58,10 +65,13 @@ export interface FamilyCheck {
   readonly state: Readiness
   /**
    * Whether a person must act. A family that isn't ready needs nobody while its only findings are
-   * that a change is running, or is waiting between two stages. Findings about keys count only if
-   * they keep a Region from working, since every new key would otherwise hide all later trouble.
+   * that it's failed over, or that a change is running or waiting between two stages. Findings about
+   * keys count only if they keep a Region from working, since every new key would otherwise hide all
+   * later trouble.
    */
   readonly needsAttention: boolean
+  /** Null unless the family is failed over. The lost Regions aren't checked. */
+  readonly outage: OutageStatus | null
   readonly regions: readonly RegionCheck[]
   /** Sorted by severity, worst first. */
   readonly findings: readonly Finding[]
@@ -139,7 +149,7 @@ export async function checkFamily(
 }
 
 /** What the checks of a family have found. */
-interface CheckResults {
+interface CheckResults extends FamilyReading {
   readonly checked: readonly RegionHealth[]
   /** The findings that concern no single Region. */
   readonly shared: Pick<Findings, 'all' | 'needs'>
@@ -150,28 +160,31 @@ interface CheckResults {
 
 /** Runs every check. A new one belongs here, unless a failover should make it too. */
 async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promise<CheckResults> {
-  const { settings, operator } = family
-  const { skip = Skip.NOTHING } = options
+  const { operator } = family
   throwIfInterrupted(operator.signal)
-  const names = includedRegions(settings, skip)
   const shared = new Findings(null)
 
-  const answers = await waitForAll(
-    names.map(async (name) => ({ name, listed: await orError(family.listClusters(name)) })),
-  )
+  const { answers: all, skip } = await askUnlessLost(family, options.skip ?? Skip.NOTHING, askFirst)
+  const answers = all.filter(({ name }) => !skip.lost.includes(name))
   throwIfInterrupted(operator.signal)
-  const clusters = withoutErrors(answers.map(({ listed }) => listed)).flat()
+  const clusters = withoutErrors(answers.map((answer) => answer.clusters)).flat()
   await shared.tryOrAdd(() => requireClones(clusters))
   await shared.tryOrAdd(() => requireDistinctAddresses(clusters))
   const checked = await waitForAll(
-    answers.map(({ name, listed }) =>
-      checkRegion(family, name, { ...options, listed, peers: clusters }),
+    answers.map(({ name, clusters: listed }) =>
+      checkRegion(family, name, { ...options, skip, listed, peers: clusters }),
     ),
   )
   throwIfInterrupted(operator.signal)
 
   const regions = regionsOf(checked)
-  const status = describeFamily(family, regions)
+  const allRegions = new Map<RegionName, Region | LockstepError>(regions)
+  // The next step depends on what a lost Region has, if that answers again.
+  for (const one of all.filter((answer) => !answers.includes(answer))) {
+    const secrets = await orError(readSecrets(family, one.name))
+    allRegions.set(one.name, await regionFrom(family, { ...one, secrets }))
+  }
+  const status = describeFamily(family, allRegions, skip)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
   const [restorePoints, simulated] = await Promise.all([
     waitForAll(checked.map(checkBackups)),
@@ -185,12 +198,23 @@ async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promi
   compareOtherUsers(family, checked, shared)
   checkCoverage(family, checked, skip, shared)
   return {
+    allRegions,
+    skip,
     checked,
     shared,
     status,
     restorePoints: restorePoints.flat(),
     simulated: simulated === true,
   }
+}
+
+/** This state only tells which Regions are lost. `checkRegion` reads it again just before it logs in. */
+async function askFirst(family: OpenFamily, name: RegionName) {
+  const [clusters, state] = await Promise.all([
+    orError(family.listClusters(name)),
+    orError(fetchState(family, name)),
+  ])
+  return { name, clusters, state }
 }
 
 /** Sums up what the checks have found, and chooses the next step. */
@@ -202,7 +226,7 @@ function conclude(
   const { settings } = family
   const { checked, shared, status, simulated } = results
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
-  const next = stepAfterCheck(family, results, findings, options.skip ?? Skip.NOTHING)
+  const next = stepAfterCheck(family, results, findings)
   const listings = checked.flatMap(({ keys }) => keys)
   const lacksCheckValue = listings.some(({ keys }) => keys.some((key) => key.checkValue === null))
   return {
@@ -211,8 +235,9 @@ function conclude(
     needsAttention:
       checked.some(({ lacksKeys }) => lacksKeys) ||
       findings.some(
-        (one) => one.severity !== 'note' && !isAboutKeys(one) && !isPartOfChange(one, status),
+        (one) => one.severity !== 'note' && !isAboutKeys(one) && !isExpected(one, status),
       ),
+    outage: status.outage,
     regions: settings.regions.map((name) => summarizeCheckedRegion(name, results)),
     findings: withNextStep(findings, next),
     next,
@@ -232,18 +257,17 @@ function conclude(
   }
 }
 
-/** Tells whether a finding says only that a run is at work in a Region, or hasn't reached it yet. */
-function isPartOfChange({ code, region }: Finding, { regions }: Status): boolean {
-  if (code === 'IN_USE') return true
+/** Tells whether a finding is only about a failover, or a run that is at work or has yet to come. */
+function isExpected({ code, region }: Finding, { regions }: Status): boolean {
+  if (code === 'IN_USE' || code === 'FAILED_OVER') return true
   const status = regions.find((one) => one.region === region)
   return code === 'UNFINISHED_CHANGE' && (status?.state === 'pending' || Boolean(status?.inUse))
 }
 
 function stepAfterCheck(
   family: OpenFamily,
-  { checked, shared }: CheckResults,
+  { allRegions, skip, checked, shared }: CheckResults,
   findings: readonly Finding[],
-  skip: Skip,
 ): Step | null {
   const uncured = uncuredByChange(findings)
   const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
@@ -251,7 +275,7 @@ function stepAfterCheck(
     instruction: 'When you have fixed that, check again:',
     command: family.operator.rerun?.() ?? family.command('check', { skip: skip.names }),
   }
-  return nextStep(family, regionsOf(checked), skip, {
+  return nextStep(family, allRegions, skip, {
     seen: evidenceOfChecks(checked),
     needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
     urgentRemedy: blocker ? followedBy(blocker.remedy, again) : null,
@@ -311,7 +335,11 @@ function checkKeys({ settings }: OpenFamily, checked: readonly RegionHealth[]): 
 }
 
 function checkState(family: OpenFamily, status: Status, findings: Findings): void {
-  const { state, dueAt, isOverdue, regions } = status
+  const { state, dueAt, isOverdue, regions, outage } = status
+  if (outage)
+    findings.add('error', 'FAILED_OVER', describeOutage(status.family, outage), {
+      needs: 'failback',
+    })
   if (state === 'empty')
     findings.note(
       'PASSWORD_UNKNOWN',
@@ -379,7 +407,7 @@ function checkCoverage(
       'unknown',
       'NOT_CHECKED',
       'no login was tried, because only cold Regions are left',
-      skip.regions.length > 0
+      skip.names.length > 0
         ? {
             instruction: 'To check the other Regions too:',
             command: family.command('check'),
@@ -402,13 +430,9 @@ function summarizeCheckedRegion(
     stopped: health?.region ? isStopped({ region: health.region }) : null,
     clusters: health?.clusters?.map(({ clusterId }) => clusterId) ?? [],
     hsms: health?.hsmCount ?? null,
-    keys: health?.keys.length ? countKeys(health) : null,
+    keys: health ? countKeys(health.family.settings, health.keys, region) : null,
     backupAt: restorePoints.find(({ scope }) => scope.region === region)?.backup.createdAt ?? null,
   }
-}
-
-function countKeys({ family, keys }: RegionHealth): number {
-  return keysByCluster(family.settings, keys).flatMap(({ own }) => own).length
 }
 
 function uncheckedFamily(family: string, { code, text, remedy }: LockstepError): FamilyCheck {
@@ -417,6 +441,7 @@ function uncheckedFamily(family: string, { code, text, remedy }: LockstepError):
     family,
     state: 'unknown',
     needsAttention: true,
+    outage: null,
     regions: [],
     findings: [finding],
     next: remedy,

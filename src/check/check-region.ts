@@ -6,14 +6,17 @@ import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import { Skip } from '../common/skip.js'
-import { formatMinute } from '../common/text.js'
+import { counted, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
+import type { FamilySettings } from '../family/settings.js'
 import { compareKeys } from '../regions/compare-keys.js'
 import { reportGaps } from '../regions/key-findings.js'
 import { isPublic } from '../regions/keys.js'
+import { noKeysError } from '../regions/logins/login.js'
 import { publishedCredentials, readValidState } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/published-secret.js'
 import { emptySlots } from '../regions/slots.js'
+import { startedClusters } from '../regions/targets.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
 import type { StoredState } from '../state/stored-state.js'
 import { checkLogins } from './logins.js'
@@ -23,6 +26,8 @@ import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 interface RegionCheckRequest extends RegionCheckOptions {
   /** The result of `listClusters` for this Region. If it's an error, nothing else is checked. */
   readonly listed: readonly Cluster[] | LockstepError
+  /** Why a failover couldn't write the state. No login is tried then. */
+  readonly stateError?: LockstepError | undefined
   /** The clusters that decide which utility is used. Defaults to the Region's own clusters. */
   readonly peers?: readonly Cluster[]
 }
@@ -38,7 +43,7 @@ export async function checkRegion(
   name: RegionName,
   request: RegionCheckRequest,
 ): Promise<RegionHealth> {
-  const { listed } = request
+  const { listed, stateError } = request
   const health = emptyHealth(family, name, request)
   const { findings } = health
   if (listed instanceof LockstepError) {
@@ -49,11 +54,13 @@ export async function checkRegion(
 
   for (const message of listed.flatMap((cluster) => describeSingleHsm(cluster) ?? []))
     findings.note('ONE_HSM', message)
+  noteCost(family.settings, listed, findings)
 
   // Read the state before the secrets. A rotation may begin in between, so that the HSMs refuse the
   // password that was just read. But that rotation has also written a newer state, so this check's
   // attempt to record the refusal fails, and no false refusal is stored.
-  const state = await findings.tryOrAdd(() => readValidState(family, name))
+  if (stateError) findings.addError(stateError)
+  const state = stateError ? null : await findings.tryOrAdd(() => readValidState(family, name))
   const secrets = await findings.tryOrAdd(() => readSecrets(family, name))
   if (state && secrets) health.region = { name, clusters: listed, state, secrets }
 
@@ -63,7 +70,20 @@ export async function checkRegion(
 
   await tryPasswords(health, state, request.peers ?? listed, request)
   if (family.settings.alternate) reportKeyless(health)
+  else if (health.skip.lost.length > 0) reportKeylessBackup(health)
   return health
+}
+
+/** Adds a note for each cluster that is meant to be cold, and has HSMs. */
+export function noteCost(
+  settings: FamilySettings,
+  clusters: readonly Cluster[],
+  findings: Findings,
+): void {
+  for (const { region, hsms } of startedClusters(settings, clusters)) {
+    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region} until you make it cold again`
+    findings.note('STARTED', message, 'After the failback, delete its HSMs as the runbook shows.')
+  }
 }
 
 function reportUnfinished({ name, findings }: RegionHealth, isStopped: boolean): void {
@@ -81,7 +101,8 @@ function mayLogIn(
   const now = family.clock.now()
   if (request.isFailover) {
     const lease = unlessExpired(state.document.lease, now)
-    if (lease)
+    // In a Region that isn't changing, recording the outage ends the lease.
+    if (lease && state.document.changing)
       findings.note(
         'IN_USE',
         `another run is changing ${name}, or was interrupted (${lease.holder})`,
@@ -125,6 +146,17 @@ function reportKeyless(health: RegionHealth): void {
     gaps.filter(({ kind }) => kind === 'keyless'),
   )
   health.lacksKeys = health.keys.some(({ isInactive, keys }) => !isInactive && keys.every(isPublic))
+}
+
+/** A backup may be older than all of a user's keys, and in an outage no comparison would show that. */
+function reportKeylessBackup(health: RegionHealth): void {
+  for (const { user, cluster, keys } of health.keys) {
+    if (cluster.role !== 'cold' || !keys.every(isPublic)) continue
+    const { code, text } = noKeysError(formatUser(user), cluster)
+    const message = text.withDetails("Its backup is probably older than that user's keys.")
+    health.findings.add('error', code, message, { needs: 'failback' })
+    health.lacksKeys = true
+  }
 }
 
 function emptyHealth(

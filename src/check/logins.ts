@@ -29,7 +29,7 @@ import { readValidState } from '../regions/region.js'
 import { credentialFor, emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { watchForChange } from '../regions/watch.js'
-import { desiredGeneration, hasCredential, hasUser } from '../state/history.js'
+import { desiredGeneration, hasCredential, hasUser, isKnown } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
@@ -69,7 +69,9 @@ export async function checkLogins(
   const credentials = state ? oneForEachSlot(settings, published) : []
   const sessions = new SessionPool(client, operator)
   const watch = watchForChange(health.family, state && !options.isFailover ? [state] : [])
-  const guard = new LoginGuard(health.family, sessions, options.retry ?? false, [], watch)
+  const stored = credentials.filter((one) => state && isKnown(state.document, one))
+  const retried = options.retryStored ? stored : []
+  const guard = new LoginGuard(health.family, sessions, options.retry ?? false, retried, watch)
   const context = { health, options, sessions, guard, credentials }
   const verdicts: (boolean | null)[] = []
   try {
@@ -102,7 +104,7 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
     const message = `you have skipped every HSM of ${formatCluster(skipped)}`
     throw new LockstepError('USAGE', message, {
       instruction: 'To check its HSMs too:',
-      command: health.family.command('check', { skip: skip.regions }),
+      command: health.family.command('check', { skip: skip.named }),
     })
   }
   const active = activeClusters(members, clusters, sessions.client.utility, skip)

@@ -37,6 +37,8 @@ export interface RegionCheckOptions {
   readonly skip?: Skip | undefined
   /** Whether passwords that were refused may be tried once more. */
   readonly retry?: boolean | undefined
+  /** The same, but only for the applications' passwords that the state has. */
+  readonly retryStored?: boolean
   /**
    * Whether to list the users' keys. By default, they are listed if the utility can do that. With CMU,
    * `true` causes a finding.

@@ -4,7 +4,7 @@ import { hasCode, LockstepError, throwIfInterrupted, withoutErrors } from '../co
 import { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { readRegions } from '../regions/region.js'
+import { readFamily } from '../regions/read-family.js'
 import type { Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 
@@ -45,12 +45,15 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
  * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
  * @throws {LockstepError} `USAGE` for a wrong `skip`
  */
-export async function readStatus(family: OpenFamily, skip = Skip.NOTHING): Promise<StatusWithStep> {
-  const allRegions = await readRegions(family, skip)
+export async function readStatus(
+  family: OpenFamily,
+  given = Skip.NOTHING,
+): Promise<StatusWithStep> {
+  const { allRegions, skip } = await readFamily(family, given)
   return { ...describeFamily(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
 }
 
 async function isSimulated(family: OpenFamily, { regions }: Status): Promise<boolean> {
-  const read = regions.find(({ state }) => state !== 'skipped' && state !== 'unknown')
+  const read = regions.find(({ state }) => !['skipped', 'lost', 'unknown'].includes(state))
   return read !== undefined && family.aws.isSimulated(family.scopeOf(read.region))
 }

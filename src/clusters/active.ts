@@ -69,3 +69,6 @@ export function describeSingleHsm(cluster: Cluster): Message | null {
     `By default, applications can log in to such a cluster, but can't use its keys. Add a second HSM, or set disable_key_availability_check in the applications' client config.`,
   )
 }
+
+/** AWS's clients use no key on a cluster with fewer HSMs, unless they're told to. */
+export const DESIRED_HSMS = 2

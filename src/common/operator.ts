@@ -1,7 +1,7 @@
 import type { FlagValues, LockstepCommand } from '../advice/command.js'
 import { formatFlags } from '../advice/command.js'
 import type { Step } from '../advice/step.js'
-import type { ErrorCode, Message } from './errors.js'
+import { type ErrorCode, hasCode, type Message, orError } from './errors.js'
 import type { ClusterId, HsmId, RegionName } from './ids.js'
 import type { Secret } from './secret.js'
 
@@ -61,6 +61,13 @@ export function rerunStep(operator: Operator, purpose: string, added?: FlagValue
   if (command) return { instruction: `${purpose}:`, command }
   if (command === null || added === undefined) return null
   return { instruction: `${purpose}, add ${formatFlags(added).join(' ')}.` }
+}
+
+/** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */
+export async function personAgrees(operator: Operator, question: string): Promise<boolean> {
+  const answer = operator.askYesNo && (await orError(operator.askYesNo(question)))
+  if (hasCode(answer, 'INTERRUPTED')) throw answer
+  return answer === true
 }
 
 /**

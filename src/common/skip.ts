@@ -1,7 +1,7 @@
 import { LockstepError } from './errors.js'
 import { type HsmId, isHsmId, isRegionName, type RegionName } from './ids.js'
 
-/** What a run leaves alone: the Regions and HSMs of `--skip`, and the Regions of `--lost`. */
+/** What a run leaves alone: the Regions and HSMs of `--skip`, and the Regions that are lost. */
 export class Skip {
   static readonly NOTHING = new Skip([], [])
 
@@ -19,31 +19,45 @@ export class Skip {
   /** Combines the values of a repeated `--skip`. */
   static combine(parts: readonly Skip[] = []): Skip {
     return new Skip(
-      parts.flatMap(({ regions }) => regions),
+      parts.flatMap(({ named }) => named),
       parts.flatMap(({ hsms }) => hsms),
+      parts.flatMap(({ lost }) => lost),
     )
   }
 
-  constructor(
-    readonly regions: readonly RegionName[],
-    readonly hsms: readonly HsmId[],
-  ) {}
+  /** All Regions that are left alone, for either reason. */
+  readonly regions: readonly RegionName[]
 
-  /** The Regions and then the HSMs, as `--skip` takes them. */
+  /**
+   * @param named the Regions that the command was told to leave alone
+   * @param lost the Regions that the family has failed over from
+   */
+  constructor(
+    readonly named: readonly RegionName[],
+    readonly hsms: readonly HsmId[],
+    readonly lost: readonly RegionName[] = [],
+  ) {
+    this.regions = [...new Set([...lost, ...named])]
+  }
+
+  /** The Regions and then the HSMs, for the `--skip` of a printed command. Lost Regions need none. */
   get names(): string[] {
-    return [...this.regions, ...this.hsms]
+    return [...this.withoutRegions(this.lost).regions, ...this.hsms]
   }
 
   /** Returns a copy that also leaves these Regions alone. */
   withRegions(regions: readonly RegionName[]): Skip {
-    return new Skip([...this.regions, ...regions], this.hsms)
+    return new Skip([...this.named, ...regions], this.hsms, this.lost)
+  }
+
+  /** Returns a copy in which exactly these Regions are lost. */
+  withLost(lost: readonly RegionName[]): Skip {
+    return new Skip(this.named, this.hsms, lost)
   }
 
   /** Returns a copy that no longer leaves these Regions alone. */
   withoutRegions(regions: readonly RegionName[]): Skip {
-    return new Skip(
-      this.regions.filter((region) => !regions.includes(region)),
-      this.hsms,
-    )
+    const isKept = (region: RegionName) => !regions.includes(region)
+    return new Skip(this.named.filter(isKept), this.hsms, this.lost.filter(isKept))
   }
 }

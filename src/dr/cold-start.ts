@@ -1,7 +1,7 @@
 // `dr failover --start`: gives a cold cluster its HSMs.
 
 import { awsError } from '../aws/errors.js'
-import { inactiveError, inactiveHsms } from '../clusters/active.js'
+import { DESIRED_HSMS, inactiveError, inactiveHsms } from '../clusters/active.js'
 import { activeHsms, type Cluster, formatCluster } from '../clusters/cluster.js'
 import { LockstepError, Message, orError, throwIfInterrupted } from '../common/errors.js'
 import { type HsmId, isHsmId } from '../common/ids.js'
@@ -10,9 +10,6 @@ import { formatDuration } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import { waitFor } from '../rotation/phases/waits.js'
-
-/** AWS's clients use no key on a cluster with fewer HSMs, unless they're told to. */
-export const DESIRED_HSMS = 2
 
 const MINUTE_MS = 60_000
 /** In two public measurements, an HSM took 313 and 342 seconds. */

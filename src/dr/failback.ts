@@ -1,134 +1,213 @@
 import { LockstepCommand } from '../advice/command.js'
-import { endingOf, Failure } from '../advice/ending.js'
-import { type Finding, Findings, mergeFindings } from '../advice/findings.js'
-import type { Step } from '../advice/step.js'
-import { checkFamily, type FamilyCheck } from '../check/check-family.js'
+import { endingOf, type Failure, unchanged } from '../advice/ending.js'
+import { type Finding, Findings, withNextStep } from '../advice/findings.js'
+import { followedBy, joinSteps, type Step } from '../advice/step.js'
+import { noteCost } from '../check/check-region.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError, orError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { distinctBy } from '../common/maps.js'
 import type { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
+import type { SyncedKey } from '../keys/sync-keys.js'
+import { CONDITIONS } from '../regions/condition.js'
+import { readRegions } from '../regions/read-family.js'
+import { damageError, lostRegions, outageOf, readableRegions } from '../regions/region.js'
+import { describeFamily, type Status } from '../regions/status.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { applyInTurn, confirmJointly, planJointly } from '../rotation/joint-plan.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
-import { planChange } from '../rotation/run-change.js'
-import { noteUnseenCopy, type Recovery } from './recovery.js'
+import type { RepairOptions } from '../rotation/kinds/repair.js'
+import { type PlannedChange, planChange } from '../rotation/run-change.js'
+import { interruptedIn, noteUnseenCopy, type Recovery } from './recovery.js'
+import { FamilyWayBack, type KeyRequest, KeysLeft } from './way-back.js'
 
 /** What `dr failback` was asked to do. */
-export interface FailbackRequest extends ChangeRequest {
-  /** The Regions that have returned. */
-  readonly to: readonly RegionName[]
-}
+export interface FailbackRequest extends ChangeRequest, RepairOptions, KeyRequest {}
 
-/**
- * The result of a failback. The outcome is `done` only if the final check finds the family ready.
- */
+/** The result of a failback. It's `up-to-date` for a family that wasn't failed over. */
 export interface Failback extends Recovery {
-  /** Null if the repair didn't run to its end, or if a signal interrupted the check. */
-  readonly check: FamilyCheck | null
+  /** Whether the family is no longer failed over. Even then, a Region may still be behind. */
+  readonly isOver: boolean
+  /** The Regions that this run has brought back. Empty if it has paused. */
+  readonly returned: readonly RegionName[]
+  /** Every key that was missing, once for each cluster that lacked it, with what has become of it. */
+  readonly keys: readonly SyncedKey[]
 }
 
+/** What is known about a family that is failed over, before its failback. */
+interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
+  readonly plan: PlannedChange
+  readonly wayBack: FamilyWayBack
+}
+
+/** A step names at most this many keys in `--except`. */
+const MAX_EXCEPTED = 10
+
 /**
- * Repairs the returning Regions, and those that are cold or down, and then checks the family. Every
- * other Region is left alone, since it may have all the traffic. The check compares keys if the
- * utility can list them, because a Region that was away lacks the keys that were created meanwhile.
- * @throws {LockstepError} `USAGE` if no family has a Region of `to`, or if `--skip` names it too
+ * Brings the lost Regions back: gives them the password and the keys, starts their applications if it
+ * had to stop them, and ends the outage. It leaves a working Region alone that has the traffic.
  */
 export async function failBack(
   families: Families,
   request: FailbackRequest,
 ): Promise<(Failback | Failure)[]> {
-  families.requireIncluded(request.to)
+  const plans = new Map<OpenFamily, FailbackPlan | null>()
   const joint = await planJointly(families, async (family, skip) => {
-    // Only check a family that no Region returns to: it may be in the middle of a healthy rotation.
-    const returning = request.to.filter((region) => family.settings.regions.includes(region))
-    if (returning.length === 0) return null
-    return planChange(family, failbackKind(returning), { ...request, skip })
+    plans.set(family, await planFailback(family, skip, request))
+    return plans.get(family)?.plan ?? null
   })
   const isConfirmed = await confirmJointly(joint, request)
-  const ends = await families.changeEach(async (family, skip) =>
-    checkAfter(family, skip, await applyInTurn(joint, family, isConfirmed)),
-  )
-  return withJointKeySync(ends.map(endingOf))
+  const ends = await families.changeEach(async (family) => {
+    const change = await applyInTurn(joint, family, isConfirmed)
+    const planned = plans.get(family)
+    return planned && change ? conclude(planned, change) : notFailedOver(family)
+  })
+  return ends.map(endingOf)
 }
 
-async function checkAfter(
+/** Returns null if the family isn't failed over. */
+async function planFailback(
   family: OpenFamily,
   skip: Skip,
-  change: ChangeResult | null,
-): Promise<Failback> {
-  const unchecked = {
-    family: family.settings.name,
-    error: change?.error ?? null,
-    changed: change?.changed ?? false,
-    regions: [],
-    findings: [],
-    change,
-    next: change?.next ?? null,
-    delivery: change?.delivery,
-    check: null,
+  request: FailbackRequest,
+): Promise<FailbackPlan | null> {
+  const allRegions = await readRegions(family, skip)
+  const regions = readableRegions(allRegions)
+  const outage = outageOf(regions)
+  if (outage === null) {
+    // A Region that couldn't be read may be the only one that knows of an outage.
+    const { error } = describeFamily(family, allRegions).regions.find((one) => one.error) ?? {}
+    if (error) throw error
+    return null
   }
-  if (change && (change.error || !change.changed)) return { ...unchecked, outcome: change.outcome }
-  // Don't let the check throw: to the caller, a thrown error means that nothing was changed.
-  const check = await orError(checkFamily(family, { skip }))
-  if (check instanceof LockstepError) return { ...unchecked, outcome: 'partial' }
+  const lost = lostRegions(family.settings, regions)
+  const returning = lost.filter((name) => !skip.regions.includes(name))
+  if (lost.length > 0 && returning.length === 0)
+    throw new LockstepError(
+      'USAGE',
+      `you have skipped every Region that ${family.settings.name} has lost`,
+    )
 
-  const checkedAt = isoTime(family.clock.now())
+  const flags = { skip: skip.names, except: request.except, 'no-keys': request.keys === false }
+  // The usual remedy is a repair, which would leave a lost Region out.
+  const [damage] = regions.flatMap(({ state }) => damageError(family, state) ?? [])
+  if (damage?.remedy && !request.takeOver) {
+    const command = family.command('dr failback', { ...flags, 'take-over': true })
+    throw new LockstepError(damage.code, damage.text, { ...damage.remedy, command })
+  }
+  const wayBack = new FamilyWayBack(outage, returning, request)
+  const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, wayBack, flags })
+  const plan = await planChange(family, kind, { ...request, skip }, allRegions)
+  return { plan, wayBack, lost: outage.lost, interrupted: interruptedIn(regions) }
+}
+
+function notFailedOver({ settings }: OpenFamily): Failback {
   return {
-    ...unchecked,
-    outcome: check.state === 'ready' && change?.outcome !== 'partial' ? 'done' : 'partial',
-    regions: check.regions.map((one) => ({ ...one, workedAt: one.works ? checkedAt : null })),
-    findings: [...mergeFindings([change ?? unchecked, check]), ...notesOn(family, check)],
-    // A check says nothing about what was skipped.
-    next: check.state === 'ready' ? unchecked.next : check.next,
-    check,
+    ...unchanged(settings.name, 'up-to-date'),
+    reason: "it isn't failed over",
+    isOver: true,
+    lost: [],
+    returned: [],
+    interrupted: null,
+    change: null,
+    regions: [],
+    keys: [],
   }
 }
 
-function notesOn({ settings }: OpenFamily, { state, regions, findings }: FamilyCheck): Finding[] {
-  const notes = new Findings(null)
-  const lacking = findings.flatMap(({ code, severity, region }) =>
-    code === 'KEYS_MISSING' && severity === 'error' && region ? region : [],
+function conclude(
+  { plan, wayBack, lost, interrupted }: FailbackPlan,
+  change: ChangeResult,
+): Failback {
+  const { family, outcome, error, changed, status, delivery } = change
+  const hasEnded = changed && error === null
+  const endedAt = isoTime(plan.family.clock.now())
+  const regions = status.regions
+    .filter(({ state }) => changed && state !== 'skipped')
+    .map(({ region, state, condition, clusters }) => ({
+      region,
+      works: CONDITIONS[condition].works,
+      hsms: state === 'unknown' ? null : clusters.flatMap(({ hsms }) => hsms).length,
+      keys: wayBack.syncs.at(-1)?.counts[region] ?? null,
+      workedAt: hasEnded && condition === 'works' ? endedAt : null,
+      backupAt: null,
+    }))
+  const keys = wayBack.syncs.toReversed().flatMap((sync) => sync.keys)
+  const next = stepAfter(plan.family, change)
+  const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, wayBack, status) : [])]
+  return {
+    family,
+    outcome,
+    error,
+    changed,
+    isOver: status.outage === null && status.state !== 'unknown',
+    lost,
+    returned: hasEnded ? wayBack.returning : [],
+    interrupted,
+    change,
+    regions,
+    keys: distinctBy(keys, (key) => [key.from, key.to, key.reference, key.shareWith].join()),
+    findings: withNextStep(findings, next),
+    next,
+    delivery,
+  }
+}
+
+/** Says what is left for the Regions with the traffic, and what the verdict doesn't rest on. */
+function findingsAfter(
+  { family, regions }: PlannedChange,
+  { syncs }: FamilyWayBack,
+  status: Status,
+): Finding[] {
+  const findings = new Findings(null)
+  for (const { region, state } of status.regions) {
+    if (state === 'behind')
+      findings.add('error', 'BEHIND', `${region} needs a repair`, { needs: 'repair' })
+    if (state === 'pending' || state === 'changing')
+      findings.add('error', 'UNFINISHED_CHANGE', `a password change is unfinished in ${region}`, {
+        needs: 'repair',
+      })
+    if (state === 'skipped')
+      findings.add('error', 'FAILED_OVER', `you skipped ${region}, which counts as lost`, {
+        needs: 'failback',
+      })
+  }
+  if (syncs.length === 0)
+    findings.note(
+      'NOT_CHECKED',
+      "keys weren't compared, so those that were made during the outage may be missing",
+    )
+  noteCost(
+    family.settings,
+    regions.flatMap(({ region }) => region.clusters),
+    findings,
   )
-  if (lacking.length > 0) {
-    const message = `don't move traffic to ${formatList([...new Set(lacking)], 'or')} before the keys are there`
-    notes.note('KEYS_MISSING', message)
-  }
-  const unlisted = regions.filter(({ works, keys }) => works && keys === null)
-  if (unlisted.length > 0) {
-    const where = formatList(unlisted.map(({ region }) => region))
-    const message = `keys weren't compared in ${where}, so those that were made during the outage may be missing`
-    notes.note('NOT_CHECKED', message)
-  }
-  for (const { region, role } of settings.members) {
-    const isStarted =
-      role === 'cold' &&
-      regions.some((one) => one.region === region && one.hsms && one.clusters.length === 1)
-    if (isStarted && state === 'ready')
-      notes.note(
-        'STARTED',
-        `AWS charges for the HSMs in ${region} until you delete them, as the runbook shows`,
-      )
-  }
-  if (regions.some(({ works }) => works)) noteUnseenCopy(settings, notes)
-  return notes.all
+  noteUnseenCopy(family.settings, findings)
+  return findings.all
 }
 
-/** Families may have their keys in different Regions. This lets one `keys sync --all` copy them all. */
-function withJointKeySync(endings: (Failback | Failure)[]): (Failback | Failure)[] {
-  const sources = endings.flatMap(({ next }) => keySyncOf(next)?.flags['from'] ?? [])
-  const from = [...new Set(sources)].map(String)
-  return endings.map((one) => {
-    const command = keySyncOf(one.next)?.withFlags({ from })
-    if (one instanceof Failure || one.next === null || command === undefined) return one
-    return { ...one, next: { ...one.next, command } }
-  })
-}
-
-/** Returns a step's command if that is `keys sync`. */
-export function keySyncOf(step: Step | null): LockstepCommand | null {
-  const command = step?.command
-  return command instanceof LockstepCommand && command.name === 'keys sync' ? command : null
+function stepAfter(
+  family: OpenFamily,
+  { outcome, error, next, status }: ChangeResult,
+): Step | null {
+  // A password that has fallen due meanwhile is left to the next job.
+  if (outcome === 'done' || next === null) return null
+  if (!(next.command instanceof LockstepCommand)) return next
+  const { name, flags } = next.command
+  if (error instanceof KeysLeft && name === 'dr failback') {
+    const references = [...new Set(error.keys.map(({ reference }) => reference))]
+    const isFew = references.length > 0 && references.length <= MAX_EXCEPTED
+    const without = isFew
+      ? { except: [flags['except'] ?? [], references].flat().map(String) }
+      : { 'no-keys': true }
+    const command = family.command(name, { ...flags, ...without, all: false })
+    return joinSteps(next, {
+      instruction: 'If no application needs those keys, go on without them:',
+      command,
+    })
+  }
+  const mayStop = status.outage === null && (name === 'repair' || name.startsWith('rotate'))
+  return mayStop ? followedBy({ instruction: 'Move the traffic back first.' }, next) : next
 }

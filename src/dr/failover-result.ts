@@ -14,17 +14,17 @@ import { nextStep } from '../advice/next-step.js'
 import { joinSteps } from '../advice/step.js'
 import { checkedCondition, evidenceOfChecks, regionsOf } from '../check/region-health.js'
 import type { RegionName } from '../common/ids.js'
-import { formatList, formatMinute } from '../common/text.js'
+import { counted, formatList, formatMinute } from '../common/text.js'
+import { outageOf } from '../regions/region.js'
 import type { FailoverFacts } from './family-failover.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
-import { needsRepair, type RemainingRegion } from './remaining-region.js'
+import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
 
 /**
  * The result of a failover. The outcome is `done` if at least one Region has HSMs, all Regions with
  * HSMs work, and no repair or start is left unfinished.
  */
 export interface Failover extends Recovery {
-  readonly lost: readonly RegionName[]
   readonly regions: readonly RemainingRegion[]
   /** Whether a person has to create a cluster, with the commands in a Region's `create`. */
   readonly needsCluster: boolean
@@ -42,24 +42,23 @@ export function findRegionToStart({ regions, toStart }: FailoverFacts): RegionNa
 
 /** @param suggested what `findRegionToStart` has returned for all families, so one step starts all */
 export function concludeFailover(facts: FailoverFacts, suggested: readonly RegionName[]): Failover {
-  const { family, skip, request, checked, regions, toStart, started, repairs } = facts
-  const lost = request.lost.filter((region) => skip.regions.includes(region))
+  const { family, skip, checked, regions, toStart, started, repairs, interrupted } = facts
   const candidates = [...toStart, findRegionToStart(facts)]
   const needsCluster = regions.some(
     (one) => candidates.includes(one.region) && one.create.length > 0,
   )
   const changed = repairs.some((one) => one.changed) || started.some(({ hasSent }) => hasSent)
-  const notes = regions.some(({ works }) => works) ? notesOn(facts, lost) : []
   const change = repairs.findLast((one) => 'status' in one) ?? null
   const failover = {
     family: family.settings.name,
     outcome: outcomeOf(facts, changed, needsCluster),
     error: [...repairs, ...started].find(({ error }) => error !== null)?.error ?? null,
     changed,
-    lost,
+    lost: skip.lost,
+    interrupted,
     regions,
     needsCluster,
-    findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notes],
+    findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notesOn(facts)],
     change,
     delivery: change?.delivery,
   }
@@ -84,24 +83,41 @@ function outcomeOf(
   return allWork && (repairs.length === 0 || !checked.some(needsRepair)) ? 'done' : 'partial'
 }
 
-/** A login says nothing about keys, and the lost Region can't be asked which keys it had. */
-function notesOn({ family, regions }: FailoverFacts, lost: readonly RegionName[]): Finding[] {
+/** Says what the verdict doesn't rest on, and what follows from the failover. */
+function notesOn({ family, skip, request, checked, regions }: FailoverFacts): Finding[] {
+  const { settings } = family
   const notes = new Findings(null)
-  const why = lost.length > 0 ? `, so any that only ${formatList(lost, 'or')} has are missing` : ''
-  notes.note('NOT_CHECKED', `keys weren't compared${why}`)
-  for (const { region, started, backupAt } of regions) {
-    if (!started || backupAt === null) continue
-    const message = `${region} has only the keys of its backup from ${formatMinute(backupAt)}`
-    notes.note('NOT_CHECKED', message)
+  if (regions.some(({ works }) => works)) {
+    // A login says nothing about keys, and the lost Region can't be asked which keys it had.
+    const lost = formatList(skip.lost, 'or')
+    const why = lost && `, so any that only ${lost} has are missing`
+    notes.note('NOT_CHECKED', `keys weren't compared${why}`)
+    noteUnseenCopy(settings, notes)
   }
-  noteUnseenCopy(family.settings, notes)
+  for (const message of describeNotFailedBack(checked)) notes.note('NOT_CHECKED', message)
+  for (const { region, started, keys, backupAt, findings } of regions) {
+    if (!findings.some(({ code }) => code === 'STARTED')) continue
+    // Once a cluster has started, its newest backup is no longer the one that it has started from.
+    const backup = started && backupAt ? `its backup of ${formatMinute(backupAt)}` : 'a backup'
+    const count = keys === null ? '' : `, and has ${counted(keys, 'key')}`
+    const others = "Its other users and admins have that backup's passwords."
+    notes.note('NOT_CHECKED', `${region} has started from ${backup}${count}. ${others}`)
+  }
+  if (skip.lost.length === 0 || request.dryRun) return notes.all
+  if (outageOf([...regionsOf(checked).values()]) === null)
+    notes.note(
+      'FAILED_OVER',
+      "lockstep couldn't record the failover, so scheduled jobs aren't held",
+    )
+  else if (settings.everyMs !== undefined)
+    notes.note('FAILED_OVER', 'scheduled rotations are on hold until you fail back')
   return notes.all
 }
 
 /** Collects what the choice of the next step goes by. */
 function stepFacts(
   facts: FailoverFacts,
-  { outcome, error, lost, findings, change, needsCluster }: Omit<Failover, 'next'>,
+  { outcome, error, findings, change, needsCluster }: Omit<Failover, 'next'>,
   suggested: readonly RegionName[],
 ): RunFacts {
   const { skip, request, checked } = facts
@@ -129,9 +145,8 @@ function stepFacts(
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
-      lost,
       startable: needsCluster ? [] : [...added, ...(isUnstarted ? facts.toStart : [])],
-      again: { lost: request.lost, start, skip: skip.withoutRegions(lost).names },
+      again: { lost: [...new Set([...request.lost, ...skip.lost])], start, skip: skip.names },
     },
   }
 }

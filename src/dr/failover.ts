@@ -1,11 +1,13 @@
-// The `dr failover` command: checks the Regions that aren't lost, repairs them if needed, and starts
-// cold ones if a person asks for that.
+// The `dr failover` command: records the outage, checks the Regions that aren't lost, repairs them if
+// needed, and starts cold ones if a person asks for that.
 
 import { endingOf, Failure } from '../advice/ending.js'
-import { waitForAll, withoutErrors } from '../common/errors.js'
+import { LockstepError, waitForAll, withoutErrors } from '../common/errors.js'
 import { cached } from '../common/maps.js'
+import type { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
+import { readFamily } from '../regions/read-family.js'
 import { planJointly } from '../rotation/joint-plan.js'
 import { type ClusterStart, startCluster } from './cold-start.js'
 import { concludeFailover, type Failover, findRegionToStart } from './failover-result.js'
@@ -14,7 +16,7 @@ import { requireStartable } from './start-plan.js'
 
 /**
  * Finds out which Regions work without the lost ones, and repairs those that are stopped or refuse
- * their password. Usually it changes nothing, and needs no admin. If a repair or a start fails, its
+ * their password. Usually it changes no HSM, and needs no admin. If a repair or a start fails, its
  * error is returned rather than thrown, so that the caller still learns which Regions work.
  * @param families must have been opened with the lost Regions among those to skip
  * @throws {LockstepError} `USAGE` or `INTERRUPTED`, before anything has changed
@@ -25,10 +27,12 @@ export async function failOver(
 ): Promise<(Failover | Failure)[]> {
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
-  const checked = await families.readEach((family, skip) =>
-    FamilyFailover.check(family, skip, request),
+  const checked = await families.readEach(async (family, skip) =>
+    FamilyFailover.check(family, await withLostRegions(family, skip, request), request),
   )
   const runs = withoutErrors(checked.map(({ result }) => result))
+  const isAnyLost = request.lost.length > 0 || runs.some(({ skip }) => skip.lost.length > 0)
+  if (!isAnyLost && runs.length === checked.length) throw nothingLostError()
   function runOf(family: OpenFamily): FamilyFailover | undefined {
     return runs.find((run) => run.family === family)
   }
@@ -57,4 +61,26 @@ export async function failOver(
   return checked
     .map(endingOf)
     .map((run) => (run instanceof Failure ? run : (results[runs.indexOf(run)] as Failover)))
+}
+
+/** Adds a family's lost Regions to its `skip`: those of `--lost`, or else those that it remembers. */
+async function withLostRegions(
+  family: OpenFamily,
+  skip: Skip,
+  request: FailoverRequest,
+): Promise<Skip> {
+  family.usesForeignStates = true
+  if (family.admins) family.admins.usesForeignStates = true
+  const named = family.settings.regions.filter((region) => request.lost.includes(region))
+  const lost = named.length > 0 ? named : (await readFamily(family, skip)).skip.lost
+  if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()
+  return skip.withRegions(lost).withLost(lost)
+}
+
+function nothingLostError(): LockstepError {
+  return new LockstepError(
+    'USAGE',
+    'lockstep knows of no lost Region',
+    'Name it with --lost REGION.',
+  )
 }

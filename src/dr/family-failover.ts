@@ -3,9 +3,10 @@
 import type { Ending, Failure } from '../advice/ending.js'
 import { endingOf } from '../advice/ending.js'
 import { checkBackups, type RestorePoint } from '../check/backups.js'
-import { checkedCondition } from '../check/region-health.js'
+import { checkedCondition, regionsOf } from '../check/region-health.js'
 import { inactiveHsms } from '../clusters/active.js'
 import { activeHsms } from '../clusters/cluster.js'
+import { isoTime } from '../common/clock.js'
 import { type LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
@@ -19,9 +20,12 @@ import { applyInTurn } from '../rotation/joint-plan.js'
 import { failoverKind } from '../rotation/kinds/failover.js'
 import type { PlannedChange } from '../rotation/run-change.js'
 import { askAndApply, planChange } from '../rotation/run-change.js'
+import { type ChangingKind, storedReason } from '../state/document.js'
 import type { ClusterStart } from './cold-start.js'
+import { interruptedIn } from './recovery.js'
 import {
   checkRemainingRegion,
+  describeNotFailedBack,
   needsRepair,
   type RemainingRegion,
   summarizeRegion,
@@ -31,7 +35,10 @@ import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js
 
 /** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
 export interface FailoverRequest extends ChangeRequest {
-  /** The Regions that the operator has declared lost. lockstep never calls them. */
+  /**
+   * The Regions that the operator declares lost. lockstep never calls them. A family that has none of
+   * them keeps those of its last failover.
+   */
   readonly lost: readonly RegionName[]
   /** The cold Regions to start. */
   readonly start?: readonly RegionName[]
@@ -51,6 +58,7 @@ export interface FailoverFacts {
   readonly family: OpenFamily
   readonly skip: Skip
   readonly request: FailoverRequest
+  readonly interrupted: ChangingKind | null
   /** The last check of each remaining Region. */
   readonly checked: readonly TimedHealth[]
   readonly regions: readonly RemainingRegion[]
@@ -67,13 +75,15 @@ export interface FailoverFacts {
 export class FamilyFailover {
   readonly starts: StartPlan[] = []
   readonly #toStart: readonly RegionName[]
+  readonly #interrupted: ChangingKind | null
   readonly #repairs: (ChangeResult | Failure)[] = []
   #started: Promise<ClusterStart[]> = Promise.resolve([])
   /** Each Region's backups are listed once, since starting a cluster makes a new one. */
   readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
 
   /**
-   * Checks every remaining Region, and plans the start of the cold ones that were asked for.
+   * Records the outage in every remaining Region and checks it, and then plans the start of the cold
+   * ones that were asked for.
    * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
    */
   static async check(
@@ -81,16 +91,22 @@ export class FamilyFailover {
     skip: Skip,
     request: FailoverRequest,
   ): Promise<FamilyFailover> {
-    family.usesForeignStates = true
-    if (family.admins) family.admins.usesForeignStates = true
+    const declaration = { at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
+    // A login may have failed for a passing reason, so try again before applications are stopped for
+    // that. With `--retry`, the repair makes that one try.
+    const retryStored = !request.retry
+    const first = skip.lost.length > 0 && !request.dryRun ? { declaration, retryStored } : undefined
     const checked = await waitForAll(
       includedRegions(family.settings, skip).map(async (name) => {
-        const health = await checkRemainingRegion(family, name, skip)
+        const health = await checkRemainingRegion(family, name, skip, first)
         throwIfInterrupted(family.operator.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
       }),
     )
+    // This can't wait for the last screen, since a repair may start applications there.
+    for (const message of describeNotFailedBack(checked))
+      family.operator.report({ type: 'warning', message })
     const run = new FamilyFailover(family, skip, request, checked)
     for (const health of checked.filter(({ name }) => run.#toStart.includes(name)))
       run.starts.push(...(await planStart(health, await run.#backupsOf(health))))
@@ -99,17 +115,18 @@ export class FamilyFailover {
 
   private constructor(
     readonly family: OpenFamily,
-    private readonly skip: Skip,
+    readonly skip: Skip,
     private readonly request: FailoverRequest,
     private checked: readonly TimedHealth[],
   ) {
+    this.#interrupted = interruptedIn(regionsOf(checked).values())
     this.#toStart = chooseRegionsToStart(checked, request).map(({ name }) => name)
   }
 
   /** Plans the change that the Regions need before any is started. Null if they need none. */
   async planRepair(): Promise<PlannedChange | null> {
     // Don't repair a family that has lost no Region: it may be in the middle of a healthy rotation.
-    if (!this.request.lost.some((region) => this.skip.regions.includes(region))) return null
+    if (this.skip.lost.length === 0) return null
     const broken = this.checked.filter(
       (health) => needsRepair(health) && !this.#isHalfStarted(health),
     )
@@ -181,6 +198,7 @@ export class FamilyFailover {
       family,
       skip,
       request,
+      interrupted: this.#interrupted,
       checked,
       regions: await waitForAll(regions),
       toStart: this.#toStart,

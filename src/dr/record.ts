@@ -6,7 +6,7 @@ import { printedStep } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
 import { findCaller, findCallerBehindRole } from '../aws/aws.js'
 import { withoutErrors } from '../common/errors.js'
-import { isClusterId, isRegionName, type RegionName } from '../common/ids.js'
+import { isClusterId, isRegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import type { RepeatedFlags } from '../common/repeated-flags.js'
 import type { Skip } from '../common/skip.js'
@@ -177,19 +177,6 @@ export function runsOfDrill(last: RunRecord & Pick<DrillRecord, 'earlier'>): Run
     runs = run.command === 'failover' && isAfterFailback ? [run] : [...runs, run]
   }
   return runs
-}
-
-/** Returns the Regions that a drill has declared lost, unless each family's last failback is complete. */
-export function regionsToFailBack(runs: readonly RunRecord[]): RegionName[] {
-  const results = resultsOf(runs).filter(
-    ({ command }) => command === 'failover' || command === 'failback',
-  )
-  const last = new Map(results.map((result) => [result.family, result]))
-  const isOver = [...last.values()].every(
-    ({ command, outcome }) => command === 'failback' && outcome === 'done',
-  )
-  // Others may have written the file, and these names go into a command.
-  return isOver ? [] : [...new Set(runs.flatMap(({ lost }) => lost))].filter(isRegionName)
 }
 
 /**

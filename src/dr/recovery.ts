@@ -2,10 +2,17 @@ import type { Ending } from '../advice/ending.js'
 import type { Findings } from '../advice/findings.js'
 import type { RegionName } from '../common/ids.js'
 import type { FamilySettings } from '../family/settings.js'
+import type { Region } from '../regions/region.js'
 import type { ChangeResult } from '../rotation/change.js'
+import type { ChangingKind } from '../state/document.js'
+import { unfinishedKind } from '../state/history.js'
 
 /** How a failover or a failback has ended. It's `partial` if a Region doesn't work or isn't ready. */
 export interface Recovery extends Ending {
+  /** The Regions that the family has failed over from. Empty if it has lost none. */
+  readonly lost: readonly RegionName[]
+  /** The kind of change that the command has found unfinished, if any. */
+  readonly interrupted: ChangingKind | null
   /** The result of the change. Null if none was needed, or if `error` kept it from starting. */
   readonly change: ChangeResult | null
   /** The Regions that the run reports on. Empty if it ended before checking them. */
@@ -24,10 +31,10 @@ export interface RecoveredRegion {
   readonly hsms: number | null
   /** Whether the Region was cold, and this run has begun to start it. */
   readonly started?: boolean
-  /** How many keys the users see, or null if the keys weren't compared. */
+  /** How many keys the users see, or null if the keys weren't listed. */
   readonly keys: number | null
   /**
-   * When a failover first saw the Region work, or when a failback's check ended. Null unless
+   * When a failover first saw the Region work, or when a failback ended. Null unless
    * `works` is true.
    */
   readonly workedAt: string | null
@@ -40,4 +47,9 @@ export function noteUnseenCopy({ secret }: FamilySettings, notes: Findings): voi
   const message =
     "lockstep tried its own copy of the password, and can't see your applications' copy"
   if (secret === undefined) notes.note('NOT_CHECKED', message)
+}
+
+/** Returns the kind of the change that is unfinished in any of these Regions. */
+export function interruptedIn(regions: Iterable<Region>): ChangingKind | null {
+  return [...regions].flatMap(({ state }) => unfinishedKind(state.document) ?? [])[0] ?? null
 }

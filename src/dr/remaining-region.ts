@@ -2,18 +2,24 @@
 
 import { type Finding, worstFirst } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
+import { describeCaller } from '../aws/aws.js'
 import type { RestorePoint } from '../check/backups.js'
 import { checkRegion } from '../check/check-region.js'
-import type { RegionHealth } from '../check/region-health.js'
-import { checkedCondition } from '../check/region-health.js'
+import { checkedCondition, type RegionHealth, regionsOf } from '../check/region-health.js'
 import { isoTime } from '../common/clock.js'
-import { Message, orError } from '../common/errors.js'
+import { hasCode, Message, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
+import { ForeignText } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
+import { countKeys } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
 import { CONDITIONS } from '../regions/condition.js'
-import { awaitsJob, isPending } from '../state/history.js'
+import { fetchState } from '../regions/region.js'
+import { startedClusters } from '../regions/targets.js'
+import type { Outage } from '../state/document.js'
+import { isPending } from '../state/history.js'
+import { beginOutage, openOutage } from '../state/outages.js'
 import type { RecoveredRegion } from './recovery.js'
 import { createClusterSteps } from './start-plan.js'
 
@@ -30,27 +36,67 @@ export interface TimedHealth extends RegionHealth {
   readonly workedAt: string | null
 }
 
-/** Logs in to a Region with its applications' password, unless a change has stopped them. */
+/** What a failover writes into the state of each remaining Region. */
+export type Declaration = Pick<Outage, 'at' | 'reason'>
+
+/**
+ * Logs in to a Region with its applications' password, unless a change has stopped them.
+ * @param first.declaration is first written to the Region's state, as an outage of `skip.lost`
+ */
 export async function checkRemainingRegion(
   family: OpenFamily,
   name: RegionName,
   skip: Skip,
+  first?: { declaration: Declaration; retryStored: boolean },
 ): Promise<TimedHealth> {
-  const listed = await orError(family.listClusters(name))
-  const keys = family.settings.alternate
-  const health = await checkRegion(family, name, { listed, skip, keys, isFailover: true })
+  const { settings } = family
+  const listing = orError(family.listClusters(name))
+  const stateError =
+    first && (await orError(recordOutage(family, name, skip, first.declaration, listing)))
+  const listed = await listing
+  // Listing keys takes time, so it's done only where a user may have none.
+  const isStarted = startedClusters(settings, withoutErrors([listed]).flat()).length > 0
+  const health = await checkRegion(family, name, {
+    listed,
+    stateError,
+    skip,
+    ...(!isStarted && { keys: settings.alternate }),
+    retryStored: first?.retryStored ?? false,
+    isFailover: true,
+  })
   if (checkedCondition(health) !== 'works') return { ...health, workedAt: null }
   notePending(health)
   return { ...health, workedAt: isoTime(family.clock.now()) }
 }
 
+/** Opens the outage in one Region, which holds the jobs, and ends another run's lease there. */
+async function recordOutage(
+  family: OpenFamily,
+  name: RegionName,
+  { lost }: Skip,
+  declaration: Declaration,
+  listing: Promise<unknown>,
+): Promise<undefined> {
+  const [state, caller, listed] = await Promise.all([
+    fetchState(family, name),
+    describeCaller(family.aws, family.scopeOf(name)),
+    listing,
+  ])
+  // The check reports both. Without the family's cluster, this may be the state of another account.
+  if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return
+  throwIfInterrupted(family.operator.signal)
+  await state.updateWithoutLease((draft) => {
+    beginOutage(draft, lost, { ...declaration, by: new ForeignText(caller) })
+    // A run that is changing this Region may have stopped it, so only a repair takes its place.
+    if (draft.changing === null) draft.lease = null
+  })
+}
+
 /** Tells whether a Region is stopped, refuses its password, or could be stopped by another run. */
 export function needsRepair(health: RegionHealth): boolean {
-  // Taking the lease marks a job's unfinished change as a person's, so that no job resumes it.
-  const wouldResume = health.region !== null && awaitsJob(health.region.state.document)
   // Even a Region that works needs its lease taken, so that the other run can't stop it later.
   const isInUse = health.findings.has('IN_USE')
-  return wouldResume || isInUse || CONDITIONS[checkedCondition(health)].needsRepair
+  return isInUse || CONDITIONS[checkedCondition(health)].needsRepair
 }
 
 /** @param started whether `--start` has found the Region without an HSM that is ACTIVE */
@@ -67,7 +113,7 @@ export function summarizeRegion(
     workedAt: health.workedAt,
     started,
     hsms: health.hsmCount,
-    keys: null,
+    keys: countKeys(health.family.settings, health.keys, health.name),
     backupAt: backups[0]?.backup.createdAt ?? null,
     findings: worstFirst(health.findings.all),
     create: backups.filter(({ cluster }) => cluster === undefined).flatMap(createClusterSteps),
@@ -88,4 +134,17 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
     message,
     hasSecret ? null : { instruction: 'To write it to a file:', command },
   )
+}
+
+/** Returns a sentence for each of these Regions that a failover has called lost since the last failback. */
+export function describeNotFailedBack(checked: readonly RegionHealth[]): string[] {
+  const lost = [...regionsOf(checked).values()].flatMap(({ state: { document } }) => {
+    const lastFailback = document.outages.findLastIndex(({ ended }) => ended?.kind === 'failback')
+    return openOutage(document)
+      ? document.outages.slice(lastFailback + 1).flatMap((one) => one.lost)
+      : []
+  })
+  return checked
+    .filter(({ name }) => lost.includes(name))
+    .map(({ name }) => `${name} wasn't failed back, so it may lack keys and the newest password`)
 }

@@ -6,6 +6,7 @@ import type { AwsScope } from '../aws/aws.js'
 import type { RestorePoint } from '../check/backups.js'
 import type { RegionHealth } from '../check/region-health.js'
 import { checkedCondition } from '../check/region-health.js'
+import { DESIRED_HSMS } from '../clusters/active.js'
 import { activeHsms } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
@@ -13,7 +14,6 @@ import { shellWord } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import { regionStatus } from '../regions/status.js'
-import { DESIRED_HSMS } from './cold-start.js'
 
 /** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
 export interface StartPlan {

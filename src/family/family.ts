@@ -89,13 +89,8 @@ interface IncidentFlags {
   readonly all?: boolean | undefined
 }
 
-/** The commands that can add to a record. In a step, they repeat a recorded run's `IncidentFlags`. */
-const RECORDED: readonly CommandName[] = [
-  'dr failover',
-  'dr failback',
-  'keys sync',
-  'rotate resume',
-]
+/** The commands that add to a record. In a step, they repeat a recorded run's `IncidentFlags`. */
+const RECORDED: readonly CommandName[] = ['dr failover', 'dr failback']
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
 export interface OpenOptions extends Partial<RepeatedFlags> {
@@ -194,11 +189,6 @@ export class OpenFamily {
         members.some((member) => member.clusterId === clusterId && sameUser(member.admin, admin)),
       )
       .map((settings) => this.#openBeside(withSignIn(settings, this.options)))
-  }
-
-  /** Whether this run keeps a record for auditors, as the commands of an outage do. */
-  get keepsRecord(): boolean {
-    return this.options.recorded !== undefined
   }
 
   /** Short for `scopeOf` with this family's settings. */
@@ -373,11 +363,18 @@ export class OpenFamily {
     flags?: FlagsOf<Name>,
   ): LockstepCommand<Name> {
     const { recorded, isWholeFile } = this.options
-    const { reason, out, all } = (RECORDED.includes(name) && recorded) || {}
-    // A Region is lost for every family, and a failover harms none.
-    const isForAll = all || (isWholeFile && name === 'dr failover')
-    const allFlags = { all: isForAll, ...flags, reason, out } as FlagsOf<Name>
-    return new LockstepCommand(name, allFlags, isForAll ? [] : [this.settings.name])
+    const isRecorded = RECORDED.includes(name)
+    const { reason, out } = (isRecorded && recorded) || {}
+    // A Region is lost for every family, so the commands of an outage are usually for all of them.
+    const isForAll = isRecorded
+      ? recorded?.all || isWholeFile
+      : recorded?.all && name === 'rotate resume'
+    const allFlags = { all: isForAll, ...flags, reason, out }
+    return new LockstepCommand(
+      name,
+      allFlags as FlagsOf<Name>,
+      allFlags.all ? [] : [this.settings.name],
+    )
   }
 
   get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {

@@ -10,16 +10,17 @@ import { rerunStep } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
+import type { FamilySettings } from '../family/settings.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { SessionPool } from '../hsm/session-pool.js'
 import { verifiedCredentials } from '../regions/keys.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
+import { readRegions } from '../regions/read-family.js'
 import {
   damageError,
   publishedCredentials,
   type Region,
   type RegionsByName,
-  readRegions,
 } from '../regions/region.js'
 import { credentialFor } from '../regions/slots.js'
 import { type ActiveClusterWithState, changeableClusters } from '../regions/targets.js'
@@ -66,7 +67,7 @@ export async function withClusters<T>(
   const client = await family.openClient(listed)
   const clusters = regions.flatMap((region) =>
     changeableClusters(family.settings, region, client.utility, skip).map((cluster) =>
-      withCredentials(family, region, cluster),
+      withCredentials(family.settings, cluster, publishedCredentials(family.settings, region)),
     ),
   )
   // A refused login couldn't be recorded in a state that can't be written.
@@ -79,6 +80,9 @@ export async function withClusters<T>(
   const hasKeyCommands = capabilitiesOf(client.utility).listsKeys
   try {
     return await work({ clusters, hasKeyCommands, guard, allRegions, requireStillNotInUse })
+  } catch (error) {
+    if (!(error instanceof LockstepError) || error.code !== 'LOGIN_REFUSED') throw error
+    throw error.withRemedy(nextStep(family, allRegions, skip))
   } finally {
     await sessions.close()
   }
@@ -117,17 +121,19 @@ function describeChange(
   return changing && new LockstepError('UNFINISHED_CHANGE', unfinished)
 }
 
-/** If the state has verified no password for a user, the one that `check` would try is used. */
-function withCredentials(
-  { settings }: OpenFamily,
-  region: Region,
+/**
+ * Adds the users' passwords to a cluster. If the state has verified none for a user, the published one
+ * is used, which `check` would try.
+ * @param tried the passwords that this run has just set or tried there, which come before all others
+ */
+export function withCredentials(
+  settings: FamilySettings,
   cluster: ActiveClusterWithState,
+  published: readonly Credential[],
+  tried: readonly Credential[] = [],
 ): ClusterWithCredentials {
-  const published = publishedCredentials(settings, region)
-  const known = [
-    ...verifiedCredentials(settings, region.state.document, cluster.clusterId),
-    ...published,
-  ]
+  const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
+  const known = [...tried, ...verified, ...published]
   const owners = settings.users.filter(({ type }) => type === 'CU')
   return {
     ...cluster,

@@ -10,6 +10,7 @@ import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
+import type { TokenKey } from '../hsm/hsm-client.js'
 import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../regions/compare-keys.js'
 import { compareKeys } from '../regions/compare-keys.js'
 import { isOwnedBy, isPublic } from '../regions/keys.js'
@@ -22,10 +23,13 @@ export interface Route {
   readonly to: readonly RegionName[]
   /** Set if no person will confirm the plan. A key that repeats a label is then held back. */
   readonly yes?: boolean | undefined
+  /** The labels and references of the keys to leave out. */
+  readonly except?: readonly string[] | undefined
 }
 
 /** What listing the keys has shown. Its Regions are those that had a cluster to compare. */
 export interface Comparison extends Route {
+  readonly listings: readonly KeyListing[]
   /** All gaps between those Regions, in whichever direction. */
   readonly gaps: readonly KeyGap[]
   /** The gaps on the route. Those without a blocker are copied. */
@@ -40,10 +44,10 @@ export interface Comparison extends Route {
 export async function compareOnRoute(
   { settings }: OpenFamily,
   open: OpenClusters,
-  { from, to, yes }: Route,
+  { from, to, yes, except }: Route,
 ): Promise<Comparison> {
   const unlisted = new Findings(null)
-  const nothing = { from: [], to: [], gaps: [], missing: [], unshared: [], unlisted }
+  const nothing = { from: [], to: [], listings: [], gaps: [], missing: [], unshared: [], unlisted }
   if (!open.hasKeyCommands) {
     if (open.clusters.length > 1)
       unlisted.add(
@@ -65,24 +69,53 @@ export async function compareOnRoute(
   const involved = [...new Set([...sources, ...destinations])]
   const listed = await waitForAll(involved.map((one) => listKeys(settings, open, one, unlisted)))
   const listings = listed.flat()
-  const gaps = compareKeys(settings, listings)
+  const gaps = compareKeys(settings, listings).map((gap) =>
+    gap.kind === 'missing' && isExcepted(gap.key, except)
+      ? { ...gap, blocker: 'you have used --except' }
+      : gap,
+  )
   const arriving = gaps.filter((gap) => to.includes(gap.to.region))
   const missing = arriving
     .filter((gap) => gap.kind === 'missing')
     .filter((gap) => from.includes(gap.from.region))
     .map((gap) => (yes ? holdBackNamesake(gap) : gap))
   const unshared = [
-    ...arriving.filter((gap) => gap.kind === 'unshared').filter((gap) => gap.sharedBy === 'sync'),
+    ...arriving
+      .filter((gap) => gap.kind === 'unshared')
+      .filter((gap) => gap.sharedBy === 'sync' && !isExcepted(gap.key, except)),
     ...missing.flatMap((gap) => shareAfterCopy(gap, listings)),
   ]
   return {
     from: regionsOfClusters(sources),
     to: regionsOfClusters(destinations),
+    except,
+    listings,
     gaps,
     missing,
     unshared,
     unlisted,
   }
+}
+
+/** Tells whether a value of `--except` is this key's label or reference. */
+export function isExcepted(
+  { label, reference }: Pick<TokenKey, 'label' | 'reference'>,
+  except: readonly string[] = [],
+): boolean {
+  return except.includes(label) || except.includes(reference)
+}
+
+/** Throws if a value of `--except` names no key, since a typo would bring a deleted key back. */
+export function requireExceptedExist(
+  comparisons: readonly Comparison[],
+  except: readonly string[] = [],
+): void {
+  const keys = comparisons.flatMap(({ listings }) => listings).flatMap((listing) => listing.keys)
+  if (except.every((value) => keys.some((key) => isExcepted(key, [value])))) return
+  throw new LockstepError(
+    'USAGE',
+    'a value of --except is neither the label nor the reference of a key',
+  )
 }
 
 /** Leaves out the keys that a confirmed comparison didn't have, since no person has seen those. */

@@ -24,23 +24,34 @@ import { counted, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import type { KeyGap, MissingKey, UnsharedKey } from '../regions/compare-keys.js'
+import {
+  countKeys,
+  type KeyGap,
+  type MissingKey,
+  type UnsharedKey,
+} from '../regions/compare-keys.js'
 import { groupOf, keysDetail, reportGaps } from '../regions/key-findings.js'
 import { userNamesOf } from '../regions/keys.js'
+import { readFamily } from '../regions/read-family.js'
 import type { RegionsByName } from '../regions/region.js'
 import { type OpenClusters, withClusters } from './clusters.js'
-import { type Comparison, compareOnRoute, narrowTo, type Route, subjectOf } from './compare.js'
+import {
+  type Comparison,
+  compareOnRoute,
+  narrowTo,
+  type Route,
+  requireExceptedExist,
+  subjectOf,
+} from './compare.js'
 import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
 /** What `keys sync` was asked to do. Each family takes those of the Regions that it has. */
-export interface KeySyncRequest {
-  /** The Regions to copy from. If it's empty, that is the source's Region. */
+export interface KeySyncRequest extends Route {
+  /** The Regions to copy from. If it's empty, that is the first Region that isn't lost. */
   readonly from: readonly RegionName[]
   /** The Regions to copy to. If it's empty, they are all that aren't skipped. */
   readonly to: readonly RegionName[]
   readonly dryRun: boolean
-  /** Whether `--yes` answers `confirm`. */
-  readonly yes?: boolean
   /**
    * Shows the plans of all families, and returns whether to copy. It isn't called if there is
    * nothing to copy, and its answer is ignored in a dry run.
@@ -59,6 +70,8 @@ export interface KeySync extends Ending {
   readonly to: readonly RegionName[]
   /** Every key that was missing, once for each cluster that lacked it, and then those to share. */
   readonly keys: readonly SyncedKey[]
+  /** How many keys each Region had at the last listing. */
+  readonly counts: Readonly<Record<string, number | null>>
 }
 
 /** A key that a cluster lacked, or that had to be shared there. Clusters are written as `REGION/CLUSTER`. */
@@ -83,12 +96,18 @@ export interface SyncedKey {
 
 const UNSENT = { result: 'planned', words: null } as const
 
-/** A family's keys to copy and to share. */
-interface KeySyncPlan extends Comparison {
+/** The family of a sync, and how to get at its clusters. */
+interface SyncScope {
   readonly family: OpenFamily
   readonly skip: Skip
-  /** The skipped Regions and HSMs that would otherwise have got keys. */
+  /** The skipped or lost Regions and HSMs that would otherwise have got keys. */
   readonly skipped: readonly string[]
+  /** Runs `work` while the clusters are open. */
+  withOpen<T>(work: (open: OpenClusters) => Promise<T>): Promise<T>
+}
+
+/** A family's keys to copy and to share. */
+export interface KeySyncPlan extends SyncScope, Comparison {
   readonly simulated: boolean
   readonly allRegions: RegionsByName
 }
@@ -105,7 +124,7 @@ export async function syncKeys(
   request: KeySyncRequest,
 ): Promise<(KeySync | Failure)[]> {
   families.requireIncluded([...request.from, ...request.to])
-  const planned = await families.readEach((family, skip) => planSync(family, skip, request))
+  const planned = await families.readEach((family, skip) => planForRequest(family, skip, request))
   throwIfInterrupted((families.opened[0] as OpenFamily).operator.signal)
   const plans = withoutErrors(planned.map(({ result }) => result))
   if (plans.length === planned.length && plans.every(({ from }) => from.length === 0))
@@ -116,6 +135,7 @@ export async function syncKeys(
     )
 
   const toCopy = plans.filter(hasWork)
+  if (toCopy.length > 0) requireExceptedExist(plans, request.except)
   const summaries = toCopy.map((plan) => summarize(plan, 'planned'))
   const isConfirmed = toCopy.length > 0 && (await request.confirm(summaries)) && !request.dryRun
   const unconfirmed = request.dryRun ? 'planned' : 'declined'
@@ -140,44 +160,49 @@ export function hasArrived({ result }: Pick<SyncedKey, 'result'>): boolean {
   return result === 'copied' || result === 'shared'
 }
 
-async function planSync(
+/** Asks about one family's plan, and carries it out. */
+export async function confirmAndSync(
+  plan: KeySyncPlan,
+  confirm: (plan: KeySync) => Promise<boolean>,
+): Promise<KeySync> {
+  if (!hasWork(plan)) return conclude(plan, plan.gaps)
+  return (await confirm(summarize(plan, 'planned'))) ? carryOut(plan) : summarize(plan, 'declined')
+}
+
+async function planForRequest(
   family: OpenFamily,
-  skip: Skip,
+  given: Skip,
   request: KeySyncRequest,
 ): Promise<KeySyncPlan> {
   const { settings } = family
+  const { allRegions, skip } = await readFamily(family, given)
+  const lost = skip.lost.find((region) => [...request.from, ...request.to].includes(region))
+  if (lost) {
+    const message = `${settings.name} is failed over from ${lost}, so only a failback copies its keys`
+    throw new LockstepError('USAGE', message, nextStep(family, allRegions, skip))
+  }
   const included = includedRegions(settings, skip)
-  const named = request.from.length > 0 ? request.from : [settings.members[0].region]
+  const first = settings.regions.filter((region) => !skip.lost.includes(region)).slice(0, 1)
+  const named = request.from.length > 0 ? request.from : first
   if (named.some((region) => skip.regions.includes(region)))
     throw new LockstepError('USAGE', "the source's Region is skipped, so name another in --from")
   const from = included.filter((region) => named.includes(region))
   const to = included.filter((region) => request.to.length === 0 || request.to.includes(region))
-  const skipped = request.to.length === 0 ? skip.names : skip.hsms
-  return withComparison(
-    family,
-    { from, to, yes: request.yes },
-    skip,
-    async (comparison, { allRegions, clusters }) => {
-      const simulated = clusters[0] !== undefined && (await family.aws.isSimulated(clusters[0]))
-      return { ...comparison, family, skip, skipped, simulated, allRegions }
-    },
+  const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
+  const skipped = [...(request.to.length === 0 ? skip.regions : []), ...skip.hsms]
+  return planSync(
+    { family, skip, skipped, withOpen: (work) => withClusters(family, names, skip, work) },
+    { ...request, from, to },
   )
 }
 
-/** Compares the keys, and runs `work` while the clusters are open. */
-function withComparison<T>(
-  family: OpenFamily,
-  route: Route,
-  skip: Skip,
-  work: (comparison: Comparison, open: OpenClusters) => Promise<T>,
-): Promise<T> {
-  const { from, to } = route
-  const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
-  return withClusters(family, names, skip, async (open) => {
-    const comparison = await orError(compareOnRoute(family, open, route))
-    if (!(comparison instanceof LockstepError)) return work(comparison, open)
-    const isRefused = comparison.code === 'LOGIN_REFUSED'
-    throw comparison.withRemedy(isRefused ? nextStep(family, open.allRegions, skip) : null)
+/** Lists the keys of one family, and finds those to copy or to share. */
+export function planSync(scope: SyncScope, route: Route): Promise<KeySyncPlan> {
+  return scope.withOpen(async (open) => {
+    const comparison = await compareOnRoute(scope.family, open, route)
+    const [first] = open.clusters
+    const simulated = first !== undefined && (await scope.family.aws.isSimulated(first))
+    return { ...scope, ...comparison, simulated, allRegions: open.allRegions }
   })
 }
 
@@ -191,9 +216,10 @@ function copyable({ missing }: KeySyncPlan): MissingKey[] {
 
 /** Compares again first, since passwords and keys may have changed while a person read the plan. */
 async function carryOut(confirmed: KeySyncPlan): Promise<KeySync> {
-  const { family, skip } = confirmed
+  const { family } = confirmed
   const result = await orError(
-    withComparison(family, confirmed, skip, async (latest, open) => {
+    confirmed.withOpen(async (open) => {
+      const latest = await compareOnRoute(family, open, confirmed)
       const plan = { ...confirmed, ...narrowTo(confirmed, latest), allRegions: open.allRegions }
       const copier = new KeyCopier(family, open)
       await copier.copyAll(copyable(plan))
@@ -202,7 +228,12 @@ async function carryOut(confirmed: KeySyncPlan): Promise<KeySync> {
       if (copier.errors.length === 0) {
         const after = await orError(compareOnRoute(family, open, confirmed))
         if (after instanceof LockstepError) copier.errors.push(after)
-        else return conclude({ ...plan, unlisted: after.unlisted }, after.gaps, copier)
+        else
+          return conclude(
+            { ...plan, unlisted: after.unlisted, listings: after.listings },
+            after.gaps,
+            copier,
+          )
       }
       const heldBack = plan.missing.filter(({ blocker }) => blocker !== null)
       return conclude(plan, heldBack, copier)
@@ -299,7 +330,7 @@ function stepAfter(
 }
 
 function summarize(
-  { family, simulated, from, to, missing, unshared, unlisted, skipped }: KeySyncPlan,
+  { family, simulated, from, to, missing, unshared, unlisted, skipped, listings }: KeySyncPlan,
   outcome: Outcome,
   outcomes?: KeyCopier['outcomes'],
 ): KeySync {
@@ -325,10 +356,13 @@ function summarize(
   const { name } = family.settings
   const unseen = new Findings(null)
   if (skipped.length > 0 && from.length > 0) {
-    const message = `you skipped ${formatList(skipped)}, where keys may still be missing`
+    const message = `${formatList(skipped)} may still lack keys, since lockstep leaves out what is skipped or lost`
     unseen.add('unknown', 'NOT_CHECKED', message, 'Sync again when you no longer need --skip.')
   }
   const findings = [...unlisted.all, ...unseen.all]
   const changed = keys.some(({ result }) => result !== 'planned' && result !== 'held-back')
-  return { ...unchanged(name, outcome), changed, simulated, from, to, keys, findings }
+  const counts = Object.fromEntries(
+    [...from, ...to].map((region) => [region, countKeys(family.settings, listings, region)]),
+  )
+  return { ...unchanged(name, outcome), changed, simulated, from, to, keys, counts, findings }
 }

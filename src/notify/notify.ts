@@ -78,14 +78,14 @@ function severityOf(notice: Notice, isWatched: boolean): Notification['severity'
  * doesn't depend on a Region, and is tried once.
  */
 function regionsForReceiver(
-  { settings }: OpenFamily,
+  { settings, aws }: OpenFamily,
   receiver: Receiver,
   excluded: readonly RegionName[],
 ): RegionName[] {
   const { kind, value } = receiver.urlSource ?? receiver
   if (kind !== 'sns' && kind !== 'secretsmanager') return settings.regions.slice(0, 1)
   const arn = parseArn(value)
-  const regions = arn ? [arn.region] : settings.regions
+  const regions = arn ? [arn.region] : settings.regions.filter((one) => !aws.givenUp.has(one))
   return regions.filter((region) => !excluded.includes(region))
 }
 

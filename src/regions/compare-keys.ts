@@ -3,6 +3,7 @@
 
 import { formatCluster } from '../clusters/cluster.js'
 import { type HsmUserRef, sameName, sameUser } from '../common/hsm-user.js'
+import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { formatList } from '../common/text.js'
 import type { FamilySettings, Member } from '../family/settings.js'
@@ -99,11 +100,18 @@ export function compareKeys(settings: FamilySettings, listings: readonly KeyList
   })
 }
 
-/** Merges the users' listings into one for each cluster. */
-export function keysByCluster(
+/** Counts the family's keys on a Region's clusters. A pair is two. Null if none were listed there. */
+export function countKeys(
   settings: FamilySettings,
   listings: readonly KeyListing[],
-): ClusterKeys[] {
+  region: RegionName,
+): number | null {
+  const own = listings.filter(({ cluster }) => cluster.region === region)
+  return own.length > 0 ? keysByCluster(settings, own).flatMap((one) => one.own).length : null
+}
+
+/** Merges the users' listings into one for each cluster. */
+function keysByCluster(settings: FamilySettings, listings: readonly KeyListing[]): ClusterKeys[] {
   return [...groupBy(listings, ({ cluster }) => cluster.clusterId).values()].map((alike) => {
     const views = groupBy(
       alike.flatMap(({ keys }) => keys),

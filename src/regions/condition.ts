@@ -32,7 +32,7 @@ export const CONDITIONS = {
   degraded: { works: false, needsRepair: true, isDown: false },
   /** Nothing is known to be wrong, but this command hasn't seen every login succeed. */
   untried: { works: null, needsRepair: false, isDown: false },
-  /** The logins succeeded, but an alternating user sees no key. */
+  /** The logins succeeded, but the user sees no key. */
   'without-keys': { works: false, needsRepair: false, isDown: false },
   /** Every target accepted every published password at the last contact. */
   works: { works: true, needsRepair: false, isDown: false },
@@ -47,7 +47,7 @@ export interface Evidence {
   readonly contact?: 'accepted' | 'refused' | 'unreachable' | undefined
   /** The users that the targets have listed. */
   readonly listings?: readonly UserListing[]
-  /** Whether an alternating user has seen no key on a cluster. */
+  /** Whether a user has seen no key: an alternating one, or any on a cluster that was cold. */
   readonly lacksKeys?: boolean
   /** The HSMs that don't count. */
   readonly skip?: Skip

@@ -4,15 +4,15 @@ import { findCaller } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { describeBackups } from '../clusters/describe.js'
-import { hasCode, LockstepError, Message, orError, withoutErrors } from '../common/errors.js'
+import { LockstepError, Message, withoutErrors } from '../common/errors.js'
 import { sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
-import { includedRegions } from '../family/skip.js'
 import { type PasswordName, rulesOfLastDecision } from '../state/decisions.js'
+import type { Outage } from '../state/document.js'
 import {
   awaitsDecidedChange,
   desiredGeneration,
@@ -21,8 +21,9 @@ import {
   isKnown,
   mergeHistories,
 } from '../state/history.js'
+import { currentOutage } from '../state/outages.js'
 import { NewerFormat, StoredState } from '../state/stored-state.js'
-import { type PublishedSecret, readSecrets } from './secrets/published-secret.js'
+import type { PublishedSecret } from './secrets/published-secret.js'
 import { credentialsOf, includesCredential } from './slots.js'
 
 /**
@@ -43,59 +44,32 @@ export interface Region {
 export type RegionsByName = ReadonlyMap<RegionName, Region | LockstepError>
 
 /**
- * Reads all Regions that aren't skipped, in parallel.
- * @throws {LockstepError} `USAGE`, as `includedRegions` does. An error about the state's passphrase
- *   is thrown too, because all Regions share that passphrase.
- */
-export async function readRegions(family: OpenFamily, skip: Skip): Promise<RegionsByName> {
-  const listings = includedRegions(family.settings, skip).map((name) => ({
-    name,
-    clusters: family.listClusters(name),
-  }))
-  const allListed = Promise.allSettled(listings.map(({ clusters }) => clusters))
-
-  /** If several reads fail, this throws the error of the clusters, or else that of the state. */
-  async function readRegion(
-    name: RegionName,
-    clusters: Promise<readonly Cluster[]>,
-  ): Promise<Region> {
-    const state = readState(family, name, allListed)
-    const secrets = readSecrets(family, name)
-    await Promise.allSettled([clusters, state, secrets])
-    return { name, clusters: await clusters, state: await state, secrets: await secrets }
-  }
-
-  const entries = listings.map(async ({ name, clusters }) => {
-    return [name, await orError(readRegion(name, clusters))] as const
-  })
-  const allRegions = new Map(await Promise.all(entries))
-  const mistake = [...allRegions.values()].find((one) => hasCode(one, 'PASSWORD_UNUSABLE', 'USAGE'))
-  if (mistake && family.settings.stateKey.kind !== 'secretsmanager') throw mistake
-  return allRegions
-}
-
-/**
  * Reads a Region's state, and compares it with the clusters that the family has listed, so list them
  * first. Doesn't throw if the state is damaged: check that with `damageError`.
- * @param listing a listing that is still under way
  * @throws {LockstepError} `STATE_UNUSABLE` if the state belongs to other clusters
  */
-export async function readState(
-  family: OpenFamily,
-  region: RegionName,
-  listing?: Promise<unknown>,
-): Promise<StoredState> {
+export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+  const state = await fetchState(family, region)
+  await requireOwnState(family, state)
+  return state
+}
+
+/** The first half of `readState`, which needn't wait for the clusters to be listed. */
+export async function fetchState(family: OpenFamily, region: RegionName): Promise<StoredState> {
   const backend = family.stateOf(region)
   try {
-    const [version] = await Promise.all([backend.read(), listing])
-    const own = certificateIn(family, region)
-    const state = new StoredState(region, backend, family.clock, version, own)
-    const stored = state.document.certificate
-    if (own && stored && own !== stored) await refuseForeignState(family, region)
-    return state
+    return new StoredState(region, backend, family.clock, await backend.read())
   } catch (error) {
     throw error instanceof NewerFormat ? error.withRemedy(remedyForForgery(family, region)) : error
   }
+}
+
+/** The second half of `readState`, which compares the certificates. */
+export async function requireOwnState(family: OpenFamily, state: StoredState): Promise<void> {
+  const own = certificateIn(family, state.region)
+  const stored = state.document.certificate
+  state.certificate = own
+  if (own && stored && own !== stored) await refuseForeignState(family, state.region)
 }
 
 /** A Region that shows no certificate, as when it has only backups, goes by that of its clones. */
@@ -182,6 +156,25 @@ export function damageError(
 /** Returns the Regions that could be read. */
 export function readableRegions(allRegions: RegionsByName): Region[] {
   return withoutErrors(allRegions.values())
+}
+
+/** Returns the family's open outage, or null if these Regions know of none. */
+export function outageOf(regions: readonly Pick<Region, 'state'>[]): Outage | null {
+  return currentOutage(regions.map(({ state }) => state.document))
+}
+
+/** Returns the Regions that the family has failed over from, as far as lockstep.yaml still has them. */
+export function lostRegions(
+  settings: FamilySettings,
+  regions: readonly Pick<Region, 'state'>[],
+): RegionName[] {
+  const lost = outageOf(regions)?.lost ?? []
+  return settings.regions.filter((name) => lost.includes(name))
+}
+
+/** Removes the lost Regions that have answered. */
+export function withoutLost(allRegions: RegionsByName, { lost }: Skip): RegionsByName {
+  return new Map([...allRegions].filter(([name]) => !lost.includes(name)))
 }
 
 /** Merges the generations and decisions of these Regions' states. */

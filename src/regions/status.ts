@@ -1,9 +1,10 @@
 import { type Cluster, hsmIdsOf } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { formatUser } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
+import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import type { PasswordName } from '../state/decisions.js'
@@ -32,10 +33,12 @@ import {
   damageError,
   historyOf,
   nameOfDesired,
+  outageOf,
   publishedCredentials,
   type Region,
   type RegionsByName,
   readableRegions,
+  withoutLost,
 } from './region.js'
 import { credentialsOf, emptySlots, includesCredential } from './slots.js'
 
@@ -44,8 +47,10 @@ import { credentialsOf, emptySlots, includesCredential } from './slots.js'
  */
 export interface Status {
   readonly family: string
-  /** The state of the worst Region that wasn't skipped. */
-  readonly state: Exclude<RegionStatus['state'], 'skipped'>
+  /** The state of the worst Region that is neither skipped nor lost. */
+  readonly state: Exclude<RegionStatus['state'], 'skipped' | 'lost'>
+  /** Null unless the family is failed over. */
+  readonly outage: OutageStatus | null
   /**
    * The generation that the last decision chose, which every Region should have. Null before the
    * first decision. `name` is what screens call it.
@@ -63,6 +68,16 @@ export interface Status {
   readonly regions: readonly RegionStatus[]
   /** The decisions, oldest first. */
   readonly history: readonly DecisionStatus[]
+}
+
+/** A failover that no failback has followed yet. */
+export interface OutageStatus {
+  readonly at: string
+  readonly by: string
+  readonly reason: string | null
+  readonly lost: readonly RegionName[]
+  /** Those of the lost Regions in which AWS answers again. That says nothing about their HSMs. */
+  readonly answering: readonly RegionName[]
 }
 
 /** A generation (one set of passwords for the family's users), without the passwords. */
@@ -108,8 +123,17 @@ export interface RegionStatus {
    * - `changing`: a change has begun in this Region and hasn't ended.
    * - `unknown`: the Region couldn't be read, or its state is damaged.
    * - `skipped`: the command left the Region out.
+   * - `lost`: the command left it out, because the family has failed over from it.
    */
-  readonly state: 'current' | 'empty' | 'behind' | 'pending' | 'changing' | 'unknown' | 'skipped'
+  readonly state:
+    | 'current'
+    | 'empty'
+    | 'behind'
+    | 'pending'
+    | 'changing'
+    | 'unknown'
+    | 'skipped'
+    | 'lost'
   /** Whether its applications can work, as far as the command has seen. */
   readonly condition: Condition
   /** What is wrong with how the applications' secrets are set up, such as AWS's own rotation. */
@@ -170,12 +194,15 @@ export function describeFamily(
 ): Status {
   const { settings, clock } = family
   const { everyMs = 0 } = settings
-  const readable = readableRegions(allRegions)
+  const included = withoutLost(allRegions, skip)
+  const readable = readableRegions(included)
   const history = historyOf(readable)
   const desired = desiredGeneration(history)
-  const regions = settings.regions.map((name) => {
-    const region = allRegions.get(name) ?? null
+  const regions = settings.regions.map((name): RegionStatus => {
+    const region = included.get(name) ?? null
     const condition = conditionOf(settings, region, { skip, ...seen.get(name) })
+    if (skip.lost.includes(name))
+      return { ...unreadRegion(name, null), state: 'lost', condition, secretErrors: [] }
     if (region === null || region instanceof LockstepError)
       return { ...unreadRegion(name, region), condition, secretErrors: [] }
     const secretErrors = region.secrets.flatMap(
@@ -190,6 +217,7 @@ export function describeFamily(
   return {
     family: settings.name,
     state,
+    outage: outageStatus(readableRegions(allRegions)),
     desired: desired
       ? { ...generationStatus(settings, desired), name: nameOfDesired(readable) }
       : null,
@@ -199,6 +227,24 @@ export function describeFamily(
     regions,
     history: describeHistory(history, hasReachedAll(allRegions, regions, desired)),
   }
+}
+
+function outageStatus(regions: readonly Region[]): OutageStatus | null {
+  const outage = outageOf(regions)
+  if (outage === null) return null
+  const { at, by, reason, lost } = outage
+  const answering = regions.map(({ name }) => name).filter((name) => lost.includes(name))
+  return { at, by: String(by), reason: reason ? String(reason) : null, lost, answering }
+}
+
+/** Says that a family is failed over, since when and why, and whether a lost Region answers again. */
+export function describeOutage(family: string, outage: OutageStatus): Message {
+  const { at, reason, lost, answering } = outage
+  return new Message(
+    `${family} is failed over from ${formatList(lost)}, since ${formatMinute(at)}`,
+    reason !== null && `Reason: ${reason}`,
+    answering.length > 0 && `AWS answers again in ${formatList(answering)}.`,
+  )
 }
 
 /** Returns the Regions whose condition passes a test. */

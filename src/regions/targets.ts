@@ -91,3 +91,12 @@ export function activeClusters(
     return [{ ...member, targets: [first, ...others], isWhole }]
   })
 }
+
+/** Returns those of these clusters that lockstep.yaml lists as cold, and that have HSMs now. */
+export function startedClusters(
+  { members }: FamilySettings,
+  clusters: readonly Cluster[],
+): Cluster[] {
+  const cold = members.filter(({ role }) => role === 'cold').map(({ clusterId }) => clusterId)
+  return clusters.filter(({ clusterId, hsms }) => cold.includes(clusterId) && hsms.length > 0)
+}

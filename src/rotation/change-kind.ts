@@ -2,7 +2,10 @@
 // kinds/. The plan and `converge` ask the kind, and never which kind it is.
 
 import type { RepeatedChange } from '../advice/facts.js'
+import type { Finding } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
+import type { RegionName } from '../common/ids.js'
+import type { Credential } from '../common/password.js'
 import type { ChangeKindName } from './change.js'
 import type { ChangeRules } from './change-rules.js'
 import type { HsmWriter } from './phases/hsm-writer.js'
@@ -56,7 +59,7 @@ export interface ChangeKind {
    * Tells whether a Region gets no write and no hook, although `choose` has a generation for it. The
    * plan asks, and the run asks again once it has tried the applications' passwords.
    */
-  leavesAlone(situation: Situation, listed: ListedRegion): boolean
+  leavesAlone(situation: Situation, listed: ListedRegion, choice: Choice): boolean
 
   /** Returns whole sentences for the plan, about what a person might not expect. */
   notes(situation: Situation, placeholders: GivenPasswords, sources: PasswordSources): string[]
@@ -66,4 +69,31 @@ export interface ChangeKind {
 
   /** Set if a paused run must be repeated, since `rotate resume` wouldn't finish it. */
   readonly toRepeat: RepeatedChange | null
+
+  /** Set if the change brings lost Regions back. */
+  readonly wayBack: WayBack | null
+}
+
+/** What returning Regions need besides their passwords. If a method throws, the run pauses. */
+export interface WayBack {
+  readonly returning: readonly RegionName[]
+  /** Called just before `after-change` starts a returning Region's applications, also in an undo. */
+  beforeStart(run: RunAccess, region: RegionName): Promise<void>
+  /** Called after the last stage, while the run still has its leases. Returns what is still wrong. */
+  finish(run: RunAccess): Promise<Finding[]>
+}
+
+/** What a run lends to its `WayBack`. */
+export interface RunAccess extends Omit<LoginSituation, 'regions' | 'inFlight'> {
+  readonly regions: readonly RegionAccess[]
+  /** @throws {LockstepError} unless the run still has all its leases */
+  confirmLeases(): Promise<void>
+}
+
+/** A Region as a run knows it just now. */
+export interface RegionAccess extends Pick<ListedRegion, 'region' | 'clusters'> {
+  /** The applications' passwords. Empty while a change has left it open which ones the HSMs have. */
+  readonly credentials: readonly Credential[]
+  /** Whether every HSM has accepted them at the last contact. */
+  readonly isAccepted: boolean
 }

@@ -27,6 +27,8 @@ export interface ChangeRules {
   readonly onlyRestoresService: boolean
   /** With `alternate`, whether it also sets the other user on a cluster from a backup. */
   readonly setsInactiveUser: boolean
+  /** Whether it leaves the lost Regions out by itself, if the family turns out to be failed over. */
+  readonly skipsLost: boolean
   /** Whether it takes another run's leases without `--take-over` or a question. */
   readonly takesLeases: boolean
   /** Whether `--take-over` lets it replace a damaged state. */

@@ -95,6 +95,8 @@ export interface PlanSummary {
   readonly risk: {
     readonly stops: readonly RegionName[]
     readonly down: readonly RegionName[]
+    /** Whether the family is failed over, so that the Regions of `stops` have all the traffic. */
+    readonly hasTraffic: boolean
   } | null
   readonly bakeTimeMs: number
   readonly pauseBefore: RegionName | null
@@ -114,7 +116,7 @@ export interface PlanSummary {
 export interface RegionSummary {
   readonly region: RegionName
   /** `cold` if the Region has no HSMs, and `unknown` if it has a blocker. */
-  readonly state: 'running' | 'cold' | 'skipped' | 'unknown'
+  readonly state: 'running' | 'cold' | 'skipped' | 'lost' | 'unknown'
   /** The AWS account's twelve digits. Null if the Region is skipped or the account isn't known. */
   readonly account: string | null
   readonly blocker: LockstepError | null

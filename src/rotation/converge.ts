@@ -50,6 +50,7 @@ import {
 } from './phases/state-writes.js'
 import { undoOrThrow } from './phases/undo.js'
 import { awaitInFlightWrites } from './phases/waits.js'
+import { finishWayBack } from './phases/way-back.js'
 import { expectedStages, type Plan } from './plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
 import type { GivenPasswords } from './situation.js'
@@ -129,7 +130,7 @@ async function prepare(
     typedCredentials(given.current),
   )
   const change = await buildGoals({ ...plan, guard }, given)
-  const stages = stagesOf(plan, rules, change.goals)
+  const stages = stagesOf(plan, kind, change.goals)
   requirePausable(settings, request, stages)
   // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
   for (const { region } of change.goals)
@@ -138,7 +139,7 @@ async function prepare(
   const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
   await writer.logInAdmins(clustersOf(stages.flat()))
   await renewCredentials({ family, rules }, stages[0] ?? [])
-  await leases.confirm(regionNames(plan.regions))
+  await leases.confirmForStage()
   requireNoBlockerElsewhere(request, stages[0] ?? [])
   const progress = newProgress(plan, change.acceptedAtStart)
   return { ...plan, ...change, rules, leases, retries, guard, writer, stages, progress }
@@ -188,6 +189,7 @@ async function carryOut(run: Run): Promise<void> {
     await run.leases.confirmAllNow()
     await requireStillWorking(run, stages.slice(0, -1).flat())
   }
+  await finishWayBack(run)
 }
 
 /** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */
@@ -228,7 +230,7 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
   await writer.logInAdmins(clustersOf(goals)).catch(failStage)
   await renewCredentials(stage, goals)
   // The admin's login may have waited a long time for a signature, so check the leases again.
-  await leases.confirm(regionNames(stage.regions))
+  await leases.confirmForStage()
 }
 
 /**

@@ -7,7 +7,7 @@ import { formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { asksForPassphrase } from '../family/settings.js'
-import { readRegions } from '../regions/region.js'
+import { readFamily } from '../regions/read-family.js'
 import type { RegionStatus, Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 import { TakenOver } from '../state/stored-state.js'
@@ -33,7 +33,7 @@ interface OwnRequest {
   blockerElsewhere(): string | null
 }
 
-const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty']
+const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', 'lost']
 
 /**
  * Rotates several families. An error in one family doesn't stop the others, unless its applications
@@ -62,7 +62,7 @@ export async function resumeAll(
   { onEnd, ...request }: ChangeRequest & Pick<AllRequest, 'onEnd'>,
 ): Promise<(Ending | ChangeResult)[]> {
   const joint = await planJointly(families, async (family, skip) => {
-    const { regions } = await readFamily(family, skip)
+    const { regions } = await readOwnStatus(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
     return planChange(family, repairKind(), { ...request, skip })
   })
@@ -128,13 +128,14 @@ async function findStopped(
 ): Promise<RegionName[]> {
   // Don't ask for a passphrase just for this.
   if (known === null && asksForPassphrase(family.settings)) return []
-  const status = known ?? (await orError(readFamily(family, skip)))
+  const status = known ?? (await orError(readOwnStatus(family, skip)))
   if (status instanceof LockstepError) return []
   return status.regions
     .filter(({ stopped, inUse }) => stopped && !inUse)
     .map(({ region }) => region)
 }
 
-async function readFamily(family: OpenFamily, skip: Skip): Promise<Status> {
-  return describeFamily(family, await readRegions(family, skip))
+async function readOwnStatus(family: OpenFamily, given: Skip): Promise<Status> {
+  const { allRegions, skip } = await readFamily(family, given)
+  return describeFamily(family, allRegions, skip)
 }

@@ -5,14 +5,17 @@ import type { Outcome } from '../advice/ending.js'
 import { unchanged } from '../advice/ending.js'
 import { needsOf } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
-import { LockstepError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { LockstepError, Message, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { personAgrees, rerunStep } from '../common/operator.js'
 import { withSecondTry } from '../common/second-try.js'
 import { Skip } from '../common/skip.js'
+import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { type RegionsByName, readableRegions, readRegions } from '../regions/region.js'
+import { type FamilyReading, readFamily, readRegions } from '../regions/read-family.js'
+import { type RegionsByName, readableRegions, withoutLost } from '../regions/region.js'
 import { describeFamily, regionsWhere } from '../regions/status.js'
-import { MAX_REASON_LENGTH } from '../state/document.js'
+import { storedReason } from '../state/document.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
 import type { ChangeKind } from './change-kind.js'
 import { type ConvergeResult, converge } from './converge.js'
@@ -50,11 +53,14 @@ export async function planChange(
   request: ChangeRequest,
   alreadyRead?: RegionsByName,
 ): Promise<PlannedChange> {
-  const { skip = Skip.NOTHING, reason = '' } = request
-  if (reason.length > MAX_REASON_LENGTH)
-    throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
-
-  const allRegions = alreadyRead ?? (await readRegions(family, skip))
+  // This throws for a reason that is too long, before a person is asked anything.
+  storedReason(request.reason)
+  const { allRegions, skip } = await readFor(
+    family,
+    kind,
+    request.skip ?? Skip.NOTHING,
+    alreadyRead,
+  )
   const client = await family.openClient(
     readableRegions(allRegions).flatMap(({ clusters }) => clusters),
   )
@@ -75,6 +81,18 @@ export async function planChange(
   }
 }
 
+async function readFor(
+  family: OpenFamily,
+  { rules }: ChangeKind,
+  given: Skip,
+  alreadyRead?: RegionsByName,
+): Promise<FamilyReading> {
+  if (alreadyRead || !rules.skipsLost)
+    return { allRegions: alreadyRead ?? (await readRegions(family, given)), skip: given }
+  const { allRegions, skip } = await readFamily(family, given)
+  return { allRegions: withoutLost(allRegions, skip), skip }
+}
+
 /**
  * Shows a plan, asks, and applies it. Whatever happens, it closes the plan's sessions.
  * @param isConfirmed whether an earlier answer covers this plan, so that nobody is asked again
@@ -88,12 +106,13 @@ export async function askAndApply(
   try {
     const reason = plan.blocker ? null : request.blockerElsewhere?.()
     if (reason) {
-      const blocked = resultWithoutChange(family, allRegions, 'blocked')
+      const blocked = resultWithoutChange(family, allRegions, 'blocked', request.skip)
       // Applications that are stopped don't wait for another family. All else does, so there is no step.
       if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
     }
     const isYes = isConfirmed || (await request.confirm([plan.summary]))
     if (!isYes || request.dryRun || plan.blocker) return resultOfUnappliedPlan(plan)
+    await requireKnownOutage(plan)
     const result = await applyPlan(plan)
     if (result !== null) return result
   } finally {
@@ -102,14 +121,40 @@ export async function askAndApply(
   return runChange(family, kind, { ...request, asksForCurrent: false })
 }
 
+/**
+ * A script's `--yes` was written before the failover. So it may rotate, or stop a Region that has the
+ * traffic, only together with a `--skip` that names the lost Regions.
+ */
+async function requireKnownOutage({
+  family,
+  kind,
+  request,
+  summary,
+}: PlannedChange): Promise<void> {
+  const { lost, named } = request.skip
+  const isRisky = summary.risk !== null || kind.rules.password === 'new'
+  if (!isRisky || request.asksPerson || lost.every((name) => named.includes(name))) return
+  const fact = `${family.settings.name} is failed over from ${formatList(lost)}`
+  if (await personAgrees(family.operator, `${fact}. Change the Regions with the traffic?`)) return
+  throw new LockstepError(
+    'APPROVAL_NEEDED',
+    new Message(fact, "So --yes alone doesn't change the Regions that have the traffic."),
+    rerunStep(family.operator, "If this can't wait for the failback", { skip: lost }),
+  )
+}
+
 /** Returns the result of a plan that was only shown, or throws its blocker. */
 export function resultOfUnappliedPlan(plan: PlannedChange): ChangeResult {
   const { family, allRegions, request, summary, blocker } = plan
   if (blocker) throw blocker
   const next = nextStep(family, allRegions, request.skip)
   if (request.dryRun)
-    return { ...resultWithoutChange(family, allRegions, 'planned'), plan: summary, next }
-  return { ...resultWithoutChange(family, allRegions, 'declined'), next }
+    return {
+      ...resultWithoutChange(family, allRegions, 'planned', request.skip),
+      plan: summary,
+      next,
+    }
+  return { ...resultWithoutChange(family, allRegions, 'declined', request.skip), next }
 }
 
 /** Returns the result of a run that has only read the Regions. */
@@ -117,8 +162,9 @@ export function resultWithoutChange(
   family: OpenFamily,
   allRegions: RegionsByName,
   outcome: Outcome,
+  skip?: Skip,
 ): ChangeResult {
-  const status = describeFamily(family, allRegions)
+  const status = describeFamily(family, allRegions, skip)
   return { ...unchanged(status.family, outcome), working: [], stopped: [], undone: [], status }
 }
 
@@ -171,7 +217,8 @@ function resultOf(plan: Plan, converged: ConvergeResult): ChangeResult {
   })
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
-  const isPartial = request.skip.names.length > 0 || findings.length > 0 || isUnfinished
+  const hasLeftOut = request.skip.regions.length + request.skip.hsms.length > 0
+  const isPartial = hasLeftOut || findings.length > 0 || isUnfinished
   const outcome = isPartial ? 'partial' : 'done'
   return {
     family: status.family,

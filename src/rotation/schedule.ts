@@ -6,7 +6,8 @@ import { LockstepError, Message } from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
-import { readableRegions, readRegions } from '../regions/region.js'
+import { readFamily } from '../regions/read-family.js'
+import { readableRegions } from '../regions/region.js'
 import type { Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
@@ -37,7 +38,7 @@ const MAX_EARLY_MS = 60 * 60_000
 /**
  * Resumes a change that an earlier job began, or else rotates if `every` has passed. If several
  * jobs start together, only one rotates, because taking a lease fails if the state has been written
- * since this function read it.
+ * since this function read it. For the same reason, a job can't miss a failover.
  * @throws {LockstepError} `SETTINGS_INVALID` without `every`, and otherwise as `runChange` does
  */
 export async function rotateIfDue(
@@ -52,9 +53,13 @@ export async function rotateIfDue(
       'Add it to lockstep.yaml, such as "every: 90d".',
     )
   }
-  const allRegions = await readRegions(family, Skip.NOTHING)
-  const status = describeFamily(family, allRegions)
-  const next = nextStep(family, allRegions, Skip.NOTHING, { needs: [{ needs: 'rotation' }] })
+  const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
+  const status = describeFamily(family, allRegions, skip)
+  const next = nextStep(family, allRegions, skip, { needs: [{ needs: 'rotation' }] })
+  if (status.outage || skip.lost.length > 0) {
+    const why = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
+    return { ...resultWithoutChange(family, allRegions, 'on-hold', skip), reason: why, next }
+  }
   requireReadAndFree(status, next)
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))

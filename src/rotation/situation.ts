@@ -14,7 +14,12 @@ import type { LoginGuard } from '../regions/logins/login-guard.js'
 import type { Region } from '../regions/region.js'
 import { historyOf, losesPassword } from '../regions/region.js'
 import type { ActiveClusterWithState } from '../regions/targets.js'
-import type { Decision, Generation, RegionState } from '../state/document.js'
+import {
+  type Decision,
+  type Generation,
+  type RegionState,
+  storedReason,
+} from '../state/document.js'
 import { desiredGeneration, type History, withDecision } from '../state/history.js'
 import type { ChangeRequest } from './change.js'
 
@@ -92,8 +97,7 @@ export function withOwnDecision(
   decision: Pick<Decision, 'kind' | 'previous'>,
 ): History {
   // A rotation adopts the current password only on its way, so its reason isn't the adoption's.
-  const reason =
-    decision.kind === 'adopt' || !request.reason ? undefined : new ForeignText(request.reason)
+  const reason = decision.kind === 'adopt' ? undefined : storedReason(request.reason)
   return withDecision(
     history,
     generation,

@@ -2,6 +2,7 @@
 // explains how a run uses it.
 
 import * as z from 'zod'
+import { LockstepError } from '../common/errors.js'
 import { canonicalUser, type HsmUserRef, isUserName } from '../common/hsm-user.js'
 import { type ClusterId, isClusterId, isHsmId, isRegionName } from '../common/ids.js'
 import { formatAbove, parseJson } from '../common/json.js'
@@ -180,6 +181,16 @@ export type ParsedState =
   | { readonly state: RegionState }
   | { readonly damage: string }
   | { readonly newerFormat: number }
+
+/**
+ * Returns `--reason` as a state stores it.
+ * @throws {LockstepError} `USAGE` if it's too long
+ */
+export function storedReason(reason = ''): ForeignText | undefined {
+  if (reason.length > MAX_REASON_LENGTH)
+    throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
+  return reason === '' ? undefined : new ForeignText(reason)
+}
 
 /** Returns the state of a Region in which lockstep has never written. */
 export function emptyState(): RegionState {

@@ -25,8 +25,13 @@ export function currentOutage(states: readonly RegionState[]): Outage | null {
   return open.sort((a, b) => declaredAt(a) - declaredAt(b)).at(-1) ?? null
 }
 
+/** Tells whether no failover or failback has come between two readings of an open outage. */
+export function isSameOutage(a: Outage | null, b: Outage | null): boolean {
+  return (a && declaredAt(a)) === (b && declaredAt(b))
+}
+
 /** Returns when a person last named an outage's Regions as lost, in milliseconds since 1970. */
-export function declaredAt({ at, repeatedAt }: Outage): number {
+function declaredAt({ at, repeatedAt }: Outage): number {
   return Date.parse(repeatedAt ?? at)
 }
 
@@ -37,8 +42,7 @@ export function beginOutage(
   who: Attribution,
 ): void {
   const open = openOutage(draft)
-  // It's dated after the open one, even if this host's clock is behind.
-  const at = open ? isoTime(Math.max(Date.parse(who.at), declaredAt(open) + 1)) : who.at
+  const at = dateAfter(open, who.at)
   if (open && hasLostExactly(open, lost)) {
     open.repeatedAt = at
     return
@@ -51,16 +55,31 @@ export function beginOutage(
 /**
  * Ends a Region's open outage at a failback. A returning Region may still have an earlier one, which
  * the `current` outage has replaced while that Region was lost.
+ * @param skipped the Regions that the failback has left out. They are the lost ones from now on.
  */
-export function endOutage(draft: RegionState, current: Outage, who: Attribution): void {
+export function endOutage(
+  draft: RegionState,
+  current: Outage,
+  skipped: readonly RegionName[],
+  who: Attribution,
+): void {
+  const at = dateAfter(current, who.at)
   const open = openOutage(draft)
-  if (open === null) return
-  open.ended = hasLostExactly(open, current.lost)
-    ? { ...who, kind: 'failback' }
-    : { kind: 'failover', at: isoTime(declaredAt(current)), by: current.by }
+  // A write may be applied twice, and then finds the outage that it has begun itself.
+  if (open?.at === at) return
+  if (open)
+    open.ended = hasLostExactly(open, current.lost)
+      ? { ...who, kind: 'failback', at }
+      : { kind: 'failover', at: isoTime(declaredAt(current)), by: current.by }
+  if (skipped.length > 0) beginOutage(draft, skipped, { ...who, at })
+}
+
+/** Returns the time `at`, or a later one if this host's clock is behind that of an outage. */
+function dateAfter(outage: Outage | null, at: string): string {
+  return outage ? isoTime(Math.max(Date.parse(at), declaredAt(outage) + 1)) : at
 }
 
 /** Tells whether an outage calls these Regions lost, and no others. */
-export function hasLostExactly({ lost }: Outage, regions: readonly RegionName[]): boolean {
+function hasLostExactly({ lost }: Outage, regions: readonly RegionName[]): boolean {
   return [...lost, ...regions].every((one) => lost.includes(one) && regions.includes(one))
 }

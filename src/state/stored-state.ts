@@ -27,18 +27,16 @@ export class StoredState {
   damage: string | null
   /** The name under which this run has taken the lease, or null if it hasn't. */
   holder: string | null = null
+  /** The certificate of the family's clusters, which is stored with the first password. */
+  certificate: string | null = null
   readonly #inTurn = pLimit(1)
 
-  /**
-   * @param certificate that of the family's clusters, which is stored with the first password
-   * @throws {NewerFormat}
-   */
+  /** @throws {NewerFormat} */
   constructor(
     readonly region: RegionName,
     private readonly backend: StateBackend,
     private readonly clock: Clock,
     private version: Version,
-    private readonly certificate: string | null = null,
   ) {
     const parsed = this.#parse(version)
     this.document = 'state' in parsed ? parsed.state : emptyState()
@@ -74,9 +72,12 @@ export class StoredState {
     })
   }
 
-  /** @throws {LockstepError} `IN_USE` unless a new read shows that this run still has the lease */
-  async confirmLease(): Promise<void> {
-    this.#requireOwnLease(await this.backend.read())
+  /**
+   * Reads the state anew, and returns it.
+   * @throws {LockstepError} `IN_USE` unless this run still has the lease
+   */
+  async confirmLease(): Promise<RegionState> {
+    return this.#requireOwnLease(await this.backend.read())
   }
 
   /** Tests that `update` is allowed, without changing the state. */

@@ -105,6 +105,8 @@ export abstract class BaseCommand extends Command {
       new LockstepCommand('status'),
     ],
   }
+  /** What is true if the operator cancels before a change has begun. */
+  protected readonly unchangedText: string = 'Nothing has changed.'
   #flags: SharedFlags = {}
   /** The arguments and flags as they were typed. */
   #tokens: Interfaces.ParserOutput['raw'] = []
@@ -261,7 +263,7 @@ export abstract class BaseCommand extends Command {
    */
   protected cancel(): void {
     if (this.operator.progress.hasBegun) this.operator.note(...this.ctrlCTexts.canceled)
-    else this.operator.note('Canceled. Nothing has changed.')
+    else this.operator.note(`Canceled. ${this.unchangedText}`)
     process.exitCode = EXIT.nothingChanged
   }
 

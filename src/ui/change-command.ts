@@ -1,13 +1,10 @@
 import type { Interfaces } from '@oclif/core'
 import type { Ending, Failure } from '../advice/ending.js'
 import { byOutcome } from '../advice/ending.js'
-import type { Step } from '../advice/step.js'
 import { stepLines } from '../advice/step.js'
 import { hasCode, LockstepError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunStep } from '../common/operator.js'
-import { formatList } from '../common/text.js'
-import { keySyncOf } from '../dr/failback.js'
 import type { FailoverRequest } from '../dr/family-failover.js'
 import type { DrillRecord } from '../dr/record-schema.js'
 import type { StartPlan } from '../dr/start-plan.js'
@@ -33,7 +30,7 @@ import { lastStep } from './views/step.js'
 /** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
   readonly all?: boolean
-  readonly lost?: readonly RegionName[]
+  readonly lost?: readonly RegionName[] | undefined
   readonly reason?: string | undefined
   readonly out?: string | undefined
   readonly 'pause-before'?: RegionName | undefined
@@ -74,7 +71,7 @@ export abstract class ChangeCommand extends BaseCommand {
     const result = await families.single((family, skip) =>
       runChange(family, kind, { ...request, skip, ...own }),
     )
-    await this.finish([result], families, changeView(flags.verbose))
+    await this.finish([result], changeView(flags.verbose))
     return result
   }
 
@@ -131,13 +128,12 @@ export abstract class ChangeCommand extends BaseCommand {
    */
   protected async finish<Result extends Ending>(
     endings: readonly (Result | Failure)[],
-    families: Families,
     view: EndingView<Result>,
   ): Promise<DrillRecord | undefined> {
     const screen = paragraphs([
       renderEndings(endings, view),
       ...endings.map(({ delivery }: Ending) => stepLines(delivery ?? null)),
-      this.#renderNextStep(endings, families),
+      this.#renderNextStep(endings),
     ])
     await this.showEnd(endings, screen)
     for (const ending of endings) this.notify(ending, view)
@@ -154,26 +150,13 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /** Renders the step of the family that has fared worst. After a mere plan, there is none. */
-  #renderNextStep(endings: readonly Ending[], families: Families): Line[] {
+  #renderNextStep(endings: readonly Ending[]): Line[] {
     if (!endings.some(wasCarriedOut)) return []
-    const steps = byOutcome(keysLast(endings)).map(({ family, outcome, next }) => ({
+    const steps = byOutcome(endings).map(({ family, outcome, next }) => ({
       family,
       next: outcome === 'planned' ? null : next,
     }))
-    const step = lastStep(steps)
-    const isDone = endings.every(({ outcome }) => outcome === 'done' || outcome === 'up-to-date')
-    return step.length === 0 && isDone ? stepLines(this.#failbackStep(families)) : step
-  }
-
-  /** Returns the step that completes the drill in `--out`, or null if that has no open failback. */
-  #failbackStep(families: Families): Step | null {
-    const [family] = families.opened
-    const to = this.#recorder?.regionsToFailBack ?? []
-    if (family === undefined || to.length === 0) return null
-    return {
-      instruction: `The record says that you had lost ${formatList(to)}. Once it's back, complete the failback:`,
-      command: family.command('dr failback', { to }),
-    }
+    return lastStep(steps)
   }
 
   protected override async catch(error: Error): Promise<void> {
@@ -203,12 +186,6 @@ export abstract class ChangeCommand extends BaseCommand {
       this.#recorder?.addPlan(start.family, startHeadline(start), isConfirmed)
     return isConfirmed
   }
-}
-
-/** Missing keys keep traffic from moving, so of two families that fared alike, their step is shown. */
-function keysLast(endings: readonly Ending[]): Ending[] {
-  const withKeys = endings.filter(({ next }) => keySyncOf(next))
-  return [...endings.filter((ending) => !withKeys.includes(ending)), ...withKeys]
 }
 
 /**

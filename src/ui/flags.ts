@@ -156,16 +156,22 @@ export const changeFlags = {
   transcript: transcriptFlag,
 }
 
-/** The flags of a command that has a `Recorder`. */
-export const recordFlags = {
-  reason: Flags.string({ summary: 'Say why in the record, e.g. DR-2027-Q1', helpValue: 'TEXT' }),
+export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
+
+export const exceptFlag = Flags.string({
+  summary: "Don't copy the keys with this label or reference",
+  helpValue: 'KEY',
+  multiple: true,
+  multipleNonGreedy: true,
+})
+
+/** The flags that `dr failover` and `dr failback` share. */
+export const drillFlags = {
+  ...changeFlags,
+  all: allFlag,
+  reason: reasonFlag,
   out: Flags.string({
     summary: 'Add this run to a record for auditors, in a .html or .json file',
     helpValue: 'FILE',
   }),
 }
-
-export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
-
-/** The flags that `dr failover` and `dr failback` share. */
-export const drillFlags = { ...changeFlags, all: allFlag }

@@ -9,15 +9,7 @@ import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import { formatJson } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
-import {
-  addRun,
-  asUnfinished,
-  type Caller,
-  identifyCaller,
-  recordRun,
-  regionsToFailBack,
-  runsOfDrill,
-} from '../dr/record.js'
+import { addRun, asUnfinished, type Caller, identifyCaller, recordRun } from '../dr/record.js'
 import type { RunRecord } from '../dr/record-schema.js'
 import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
@@ -33,7 +25,7 @@ export interface RecordedFlags {
   readonly reason: string | undefined
   readonly json?: boolean | undefined
   readonly 'dry-run'?: boolean
-  readonly lost?: readonly RegionName[]
+  readonly lost?: readonly RegionName[] | undefined
 }
 
 /** What the record says about the command that is running. */
@@ -90,14 +82,6 @@ export class Recorder {
     // STS, so make that call only if the record will be written or printed.
     if (out || json) this.#callers = families.readEach(identifyCaller)
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
-  }
-
-  /** The Regions that the drill in `--out` has lost, unless its failback is complete. */
-  get regionsToFailBack(): RegionName[] {
-    const isSameDrill = this.earlier?.reason === (this.command.flags.reason ?? null)
-    // A failover and a failback choose their own steps.
-    if (['failover', 'failback'].includes(this.command.name)) return []
-    return this.earlier && isSameDrill ? regionsToFailBack(runsOfDrill(this.earlier)) : []
   }
 
   /** Adds a line to the record's timeline. */

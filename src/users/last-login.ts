@@ -1,9 +1,9 @@
 // No `users` command makes the last login before a lock without asking. These commands remember no
 // refusal, so the utility's count of failed logins is all that they can go by.
 
-import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
-import type { Operator } from '../common/operator.js'
+import { type Operator, personAgrees } from '../common/operator.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
 import { mayLockAtNextFailure } from '../hsm/listed-users.js'
 import { formatTarget } from '../hsm/target.js'
@@ -37,11 +37,4 @@ export function askBeforeLastLogins(operator: Operator, session: HsmSession): vo
     await confirmLastLogin(operator, { target, users: await session.listUsers(target) }, user)
     return login(target, user, password, options)
   }
-}
-
-/** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */
-export async function personAgrees(operator: Operator, question: string): Promise<boolean> {
-  const answer = operator.askYesNo && (await orError(operator.askYesNo(question)))
-  if (hasCode(answer, 'INTERRUPTED')) throw answer
-  return answer === true
 }

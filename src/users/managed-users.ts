@@ -14,12 +14,12 @@ import type { OpenFamily } from '../family/family.js'
 import type { SyncDestination } from '../hsm/copy-rules.js'
 import { canLogIn } from '../hsm/listed-users.js'
 import type { Target } from '../hsm/target.js'
+import { readRegions } from '../regions/read-family.js'
 import {
   historyOf,
   publishedAnywhere,
   type Region,
   readableRegions,
-  readRegions,
   readValidState,
 } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/published-secret.js'

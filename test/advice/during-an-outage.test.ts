@@ -7,7 +7,6 @@ import { errorOf } from '../helpers/errors.js'
 import { again, commandsIn, expectScreen, stepText, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { type ChangeName, change } from '../world/changes.js'
-import { TWO_REGIONS } from '../world/each-call.js'
 import { A, AP, EU, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
@@ -115,24 +114,6 @@ test.each([
   world.calls.at({ name }, 'deny', 'always')
   const { next } = await world.change('repair', { restart: true, skip: skipping(US) })
   expect(commandsIn(next)).toEqual(commands)
-})
-
-test('a failback that leaves its Region stopped names a way to start it without the lost one', async () => {
-  const world = await rotated({ ...TWO_REGIONS, hooks: true })
-  world.calls.failAfterChange(EU)
-  await world.change('rotate')
-  world.setLost(US)
-  world.calls.at({ name: 'setPassword', region: EU }, () => world.hsms.setReachable(EU, false))
-  const failback = { to: [EU], skip: skipping(US) }
-  const { next, stopped } = await world.change('failback', failback)
-  expect([stopped, commandsIn(next)]).toEqual([
-    [EU],
-    [`lockstep dr failback payments --to ${EU} --skip ${US}`],
-  ])
-
-  world.hsms.setReachable(EU, true)
-  await world.change('failback', failback)
-  expect(world.runs(EU)).toBe(true)
 })
 
 test("the step after a pause keeps an HSM's --skip", async () => {

@@ -48,6 +48,7 @@ const OTHER = new Secret('another-password')
 const MINUTE = 60_000
 const TWO_BY_TWO = [US, EU].map((region) => ({ region, hsms: 2 }))
 const COLD: Layout = {
+  keys: [{ label: 'signing', owner: USER }],
   clusters: [
     { region: US, hsms: 1 },
     { region: EU, hsms: 0 },
@@ -69,7 +70,7 @@ async function loseSource(world: World, request: Partial<FailoverRequest> = {}):
 /** Brings the source's Region back, and fails back to it. */
 function returnSource(world: World, takeOver = false): Promise<Failback> {
   world.setLost(US, false)
-  return world.run((family) => failBackOne(family, { to: [US], takeOver, confirm: world.confirm }))
+  return world.run((family) => failBackOne(family, { takeOver, confirm: world.confirm }))
 }
 
 /** Kills a rotation whose first command for this Region is still on its way. */
@@ -101,13 +102,12 @@ describe('dr failover', () => {
     'regional',
     'replicated',
     'none',
-  ] as const)("a failover to Regions that work changes nothing, and needs no admin's password (secrets: %s)", async (secrets) => {
+  ] as const)("a failover to Regions that work changes no HSM, and needs no admin's password (secrets: %s)", async (secrets) => {
     const world = new World({ secrets })
     await world.change(secrets === 'none' ? 'rotate' : 'repair')
     world.hsms.setPassword(ADMIN, OTHER)
-    const revision = world.state(EU)?.revision
     expect(await loseSource(world)).toMatchObject({ outcome: 'done', change: null })
-    expect(world.state(EU)?.revision).toBe(revision)
+    expect(world.calls.hsmWrites).toEqual([])
     expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
   })
 
@@ -225,7 +225,11 @@ describe('dr failover', () => {
     for (const _ of ['repairs', 'only logs in']) {
       const { outcome, regions } = await loseSource(world)
       expect([outcome, regions[0]?.works, world.works(EU)]).toEqual(['partial', false, true])
-      expect(regions[0]?.findings.map(({ code }) => code)).toEqual(['KEYS_MISSING', 'ONE_HSM'])
+      expect(regions[0]?.findings.map(({ code }) => code)).toEqual([
+        'KEYS_MISSING',
+        'ONE_HSM',
+        'STARTED',
+      ])
     }
     world.hsms.shareKeys([INACTIVE])
     expect((await loseSource(world)).outcome).toBe('done')
@@ -440,13 +444,11 @@ describe('dr failback', () => {
     await killInStage(world, US)
     await loseSource(world)
     await world.time.pass(20 * MINUTE)
-    const { outcome, check } = await returnSource(world)
+    const { outcome, next } = await returnSource(world)
     expect(outcome).toBe('partial')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect([US, EU, AP].map((region) => world.works(region))).toEqual([true, true, true])
-    expect(commandsIn(check?.findings[0]?.remedy ?? null)).toContain(
-      'lockstep rotate resume payments',
-    )
+    expect(commandsIn(next)).toContain('lockstep rotate resume payments')
   })
 
   test('a failback to a Region that works sends no write, and needs no admin', async () => {
@@ -460,6 +462,7 @@ describe('dr failback', () => {
   test("an HSM that is starting in a Region with the traffic doesn't hold up a failback", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { skip: skipping(US) })
+    await loseSource(world)
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
     await returnSource(world)
     expect(world.state(US)?.lastPublished).toBe(world.state(EU)?.lastPublished)
@@ -467,6 +470,7 @@ describe('dr failback', () => {
 
   test("a failback stops nothing in a Region that refuses its password, but can't be changed", async () => {
     const world = await rotated({ hooks: true })
+    await loseSource(world)
     world.hsms.setPassword(USER, new Secret('changed-by-hand'), EU)
     world.hsms.add(B, 'CREATE_IN_PROGRESS')
     expect([(await errorOf(returnSource(world))).code, world.hooks]).toEqual([
@@ -478,6 +482,7 @@ describe('dr failback', () => {
   test("a failback doesn't stop a Region that has missed a rotation, and may have the traffic", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { skip: skipping(EU) })
+    await loseSource(world)
     world.hooks.length = 0
     expect([(await returnSource(world)).outcome, world.hooks]).toEqual(['partial', []])
   })
@@ -485,6 +490,7 @@ describe('dr failback', () => {
   test('a failback brings a cold Region along, and a returning one whose user is locked', async () => {
     const world = await rotated({ hooks: true, clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
     await world.change('rotate', { skip: skipping(AP) })
+    await loseSource(world)
     world.hsms.lock(USER, US)
     expect((await returnSource(world)).outcome).toBe('done')
     expect([world.runs(US), world.state(AP)?.lastPublished]).toEqual([
@@ -493,16 +499,16 @@ describe('dr failback', () => {
     ])
   })
 
-  test('without a secret, a failback refuses to leave the Regions on different passwords', async () => {
+  test('without a secret, a failback also changes the Regions with the traffic, and its plan says so', async () => {
     const world = await rotated({ secrets: 'none', hooks: true })
     await killInStage(world, US)
     await loseSource(world)
     world.hooks.length = 0
-    const { code, remedy } = await errorOf(returnSource(world, true))
-    expect([code, commandsIn(remedy), world.hooks]).toEqual([
-      'UNFINISHED_CHANGE',
-      ['resume', 'rollback'].map((name) => `lockstep rotate ${name} payments --take-over`),
-      [],
+    expect((await returnSource(world, true)).outcome).toBe('done')
+    expect(world.plans.at(-1)?.risk).toMatchObject({ stops: [EU, AP], hasTraffic: true })
+    expect(world.hooks.slice(3)).toEqual([EU, AP, US].map((region) => `after-change ${region}`))
+    expect(world.published(US).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
+      true,
     ])
   })
 
@@ -512,16 +518,7 @@ describe('dr failback', () => {
     await loseSource(world)
     world.calls.failAfterChange(US)
     const { change } = await returnSource(world, true)
-    expect(commandsIn(change?.next ?? [])).toEqual([`lockstep dr failback payments --to ${US}`])
-  })
-
-  test.each([
-    ['the family lacks', 'eu-north-1' as typeof EU, []],
-    ['is skipped', EU, [EU]],
-  ])('--to is a usage error for a Region that %s', async (_, region, skipped) => {
-    const world = new World()
-    const request = { to: [region], skip: skipping(...skipped), confirm: world.confirm }
-    expect((await errorOf(world.run((family) => failBackOne(family, request)))).code).toBe('USAGE')
+    expect(commandsIn(change?.next ?? [])).toEqual(['lockstep dr failback payments'])
   })
 
   test("a failback doesn't restart a Region whose inactive user was being changed", async () => {
@@ -536,6 +533,7 @@ describe('dr failback', () => {
   test('a failback repairs a pending Region that refuses its password', async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate', { pauseBefore: EU })
+    await loseSource(world)
     world.hsms.lock(USER, AP)
     const { change } = await returnSource(world)
     expect(change?.status.regions.map(({ state }) => state)).toEqual([
@@ -544,24 +542,6 @@ describe('dr failback', () => {
       'current',
     ])
     expect(world.works(AP)).toBe(true)
-  })
-
-  test.each([
-    ['cloudhsm-cli', ['KEYS_MISSING']],
-    ['cmu', []],
-  ] as const)('a failback with %s brings the returning Region along, and compares keys if it can', async (utility, codes) => {
-    const world = await rotated({ utility, keys: [{ label: 'new', owner: USER }] })
-    await world.change('rotate', { skip: skipping(US) })
-    for (const { hsm } of world.hsms.in(US)) hsm.keys.clear()
-    const failback = await returnSource(world)
-    const { check } = failback
-    expect(textOf(screenOfFailback(failback)).includes(`don't move traffic to ${US}`)).toBe(
-      codes.length > 0,
-    )
-    expect(world.published(EU).map(({ password }) => world.hsms.accept(USER, password))).toEqual([
-      true,
-    ])
-    expect(check?.findings.map(({ code }) => code)).toEqual([...codes, 'ONE_HSM', 'ONE_HSM'])
   })
 })
 

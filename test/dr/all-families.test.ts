@@ -92,17 +92,19 @@ test('families that share a cold cluster start it once, and one step names every
   expect([questions, world.hsms.in(EU).length, world.hsms.in(AP).length]).toEqual([[NAMES], 2, 2])
 })
 
-test("a failback's next step copies the keys of every family, into the same record", async () => {
-  const { world, open, request } = await rotatedFamilies()
-  world.hsms.makeKey(EU, 'of a', { owner: 'a' })
-  world.hsms.makeKey(AP, 'of c', { owner: 'c' })
-  const recorded = { all: true, reason: 'DR 1', out: 'dr.html' }
-  const ends = await world.run(async (whole) =>
-    failBack(await open(whole, NAMES, undefined, { recorded }), { ...request, to: [US] }),
+test("a failback copies each family's keys, and leaves one alone that isn't failed over", async () => {
+  const { world, open, request, questions } = await rotatedFamilies()
+  await world.run(async (whole) =>
+    failOver(await open(whole, ['a', 'c']), { ...request, lost: [US] }),
   )
-  const steps = ends.map(({ next }) => commandsIn(next))
-  const sync = `lockstep keys sync --all --from ${EU} --from ${AP} --reason 'DR 1' --out dr.html`
-  expect([steps[0], steps[2]]).toEqual([[sync], [sync]])
+  world.hsms.makeKey(EU, 'of a', { owner: 'a' })
+  world.hsms.makeKey(EU, 'of b', { owner: 'b' })
+  world.hsms.makeKey(AP, 'of c', { owner: 'c' })
+  const ends = await world.run(async (whole) =>
+    failBack(await open(whole, NAMES), { ...request, confirmKeys: async () => true }),
+  )
+  expect(ends.map(({ outcome }) => outcome)).toEqual(['done', 'up-to-date', 'done'])
+  expect([questions, world.hsms.labelsIn(US)]).toEqual([[['a', 'c']], ['of a', 'of c']])
 })
 
 test('a resume of all families leaves out those that are up to date', async () => {

@@ -64,6 +64,13 @@ describe('keys sync', () => {
     expect(world.state(EU)?.revision).toBe(revision)
   })
 
+  test('leaves out the keys of --except, and copies none if that names no key', async () => {
+    const world = await withNewKeys()
+    expect((await errorOf(sync(world, { except: ['piar'] }))).code).toBe('USAGE')
+    expect((await sync(world, { except: ['pair'] })).outcome).toBe('partial')
+    expect(labels(world)).toEqual([LABELS, ['aes'], ['aes']])
+  })
+
   test('copies only from --from, and only to --to', async () => {
     const world = await withNewKeys(EU)
     world.hsms.makeKey(AP, 'other')

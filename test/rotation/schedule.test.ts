@@ -2,7 +2,6 @@ import { describe, expect, test } from '@jest/globals'
 import type { Ending } from '../../src/advice/ending.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
-import { failBack } from '../../src/dr/failback.js'
 import { failOver } from '../../src/dr/failover.js'
 import { rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
@@ -286,15 +285,6 @@ describe('--all', () => {
     await world.run(async (whole) => failOver(await open(whole, ['a'], skipping(US)), request))
     await world.time.pass(MINUTE)
     expect(outcomesOf(await first.resume().result())[1]).toBe('blocked')
-  })
-
-  test('a failback of all families only checks one that has no returning Region', async () => {
-    const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
-    await run()
-    world.calls.all.length = 0
-    const request = { to: [EU], confirm: world.confirm }
-    const ends = await world.run(async (whole) => failBack(await open(whole, ['a', 'b']), request))
-    expect(ends).toMatchObject([{ change: { outcome: 'done' } }, { change: null }])
   })
 
   test('a skipped Region must belong to one family, but not to all', async () => {

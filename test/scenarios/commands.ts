@@ -4,7 +4,6 @@ import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import type { Credential } from '../../src/common/password.js'
-import type { Failback } from '../../src/dr/failback.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
 import { PROMPT } from '../../src/family/password-source.js'
@@ -25,7 +24,7 @@ import { rotateWithNeighbor, type ScenarioContext } from './neighbor.js'
 export interface CommandLine
   extends Pick<ChangeOptions, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
   /** `job` is `rotate start --due`, `admin` is `rotate admin`, and `sync` is `keys sync`. */
-  readonly command: ChangeName | 'check' | 'job' | 'admin' | 'sync'
+  readonly command: ChangeName | 'failback' | 'check' | 'job' | 'admin' | 'sync'
   /** For a failover, the Regions among these are the lost ones. */
   readonly skip: readonly string[]
   /** The Regions of `--to`, for a failback or a sync. */
@@ -142,19 +141,14 @@ export async function runCommand(
       }
     }
     case 'failback': {
-      const result = await failBackOne(family, { ...request, to: line.to ?? [] })
-      const claims = claimsOf(result.change, result.check, [
-        'skipped',
-        'pending',
-        'changing',
-        'behind',
-      ])
+      const result = await failBackOne(family, request)
+      const claims = claimsOf(result.change, null, ['skipped', 'pending', 'changing', 'behind'])
       // It says nothing new of a Region that it has left alone, beyond what its check has found.
       const staged = stagedRegions(family.clock as Process)
       const repaired = claims.repaired.filter((region) => staged.includes(region))
       return {
         ...claims,
-        working: workingAfter(result, claims),
+        working: claims.working,
         next: result.next,
         repaired,
         withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
@@ -233,11 +227,6 @@ function claimsOf(
     next: (check ?? change)?.next ?? null,
     shown: [check, change, change && noticeOf(change, changeView())],
   }
-}
-
-/** If a signal has prevented a failback's check, its screen names no Region that works. */
-function workingAfter({ check, error }: Failback, { working }: Claims): readonly string[] {
-  return check === null && error === null ? [] : working
 }
 
 function stagedRegions({ events }: Process): string[] {

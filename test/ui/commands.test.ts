@@ -2,11 +2,8 @@ import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
-import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
-import { ChangeCommand } from '../../src/ui/change-command.js'
-import { changeFlags, recordFlags } from '../../src/ui/flags.js'
 import { listenOnLoopback } from '../aws/stand-ins.js'
-import { run, runClass } from '../helpers/in-process-command.js'
+import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { lockstep } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
@@ -237,26 +234,6 @@ describe('disaster recovery', () => {
     })
     expect(await readFile(events, 'utf8')).toMatch(/"logged-in","user":"CO:admin"/)
     expect(stdout).not.toContain('TEST-')
-  })
-
-  test('any change can be recorded, also if it fails or leaves a Region stopped', async () => {
-    class Recorded extends ChangeCommand {
-      static override flags = { ...changeFlags, ...recordFlags }
-      async run() {
-        const { flags } = await this.parse(Recorded)
-        await this.startRecording('rollback', flags)
-        return this.change('payments', flags, rollbackKind())
-      }
-    }
-    const out = join(fleet.dir, 'rollback.json')
-    const flags = ['-y', '--out', out, '--file', await settingsWith('after-change: exit 1')]
-    expect((await runClass(Recorded, ...flags)).exitCode).toBe(3)
-    await run('rotate:start payments -y')
-    expect((await runClass(Recorded, ...flags)).exitCode).toBe(4)
-    expect(JSON.parse(await readFile(out, 'utf8'))).toMatchObject({
-      earlier: [{ outcome: 'failed' }],
-      families: [{ outcome: 'paused', regions: [{ works: false }, { works: true }] }],
-    })
   })
 
   test('after a dead HSM, the printed failover skips it', async () => {

@@ -24,6 +24,7 @@ import { projectPath } from '../helpers/project.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { AP, B, EU } from '../world/layout.js'
+import { failBackOne, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const TERMINAL = { isTTY: true, columns: 80 }
@@ -61,7 +62,10 @@ describe('screens', () => {
     await world.startChange('rotate').stopped()
     for (const action of ['repair', 'rollback', 'failover'] as const)
       await world.change(action, { ...dryRun, asksPerson: true })
-    await world.change('failback', { ...dryRun, asksPerson: true, to: [AP] })
+    await world.run((family) => failOverOne(family, { lost: [AP], confirm: async () => false }))
+    await world.run((family) =>
+      failBackOne(family, { ...dryRun, asksPerson: true, confirm: world.confirm }),
+    )
     const lines = world.plans.map(
       (plan) => `${planHeadline(plan)}\n  ${String(questionAbout([plan]))}`,
     )

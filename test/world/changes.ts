@@ -1,7 +1,5 @@
-import type { RegionName } from '../../src/common/ids.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
-import { failbackKind } from '../../src/rotation/kinds/failback.js'
 import { failoverKind } from '../../src/rotation/kinds/failover.js'
 import { rehearsalKind, repairKind } from '../../src/rotation/kinds/repair.js'
 import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
@@ -11,7 +9,6 @@ import { runChange } from '../../src/rotation/run-change.js'
 /** A request, with the flags that only some commands have. */
 export interface ChangeOptions extends ChangeRequest, RotationOptions {
   readonly restart?: boolean | undefined
-  readonly to?: readonly RegionName[]
 }
 
 const KINDS = {
@@ -21,7 +18,6 @@ const KINDS = {
   resume: () => repairKind(),
   rollback: rollbackKind,
   failover: () => failoverKind(),
-  failback: ({ to = [] }: ChangeOptions) => failbackKind(to),
 }
 
 export type ChangeName = keyof typeof KINDS

@@ -14,8 +14,13 @@ export async function failOverOne(family: OpenFamily, flags: FailoverRequest): P
 }
 
 /** Fails one family back as the command does, and throws its error. */
-export async function failBackOne(family: OpenFamily, flags: FailbackRequest): Promise<Failback> {
-  return onlyResult(await failBack(await alone(family, flags.skip), flags))
+export async function failBackOne(
+  family: OpenFamily,
+  flags: Omit<FailbackRequest, 'confirmKeys'> & Partial<FailbackRequest>,
+): Promise<Failback> {
+  return onlyResult(
+    await failBack(await alone(family, flags.skip), { confirmKeys: async () => true, ...flags }),
+  )
 }
 
 /** Opens one family, as a command without `--all` does. */

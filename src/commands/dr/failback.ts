@@ -1,34 +1,41 @@
+import { Flags } from '@oclif/core'
 import { failBack } from '../../dr/failback.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
+import type { KeySync } from '../../keys/sync-keys.js'
 import { ChangeCommand } from '../../ui/change-command.js'
-import { drillFlags, familyArg, recordFlags, regionFlag } from '../../ui/flags.js'
+import { allFlag, currentPasswordFlag, drillFlags, exceptFlag, familyArg } from '../../ui/flags.js'
 import { failbackView } from '../../ui/views/failover.js'
+import { keyPlanHeadline, keyQuestion, renderKeyPlan } from '../../ui/views/keys.js'
 
 export default class FailBack extends ChangeCommand {
-  static override summary = 'Bring a Region back after an outage: repair it, and check the family.'
+  static override summary = 'Bring the lost Regions back, and end the outage.'
   static override description =
-    'Run it before applications start in the returning Region. It also repairs Regions that are cold or don\'t work, and leaves all others alone. With CloudHSM CLI, the check names the keys that the returning Region lacks, and "keys sync" copies them.'
+    'Run it before applications start in a returning Region. It gives that Region the current password, and with CloudHSM CLI copies the keys that any Region lacks. Only then do your hooks start applications there. Afterward, scheduled rotations go on.'
   static override examples = [
-    'lockstep dr failback payments --to us-east-1',
-    'lockstep dr failback --all --to us-east-1 --reason DR-2027-Q1 --out drill.html',
+    'lockstep dr failback payments',
+    'lockstep dr failback --all --reason DR-2027-Q1 --out drill.html',
   ]
   static override args = { family: familyArg }
   static override flags = {
-    to: regionFlag({
-      summary: 'Bring this Region back',
-      multiple: true,
-      delimiter: ',',
-      required: true,
-    }),
     ...drillFlags,
-    ...recordFlags,
+    except: exceptFlag,
+    'no-keys': Flags.boolean({ summary: "Don't compare or copy keys" }),
+    'current-password': currentPasswordFlag,
+    all: { ...allFlag, exclusive: ['current-password'] },
   }
 
   async run(): Promise<DrillRecord | undefined> {
     const { args, flags } = await this.parse(FailBack)
-    await this.startRecording('failback', flags)
+    const { all, yes, except, 'current-password': currentPasswords } = flags
+    const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
-    const endings = await failBack(families, { ...request, to: flags.to })
-    return this.finish(endings, families, failbackView(flags.verbose))
+    const confirmKeys = async (plan: KeySync) => {
+      const isConfirmed = await this.confirm(renderKeyPlan([plan]), keyQuestion([plan]))
+      recorder.addPlan(plan.family, keyPlanHeadline(plan), isConfirmed)
+      return isConfirmed
+    }
+    const own = { all, yes, except, currentPasswords, keys: !flags['no-keys'], confirmKeys }
+    const endings = await failBack(families, { ...request, ...own })
+    return this.finish(endings, failbackView(flags.verbose))
   }
 }

@@ -2,14 +2,14 @@ import { failOver } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
 import type { RemainingRegion } from '../../dr/remaining-region.js'
 import { ChangeCommand } from '../../ui/change-command.js'
-import { drillFlags, familyArg, recordFlags, regionFlag } from '../../ui/flags.js'
+import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
 import { marked } from '../../ui/lines.js'
 import { failoverView, verdictOnRemaining } from '../../ui/views/failover.js'
 
 export default class FailOver extends ChangeCommand {
   static override summary = 'Find out which Regions work without a lost one, and repair the others.'
   static override description =
-    'It never calls the lost Region, and usually changes nothing. "Works" means that a login succeeded: it can\'t compare keys with a lost Region. It doesn\'t move your traffic.'
+    'It usually changes no HSM. Until you fail back, scheduled rotations do nothing, and other commands leave the lost Region out. "Works" means that a login succeeded: it can\'t compare keys with a lost Region. It doesn\'t move your traffic.'
   static override examples = [
     'lockstep dr failover payments --lost us-east-1',
     'lockstep dr failover payments --lost us-east-1 --start ap-southeast-2',
@@ -18,10 +18,9 @@ export default class FailOver extends ChangeCommand {
   static override args = { family: familyArg }
   static override flags = {
     lost: regionFlag({
-      summary: 'Work without this Region',
+      summary: 'Work without this Region; by default those of the open failover',
       multiple: true,
       delimiter: ',',
-      required: true,
     }),
     start: regionFlag({
       summary:
@@ -30,12 +29,13 @@ export default class FailOver extends ChangeCommand {
       delimiter: ',',
     }),
     ...drillFlags,
-    ...recordFlags,
   }
+
+  protected override readonly unchangedText = 'No HSM has changed.'
 
   async run(): Promise<DrillRecord | undefined> {
     const { args, flags } = await this.parse(FailOver)
-    const { lost, start = [], all, verbose } = flags
+    const { lost = [], start = [], all, verbose } = flags
     const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const onRegion = (region: RemainingRegion, family: string) => {
@@ -44,6 +44,6 @@ export default class FailOver extends ChangeCommand {
       recorder.addToTimeline({ family, type: 'region-checked', text })
     }
     const endings = await failOver(families, { ...request, lost, start, all, onRegion })
-    return this.finish(endings, families, failoverView(verbose))
+    return this.finish(endings, failoverView(verbose))
   }
 }

@@ -1,12 +1,12 @@
 import { LockstepCommand } from '../../advice/command.js'
 import type { Ending } from '../../advice/ending.js'
-import { type KeySync, syncKeys } from '../../keys/sync-keys.js'
+import { syncKeys } from '../../keys/sync-keys.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import {
   allFlag,
   dryRunFlag,
+  exceptFlag,
   familyArg,
-  recordFlags,
   regionFlag,
   settingsFlags,
   skipFlag,
@@ -14,8 +14,7 @@ import {
   verboseFlag,
   yesFlag,
 } from '../../ui/flags.js'
-import type { Recorder } from '../../ui/recorder.js'
-import { KEYS_VIEW, keyPlanHeadline, keyQuestion, renderKeyPlan } from '../../ui/views/keys.js'
+import { KEYS_VIEW, keyQuestion, renderKeyPlan } from '../../ui/views/keys.js'
 
 export default class Sync extends ChangeCommand {
   static override summary = "Copy the keys of a family's users to the clusters that lack them."
@@ -24,12 +23,12 @@ export default class Sync extends ChangeCommand {
   static override examples = [
     'lockstep keys sync payments',
     'lockstep keys sync payments --from eu-west-1 --to us-east-1 --dry-run',
-    'lockstep keys sync --all --from eu-west-1 --reason DR-2027-Q1 --out drill.html',
+    'lockstep keys sync --all --from eu-west-1 --except old-signing-key',
   ]
   static override args = { family: familyArg }
   static override flags = {
     from: regionFlag({
-      summary: "Copy this Region's keys; by default the source's",
+      summary: "Copy this Region's keys; by default the source's, unless that is lost",
       multiple: true,
       delimiter: ',',
     }),
@@ -42,7 +41,7 @@ export default class Sync extends ChangeCommand {
     skip: skipFlag,
     yes: yesFlag,
     'dry-run': dryRunFlag,
-    ...recordFlags,
+    except: exceptFlag,
     ...settingsFlags,
     verbose: verboseFlag,
     transcript: transcriptFlag,
@@ -56,22 +55,16 @@ export default class Sync extends ChangeCommand {
 
   async run(): Promise<{ families: Ending[] }> {
     const { args, flags } = await this.parse(Sync)
-    const recorder = flags.out ? await this.startRecording('keys sync', flags) : null
     const families = await this.openChosen(args.family, flags)
     const results = await syncKeys(families, {
       from: flags.from ?? [],
       to: flags.to ?? [],
       dryRun: flags['dry-run'],
       yes: flags.yes,
-      confirm: (plans) => this.#confirmKeys(plans, recorder),
+      except: flags.except,
+      confirm: (plans) => this.confirm(renderKeyPlan(plans), keyQuestion(plans)),
     })
-    await this.finish(results, families, KEYS_VIEW)
+    await this.finish(results, KEYS_VIEW)
     return { families: results }
-  }
-
-  async #confirmKeys(plans: readonly KeySync[], recorder: Recorder | null): Promise<boolean> {
-    const isConfirmed = await this.confirm(renderKeyPlan(plans), keyQuestion(plans))
-    for (const plan of plans) recorder?.addPlan(plan.family, keyPlanHeadline(plan), isConfirmed)
-    return isConfirmed
   }
 }

@@ -4,7 +4,7 @@ import type { ChangeResult } from '../../rotation/change.js'
 import { repairKind } from '../../rotation/kinds/repair.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
 import { ChangeCommand } from '../../ui/change-command.js'
-import { changeFlags, familyArg, pauseBeforeFlag, recordFlags } from '../../ui/flags.js'
+import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
 import { changeView } from '../../ui/views/results.js'
 
 export default class Resume extends ChangeCommand {
@@ -14,12 +14,11 @@ export default class Resume extends ChangeCommand {
   static override examples = [
     'lockstep rotate resume payments',
     'lockstep rotate resume payments --pause-before ap-southeast-2',
-    'lockstep rotate resume --all --reason DR-2027-Q1 --out drill.html',
+    'lockstep rotate resume --all',
   ]
   static override args = { family: familyArg }
   static override flags = {
     ...changeFlags,
-    ...recordFlags,
     all: Flags.boolean({
       summary: "Resume every family that has a Region that isn't up to date",
       exclusive: ['pause-before'],
@@ -29,7 +28,6 @@ export default class Resume extends ChangeCommand {
 
   async run(): Promise<ChangeResult | { families: Ending[] }> {
     const { args, flags } = await this.parse(Resume)
-    if (flags.out !== undefined) await this.startRecording('resume', flags)
     if (!flags.all) return this.change(args.family, flags, repairKind())
 
     const { families: chosen, request } = await this.prepareChange(args.family, flags)
@@ -37,7 +35,7 @@ export default class Resume extends ChangeCommand {
       ...request,
       onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finish(families, chosen, changeView(flags.verbose))
+    await this.finish(families, changeView(flags.verbose))
     return { families }
   }
 }

@@ -1,12 +1,15 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
 // It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
 
+import { nextStep } from '../../advice/next-step.js'
+import { LockstepError } from '../../common/errors.js'
 import { type Credential, generatePassword } from '../../common/password.js'
 import { Skip } from '../../common/skip.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Member } from '../../family/settings.js'
 import { firstAdminCredential, requireAdmins } from '../../regions/logins/admin-state.js'
+import { readFamily } from '../../regions/read-family.js'
 import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
 import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
@@ -39,6 +42,7 @@ const ADMINS_KIND: ChangeKind = {
     applicationsStop: 'where-replaced',
     onlyRestoresService: false,
     setsInactiveUser: false,
+    skipsLost: false,
     takesLeases: false,
     replacesDamagedState: true,
     // Running it again finishes it.
@@ -61,6 +65,7 @@ const ADMINS_KIND: ChangeKind = {
   // It can't skip anything.
   remedyForUnusableRegion: () => null,
   toRepeat: null,
+  wayBack: null,
 }
 
 /**
@@ -72,7 +77,9 @@ export async function rotateAdmins(
   family: OpenFamily,
   request: Omit<ChangeRequest, 'skip'>,
 ): Promise<ChangeResult> {
-  const result = await runChange(requireAdmins(family), ADMINS_KIND, {
+  const admins = requireAdmins(family)
+  await requireNoOutage(family)
+  const result = await runChange(admins, ADMINS_KIND, {
     ...request,
     skip: Skip.NOTHING,
   })
@@ -88,6 +95,14 @@ export async function rotateAdmins(
     })
   }
   return result
+}
+
+/** The admins change on every cluster or on none, so this can't leave a lost Region out. */
+async function requireNoOutage(family: OpenFamily): Promise<void> {
+  const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
+  if (skip.lost.length === 0) return
+  const message = `can't change the admins while ${family.settings.name} is failed over`
+  throw new LockstepError('UNFINISHED_CHANGE', message, nextStep(family, allRegions, skip))
 }
 
 /** Finds an admin who can log in on each cluster. So a mistyped password is never stored. */

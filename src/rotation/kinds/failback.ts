@@ -1,39 +1,62 @@
 // The change that `dr failback` makes: a repair of the Regions that have returned, and of those that
 // are cold or down. Any other Region may have all the traffic, and is left alone even if it's behind.
 
-import { LockstepError, Message } from '../../common/errors.js'
-import type { RegionName } from '../../common/ids.js'
-import { formatList } from '../../common/text.js'
+import type { FlagsOf } from '../../advice/command.js'
+import { LockstepError } from '../../common/errors.js'
 import { CONDITIONS } from '../../regions/condition.js'
+import { outageOf } from '../../regions/region.js'
 import { isUpToDate } from '../../regions/status.js'
+import type { Outage } from '../../state/document.js'
 import { desiredGeneration } from '../../state/history.js'
-import type { ChangeKind } from '../change-kind.js'
-import { hasStages, regionNames } from '../plan/stages.js'
+import { isSameOutage } from '../../state/outages.js'
+import type { ChangeKind, WayBack } from '../change-kind.js'
+import { hasStages } from '../plan/stages.js'
 import { failOverIfLost, familyStep } from '../remedies.js'
-import type { ListedRegion } from '../situation.js'
-import { conditionInChange, type Situation, storedHistory } from '../situation.js'
-import { repairKind } from './repair.js'
+import {
+  type Choice,
+  conditionInChange,
+  type ListedRegion,
+  type Situation,
+  storedHistory,
+} from '../situation.js'
+import { type RepairOptions, repairKind } from './repair.js'
 
-/** @param to the Regions that have returned */
-export function failbackKind(to: readonly RegionName[]): ChangeKind {
-  const plain = repairKind()
+interface FailbackOptions extends RepairOptions {
+  /** The outage that `wayBack` ends. */
+  readonly outage: Outage
+  readonly wayBack: WayBack
+  /** The flags with which a step repeats this failback. */
+  readonly flags: FlagsOf<'dr failback'>
+}
+
+export function failbackKind(options: FailbackOptions): ChangeKind {
+  const { outage, wayBack, flags } = options
+  const plain = repairKind(options)
   return {
     ...plain,
     name: 'failback',
+    rules: { ...plain.rules, skipsLost: false },
     requireReady(situation, given) {
+      // With `--all`, a family is read again when its turn comes.
+      if (!isSameOutage(outage, outageOf(situation.regions.map(({ region }) => region))))
+        throw new LockstepError(
+          'IN_USE',
+          'another run has just failed over or back',
+          familyStep(situation),
+        )
       plain.requireReady(situation, given)
-      requireNoSplit(situation, to)
     },
-    leavesAlone: (situation, listed) => isLeftAlone(situation, listed, to),
+    leavesAlone: (situation, listed, choice) => isLeftAlone(situation, listed, choice, options),
     remedyForUnusableRegion(situation, unusable) {
-      const { name, isUnreachable } = unusable
-      if (!isUnreachable || !to.includes(name)) return failOverIfLost(situation, unusable)
-      return {
-        instruction: `If ${name} isn't back yet, keep using the other Regions, and fail back when it answers.`,
-      }
+      const { name, mayBeLost } = unusable
+      if (!mayBeLost || !wayBack.returning.includes(name))
+        return failOverIfLost(situation, unusable)
+      const others = situation.regions.filter(({ region }) => region.name !== name)
+      return familyStep({ ...situation, regions: others })
     },
-    // `rotate resume` would also stop the Regions that have the traffic.
-    toRepeat: { kind: 'failback', to },
+    // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
+    toRepeat: { kind: 'failback', flags },
+    wayBack,
   }
 }
 
@@ -41,36 +64,18 @@ export function failbackKind(to: readonly RegionName[]): ChangeKind {
 function isLeftAlone(
   situation: Situation,
   listed: ListedRegion,
-  to: readonly RegionName[],
+  choice: Choice,
+  { wayBack, currentPasswords = [] }: FailbackOptions,
 ): boolean {
   const { family } = situation
   const { region, clusters } = listed
+  // A family that was never rotated needs no adoption to fail back, unless a person asks for one.
+  const history = currentPasswords.length > 0 ? choice.history : storedHistory(situation)
   const { isDown, needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
   if (isDown) return false
-  if (clusters.length > 0 && !to.includes(region.name)) return true
-  return isUpToDate(family, region, storedHistory(situation)) && !needsRepair
-}
-
-/**
- * Throws if some Regions would be left on another password than the rest, in a family whose Regions
- * may all get their password from one place.
- */
-function requireNoSplit(situation: Situation, to: readonly RegionName[]): void {
-  const { family, regions } = situation
-  if (hasStages(family.settings)) return
-  const history = storedHistory(situation)
+  if (clusters.length === 0 || wayBack.returning.includes(region.name))
+    return isUpToDate(family, region, history) && !needsRepair
+  // Without stages, all Regions may get their password from one place, so they must have the same.
   const desired = desiredGeneration(history)?.id ?? null
-  const behind = regions.filter(
-    (one) => isLeftAlone(situation, one, to) && one.region.state.document.lastPublished !== desired,
-  )
-  if (behind.length === 0) return
-  const names = formatList(regionNames(behind))
-  throw new LockstepError(
-    'UNFINISHED_CHANGE',
-    new Message(
-      `a failback would leave ${names} on another password than the rest`,
-      `${family.settings.name} has neither "secret" nor "stages", so all its Regions must change together.`,
-    ),
-    familyStep(situation),
-  )
+  return hasStages(family.settings) || region.state.document.lastPublished === desired
 }

@@ -9,7 +9,6 @@ import { credentialsSetByHand, type Region } from '../../regions/region.js'
 import { credentialsOf, emptySlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
 import {
-  awaitsJob,
   desiredGeneration,
   fallbackGeneration,
   generationById,
@@ -40,6 +39,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
       applicationsStop: 'where-broken',
       onlyRestoresService: true,
       setsInactiveUser: true,
+      skipsLost: false,
       takesLeases: true,
       // It stores passwords only in the Regions where it sets them, so the state would stay empty.
       replacesDamagedState: false,
@@ -54,9 +54,10 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
     choose: (situation) => choose(situation, started),
     // `--retry` may show that a Region works after all.
     leavesAlone: (situation, listed) => !needsFailover(situation, listed, started),
-    notes: notesOnJob,
+    notes: () => [],
     remedyForUnusableRegion,
     toRepeat: null,
+    wayBack: null,
   }
 }
 
@@ -112,14 +113,6 @@ function generationFor({ family, inFlight }: Situation, region: Region): Generat
   return emptySlots(settings, credentialsOf(settings, generation)).length === 0
     ? generation
     : undefined
-}
-
-/** Explains why a failover takes over although no other run has a lease. */
-function notesOnJob({ regions }: Situation): string[] {
-  if (!regions.some(({ region }) => awaitsJob(region.state.document))) return []
-  return [
-    "A scheduled rotation is unfinished. From now on, no job resumes it, so it can't stop a Region that has your traffic.",
-  ]
 }
 
 /** A failover stops no Region that works, so it's always safe to skip one. */

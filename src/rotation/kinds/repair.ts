@@ -52,6 +52,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
       applicationsStop: 'where-replaced',
       onlyRestoresService: false,
       setsInactiveUser: true,
+      skipsLost: true,
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,
@@ -67,6 +68,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     notes: () => [],
     remedyForUnusableRegion: failOverIfLost,
     toRepeat: null,
+    wayBack: null,
   }
 }
 

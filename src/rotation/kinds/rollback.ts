@@ -38,6 +38,7 @@ export function rollbackKind(): ChangeKind {
       applicationsStop: 'where-replaced',
       onlyRestoresService: false,
       setsInactiveUser: false,
+      skipsLost: true,
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,
@@ -53,6 +54,7 @@ export function rollbackKind(): ChangeKind {
     notes: notesOnRollback,
     remedyForUnusableRegion: failOverIfLost,
     toRepeat: null,
+    wayBack: null,
   }
 }
 

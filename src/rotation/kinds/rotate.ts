@@ -48,6 +48,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
       applicationsStop: 'where-replaced',
       onlyRestoresService: false,
       setsInactiveUser: false,
+      skipsLost: true,
       takesLeases: false,
       replacesDamagedState: true,
       // Otherwise, retrying a failed `rotate start` would generate yet another password.
@@ -64,6 +65,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     notes: notesOnRollback,
     remedyForUnusableRegion: failOverIfLost,
     toRepeat: null,
+    wayBack: null,
   }
 }
 

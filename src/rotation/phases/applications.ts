@@ -15,6 +15,7 @@ import { publish } from './publish.js'
 import { KEEP_TRYING_MS } from './retries.js'
 import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
+import { prepareStart } from './way-back.js'
 
 /** How much later than its hook lockstep may get a signal that was sent to both. */
 const SIGNAL_LAG_MS = 250
@@ -142,6 +143,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   const region = goal.region.name
   // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
   if (!progress.needNoRestart.has(region)) {
+    await prepareStart(stage, goal)
     // Applications can lock their user as they start, so only a later login shows that they work.
     progress.lastContact.delete(region)
     const { wasInterrupted } = family.operator

@@ -101,7 +101,7 @@ export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promi
   for (const { planned, published } of tried) {
     const generation = choice.byRegion.get(planned.region.name)
     const wasExamined = planned.expected.length > 0
-    if (generation && wasExamined && !kind.leavesAlone(plan, planned)) {
+    if (generation && wasExamined && !kind.leavesAlone(plan, planned, choice)) {
       choice = { ...choice, history: withOwnPasswords(plan, planned, published, choice.history) }
       goals.push(goalOf(plan, planned, generation, published, choice))
     }

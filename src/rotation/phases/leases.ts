@@ -8,8 +8,9 @@ import { ForeignText } from '../../common/printable.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Region } from '../../regions/region.js'
-import type { RegionState } from '../../state/document.js'
-import type { StoredState } from '../../state/stored-state.js'
+import type { Outage, RegionState } from '../../state/document.js'
+import { isSameOutage, openOutage } from '../../state/outages.js'
+import { type StoredState, TakenOver } from '../../state/stored-state.js'
 import { inFlightOnTaking, withInFlightWrite } from '../plan/in-flight-writes.js'
 import type { Retries } from './retries.js'
 
@@ -70,6 +71,17 @@ export class Leases {
     )
     // That wait may have let another Region's confirmation grow old.
     await this.#confirmTogether(regions)
+  }
+
+  /**
+   * Confirms all leases, and that no person has failed over since they were taken. A failover leaves
+   * the lease of a Region that is changing, so that the stage there can end.
+   * @throws {LockstepError} as `confirm` does
+   */
+  async confirmForStage(): Promise<void> {
+    await this.confirm([...this.#held.keys()])
+    if ([...this.#held.values()].some((lease) => lease.hasNewOutage))
+      throw new TakenOver('IN_USE', `a failover has taken over ${this.family.settings.name}`)
   }
 
   async #confirmTogether(regions: readonly RegionName[]): Promise<void> {
@@ -153,6 +165,9 @@ class Lease {
   unansweredAt = 0
   /** When the last request was sent whose answer showed that the lease is this run's. */
   confirmedAt = 0
+  /** Whether a confirmation has shown a failover that came after the lease was taken. */
+  hasNewOutage = false
+  #knownOutage: Outage | null = null
   #renewedAt = 0
   #renewals: Promise<void> | undefined
   readonly #released = new AbortController()
@@ -174,6 +189,7 @@ class Lease {
       this.#extend(draft)
     })
     this.state.holder = this.holder
+    this.#knownOutage = openOutage(this.state.document)
     this.#renewals = this.#keepRenewing()
   }
 
@@ -224,10 +240,15 @@ class Lease {
     if (this.#isRenewalDue()) {
       await this.state.update((draft) => this.#extend(draft))
       this.#renewedAt = startedAt
+      this.#lookForOutage(this.state.document)
     } else {
-      await this.state.confirmLease()
+      this.#lookForOutage(await this.state.confirmLease())
     }
     this.confirmedAt = startedAt
+  }
+
+  #lookForOutage(document: RegionState): void {
+    this.hasNewOutage ||= !isSameOutage(openOutage(document), this.#knownOutage)
   }
 
   #isRenewalDue(): boolean {

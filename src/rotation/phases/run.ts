@@ -10,7 +10,7 @@ import type { Plan } from '../plan/plan.js'
 import { regionNames } from '../plan/stages.js'
 import type { ListedRegion } from '../situation.js'
 import type { RunGoals } from './build-goals.js'
-import type { RegionGoal } from './goal.js'
+import { type RegionGoal, wasStopped } from './goal.js'
 import type { HsmWriter } from './hsm-writer.js'
 import type { Leases } from './leases.js'
 import type { Retries } from './retries.js'
@@ -20,7 +20,7 @@ import type { Retries } from './retries.js'
  * passwords, which may be placeholders: a phase takes its passwords from its goals.
  */
 export interface Run
-  extends Pick<Plan, 'family' | 'request' | 'sessions'>,
+  extends Pick<Plan, 'family' | 'kind' | 'request' | 'sessions' | 'caller'>,
     Pick<RunGoals, 'history' | 'firstAdopted'> {
   readonly rules: ChangeRules
   /** All Regions of the plan, also those that the change leaves alone. */
@@ -54,7 +54,7 @@ interface RunProgress {
   readonly lastContact: Map<RegionName, LockstepError | null>
   /** The clusters on which both alternating users see keys, so that no further listing is needed. */
   readonly bothSeeKeys: Set<ClusterId>
-  /** A finding for each cluster on which an alternating user may lack keys. */
+  /** What is still wrong with keys, although it hasn't paused the run. */
   readonly findings: Finding[]
 }
 
@@ -132,4 +132,16 @@ export async function inEachRegion(
  */
 export function isBeingChanged({ before, published, credentials }: RegionGoal): boolean {
   return before.changing !== null || !includesCredentials(published, credentials)
+}
+
+/** Tells whether this run or an earlier one may have sent a write to a Region. */
+export function mayBeWritten({ writer }: StageRun, goal: RegionGoal): boolean {
+  const targets = [
+    ...goal.listings.map(({ target }) => target),
+    ...goal.clusters.flatMap((cluster) => cluster.targets),
+  ]
+  const isSent = targets.some((target) =>
+    goal.credentials.some(({ user }) => writer.hasSent(target, user)),
+  )
+  return isSent || wasStopped(goal)
 }

@@ -17,7 +17,7 @@ import type { RegionGoal } from './goal.js'
 import { wasStopped } from './goal.js'
 import { HsmWriter } from './hsm-writer.js'
 import { TRY_BRIEFLY_MS } from './retries.js'
-import { beginStage, type StageRun } from './run.js'
+import { beginStage, mayBeWritten, type StageRun } from './run.js'
 import { listActiveClusters, reconnect, setPasswords } from './set.js'
 import { recordBegin, recordEnd } from './state-writes.js'
 import { awaitInFlightWrites } from './waits.js'
@@ -78,18 +78,6 @@ async function prepareUndo(
     return safeFrom(stage, region.state.document, credentials)
   }
   return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
-}
-
-/** Tells whether this run or an earlier one may have sent a write to a Region. */
-function mayBeWritten({ writer }: StageRun, goal: RegionGoal): boolean {
-  const targets = [
-    ...goal.listings.map(({ target }) => target),
-    ...goal.clusters.flatMap((cluster) => cluster.targets),
-  ]
-  const isSent = targets.some((target) =>
-    goal.credentials.some(({ user }) => writer.hasSent(target, user)),
-  )
-  return isSent || wasStopped(goal)
 }
 
 /** Returns the goal that restores one Region's old password, or null if that isn't allowed. */

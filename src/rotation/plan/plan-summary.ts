@@ -88,7 +88,12 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   const stopped = workingToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
   const stops = workingToStop(plan, stages.flat())
   const down = [...skipped, ...stopped]
-  return stops.length > 0 && down.length > 0 ? { stops, down } : null
+  const lost = plan.kind.wayBack?.returning ?? plan.request.skip.lost
+  const withTraffic = lost.length > 0 ? stops.filter((name) => !lost.includes(name)) : []
+  if (withTraffic.length > 0) return { stops: withTraffic, down: lost, hasTraffic: true }
+  // No traffic goes to a returning Region yet, so stopping that risks nothing.
+  if (lost.length > 0 || stops.length === 0 || down.length === 0) return null
+  return { stops, down, hasTraffic: false }
 }
 
 function passwordToSet({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
@@ -121,7 +126,8 @@ function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
   const planned = plan.regions.find(({ region }) => region.name === name)
   if (planned === undefined) {
     const blocker = plan.blockers.get(name) ?? null
-    const state = blocker ? 'unknown' : 'skipped'
+    const leftOut = plan.request.skip.lost.includes(name) ? 'lost' : 'skipped'
+    const state = blocker ? 'unknown' : leftOut
     return { region: name, state, account: null, blocker }
   }
   const state = planned.clusters.length > 0 ? 'running' : 'cold'

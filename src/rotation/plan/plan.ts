@@ -2,7 +2,7 @@
 // prompt for an HSM's password.
 
 import type { Step } from '../../advice/step.js'
-import { findCaller, findCallerBehindRole } from '../../aws/aws.js'
+import { describeCaller, findCaller } from '../../aws/aws.js'
 import { requireClones } from '../../clusters/clones.js'
 import { activeHsms, requireDistinctAddresses } from '../../clusters/cluster.js'
 import {
@@ -136,7 +136,7 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
   // What to do about a Region that may be lost comes before any other advice.
   const errors = [...blockers.values()]
   const blocker = errors.find(isUnreachableError) ?? errors[0] ?? null
-  const caller = regions[0] ? await describeCaller(input, regions[0]) : ''
+  const caller = regions[0] ? await callerOf(input, regions[0]) : ''
   const plan = { ...draft, regions, caller, blockers, blocker }
   const familyBlocker = blocker ?? (await orError(requireFamilyReady(plan)))
   if (familyBlocker) return { ...plan, blocker: familyBlocker }
@@ -150,8 +150,10 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
  */
 export function expectedStages(plan: Plan): RegionPlan[][] {
   const { kind, regions } = plan
-  const changed = regions.filter((one) => one.expected.length > 0 && !kind.leavesAlone(plan, one))
-  return stagesOf(plan, kind.rules, changed)
+  const changed = regions.filter(
+    (one) => one.expected.length > 0 && !kind.leavesAlone(plan, one, plan.choice),
+  )
+  return stagesOf(plan, kind, changed)
 }
 
 /** Tells whether a plan expects that a Region's applications must stop. */
@@ -223,7 +225,7 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   const expected = credentialsOf(settings, draft.choice.byRegion.get(region.name))
   // In a Region that will be left alone if it works, an HSM that is still starting is no blocker.
   const isBystander =
-    expected.length === 0 || (clusters.length > 0 && kind.leavesAlone(draft, listed))
+    expected.length === 0 || (clusters.length > 0 && kind.leavesAlone(draft, listed, draft.choice))
   if (!isBystander) requireChangeable(settings.members, region.clusters, request.skip)
   for (const secret of outdatedSecrets({ region, expected }))
     secret.requirePublishable(settings, readableRegions(draft.allRegions))
@@ -374,12 +376,8 @@ function hasActiveHsm({ clusters }: Region): boolean {
   return clusters.some(({ hsms }) => hsms.some(({ state }) => state === 'ACTIVE'))
 }
 
-/** Returns who makes a decision: the caller's ARN, followed by the role that it has assumed. */
-async function describeCaller(
-  { family }: PlanInput,
-  { region, callerArn }: RegionPlan,
-): Promise<string> {
+/** Returns who makes a decision. Without a role, the plan has asked AWS already. */
+async function callerOf({ family }: PlanInput, { region, callerArn }: RegionPlan): Promise<string> {
   const scope = family.scopeOf(region.name)
-  if (scope.roleArn === undefined) return callerArn
-  return `${await findCallerBehindRole(family.aws, scope)} as ${scope.roleArn}`
+  return scope.roleArn === undefined ? callerArn : describeCaller(family.aws, scope)
 }

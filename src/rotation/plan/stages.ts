@@ -2,10 +2,11 @@ import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
-import { isRefusing, isStopped } from '../../regions/condition.js'
+import { CONDITIONS, isRefusing, isStopped } from '../../regions/condition.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
+import type { ChangeKind } from '../change-kind.js'
 import type { ChangeRules } from '../change-rules.js'
 import type { ChangeScope, ListedRegion } from '../situation.js'
 import { conditionInChange } from '../situation.js'
@@ -14,10 +15,13 @@ import { conditionInChange } from '../situation.js'
  * Divides the Regions of a change into stages, which are groups that change together, and orders
  * the stages. Regions that are stopped already come first, and then those that are changing or
  * refuse their password. That way no working Region is stopped while a broken one waits.
+ *
+ * A returning Region needs the keys of all others before it starts, and those can't be listed where
+ * no login works. So the Regions that are down come first then, and the returning ones of them last.
  */
 export function stagesOf<T extends ListedRegion>(
   scope: ChangeScope,
-  rules: ChangeRules,
+  { rules, wayBack }: Pick<ChangeKind, 'rules' | 'wayBack'>,
   regions: readonly T[],
 ): T[][] {
   function isUrgent(listed: T): boolean {
@@ -28,7 +32,18 @@ export function stagesOf<T extends ListedRegion>(
 
   const { settings } = scope.family
   if (regions.length === 0) return []
-  if (!rules.isStaged || !hasStages(settings)) return [[...regions]]
+  const returning = regions.filter(({ region }) => wayBack?.returning.includes(region.name))
+  const others = regions.filter((one) => !returning.includes(one))
+  if (!rules.isStaged || !hasStages(settings)) return [[...others, ...returning]]
+  if (returning.length > 0) {
+    const isDown = (one: T) => CONDITIONS[conditionInChange(scope, one)].isDown
+    const inUsualOrder = (some: T[]) => stagesOf(scope, { rules, wayBack: null }, some)
+    return [
+      ...inUsualOrder(others.filter(isDown)),
+      returning.filter(isDown),
+      ...inUsualOrder(regions.filter((one) => !isDown(one))),
+    ].filter((stage) => stage.length > 0)
+  }
   const usual = usualStages(settings, regions).map((stage) =>
     stage.filter((one) => !isStopped(one)),
   )

@@ -11,8 +11,9 @@ const METRICS = {
   Ready: ['ready', "1 if the family is ready, 0 if it isn't or couldn't be checked."],
   NeedsAttention: [
     'needs_attention',
-    "1 if the family isn't ready, and neither differing keys nor a running or planned change explain that.",
+    "1 if the family isn't ready, and no failover, difference in keys, or running or planned change explains that.",
   ],
+  FailedOver: ['failed_over', '1 from a failover until its failback.'],
   KeysDiffer: ['keys_differ', "1 if keys are missing, differ between HSMs, or couldn't be listed."],
   RegionReady: ['region_ready', "1 if the Region is ready, 0 if it isn't or couldn't be checked."],
   RegionWorks: ['region_works', '1 if the Region accepted its password, 0 if it refused it.'],
@@ -76,6 +77,7 @@ function measureFamily(check: FamilyCheck, checkedAt: string): Values {
     Ready: Number(state === 'ready'),
     NeedsAttention: Number(needsAttention),
   }
+  if (state !== 'unknown') values.FailedOver = Number(check.outage !== null)
   const running = regions.filter(({ hsms }) => hsms !== 0)
   if (findings.some((one) => one.severity !== 'note' && isAboutKeys(one))) values.KeysDiffer = 1
   else if (running.length > 0 && running.every(({ keys }) => keys !== null)) values.KeysDiffer = 0

@@ -93,7 +93,7 @@ function familyArticle(check: FamilyCheck, checkedAt: string, repeated: Repeated
   ])
   const rows = regions.map((region) => [
     markup`<b>${region.region}</b>${region.clusters.map((id) => markup`<code>${id}</code>`)}`,
-    verdictLabel(verdictOnRegion(region)),
+    verdictLabel(verdictOnRegion(region, check)),
     ...cellsOf(region),
   ])
   const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']

@@ -11,6 +11,7 @@ import type { Condition } from '../../regions/condition.js'
 import { indented, type Line, marked, paragraphs } from '../lines.js'
 import { paint, type Text, type Tone, type Verdict } from '../style.js'
 import { renderTable } from '../table.js'
+import { renderOutage } from './status.js'
 import { lastStep } from './step.js'
 
 /** What `check` prints as JSON. `checkedAt` is UTC, ISO 8601. */
@@ -63,7 +64,7 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
   const ready = families.filter(({ state }) => state === 'ready')
   const more = verbose ? [] : ['For all findings, name one family, or add --verbose.']
   return paragraphs([
-    ...(verbose ? details : []),
+    ...(verbose ? details : [families.flatMap(renderOutage)]),
     renderTable(['FAMILY', 'STATE', 'WORKS IN', 'WHY'], rows),
     [`${ready.length} of ${families.length} families ready ${when}`, ...more],
     step,
@@ -71,15 +72,18 @@ export function renderCheck({ checkedAt, families }: CheckReport, verbose = fals
 }
 
 /** Renders the verdict, the table of Regions and the findings of one family. */
-export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false): Line[] {
+function renderFamilyCheck(check: FamilyCheck, when: string, verbose: boolean): Line[] {
   const { state, regions, findings, password, notChecked } = check
-  const lines = [marked(READINESS[state].tone, `${headlineOf(check)} ${when}`.trimEnd())]
+  const lines = [
+    ...renderOutage(check),
+    marked(READINESS[state].tone, `${headlineOf(check)} ${when}`),
+  ]
   const working = listWorkingRegions(check)
   if (state !== 'ready' && working !== '') lines.push(marked('ok', `Logins work in ${working}`))
 
   const rows = regions.map((region) => [
     region.region,
-    painted(verdictOnRegion(region)),
+    painted(verdictOnRegion(region, check)),
     ...cellsOf(region),
   ])
   if (rows.length > 0)
@@ -90,7 +94,11 @@ export function renderFamilyCheck(check: FamilyCheck, when = '', verbose = false
 
   // A refused login is an outage. So hide the notes, and print the refusal last, where the operator
   // sees it first.
-  const shown = withOwnRemedies(findings, check.next, verbose)
+  const shown = withOwnRemedies(
+    findings.filter(({ code }) => code !== 'FAILED_OVER'),
+    check.next,
+    verbose,
+  )
   const refusals = shown.filter(({ code }) => code === 'LOGIN_REFUSED')
   const notes = shown.filter(({ severity }) => severity === 'note')
   const hidden = refusals.length > 0 && !verbose ? notes : []
@@ -144,7 +152,7 @@ export function groupFindings(
  * Says in one line whether a family is ready. It names the Regions that are in the family's state,
  * unless all of them are.
  */
-export function headlineOf({ family, state, regions, findings }: FamilyCheck): string {
+export function headlineOf({ family, state, regions, findings, outage }: FamilyCheck): string {
   const unreachable = findings.flatMap(
     ({ code, region }) => (code === 'AWS_UNREACHABLE' && region) || [],
   )
@@ -153,6 +161,7 @@ export function headlineOf({ family, state, regions, findings }: FamilyCheck): s
       state === 'unknown' ? `can't tell whether ${family} is ready` : `${family} isn't ready`
     return `${verdict}, and there is no answer from ${formatList([...new Set(unreachable)])}`
   }
+  if (outage) return `${family} isn't ready until you fail back`
   const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
   const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
   if (state === 'unknown') return `can't tell whether ${family} is ready${where}`
@@ -163,7 +172,11 @@ export function headlineOf({ family, state, regions, findings }: FamilyCheck): s
  * Returns the verdict for a Region's state. A cold Region has no HSMs to log in to, so it gets "can
  * start" instead of "ready".
  */
-export function verdictOnRegion({ state, hsms }: RegionCheck): Verdict {
+export function verdictOnRegion(
+  { region, state, hsms }: RegionCheck,
+  { outage }: FamilyCheck,
+): Verdict {
+  if (outage?.lost.includes(region)) return { tone: 'warning', text: 'lost' }
   return state === 'ready' && hsms === 0 ? { tone: 'ok', text: 'can start' } : READINESS[state]
 }
 

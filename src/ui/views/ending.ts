@@ -76,8 +76,7 @@ export function wasCarriedOut({ outcome }: Pick<Ending, 'outcome'>): boolean {
 
 /** Tells whether a finding stands below the verdict, such as that keys weren't compared. */
 export function qualifiesVerdict({ severity, region, code }: Finding): boolean {
-  const codes: Finding['code'][] = ['NOT_CHECKED', 'KEYS_MISSING', 'STARTED']
-  return severity === 'note' && region === null && codes.includes(code)
+  return severity === 'note' && (region === null || code === 'STARTED')
 }
 
 function rowOf<Result extends Ending>(ending: Result | Failure, view: EndingView<Result>): Row {

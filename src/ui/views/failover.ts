@@ -1,41 +1,51 @@
 // The final screens of `dr failover` and `dr failback`.
 
+import type { Finding } from '../../advice/findings.js'
 import { stepLines } from '../../advice/step.js'
-import { formatList } from '../../common/text.js'
+import { groupBy } from '../../common/maps.js'
+import { counted, formatList } from '../../common/text.js'
 import type { Failback } from '../../dr/failback.js'
 import type { Failover } from '../../dr/failover-result.js'
 import type { Recovery } from '../../dr/recovery.js'
 import type { RemainingRegion } from '../../dr/remaining-region.js'
 import { type Line, labeled, marked, withMark } from '../lines.js'
 import { paint, type Verdict } from '../style.js'
-import { listWorkingRegions, renderFamilyCheck, renderFindings, withOwnRemedies } from './check.js'
+import { listWorkingRegions, renderFindings, withOwnRemedies } from './check.js'
 import type { EndingView } from './ending.js'
 import { qualifiesVerdict, wasCarriedOut } from './ending.js'
 import { detailsOfChange } from './results.js'
-
-const COLUMNS = ['LOGINS WORK IN', 'DETAIL']
 
 /** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
 export function failoverView(verbose = false): EndingView<Failover> {
   return {
     details: (failover, isOneOfSeveral) =>
-      wasCarriedOut(failover) ? detailsOfFailover(failover, isOneOfSeveral, verbose) : [],
+      wasCarriedOut(failover)
+        ? detailsOfFailover(failover, isOneOfSeveral, verbose)
+        : [
+            renderFindings(
+              failover.findings.filter(({ code }) => code === 'FAILED_OVER' && !isOneOfSeveral),
+            ),
+          ],
     verdict: verdictOnFailover,
-    columns: COLUMNS,
-    cells: cellsOfRecovery,
+    columns: ['LOGINS WORK IN', 'DETAIL'],
+    cells: (failover) => [listWorkingRegions(failover) || 'no Region', reasonOfRecovery(failover)],
   }
 }
 
 /** @param verbose whether to show each finding's remedy */
 export function failbackView(verbose = false): EndingView<Failback> {
   return {
-    details: (failback, isOneOfSeveral) =>
-      !wasCarriedOut(failback) || (isOneOfSeveral && failback.outcome === 'done')
-        ? []
-        : [renderFailback(failback, isOneOfSeveral, verbose)],
+    details({ family, change, findings, next }, isOneOfSeveral) {
+      if (change?.error) return [detailsOfChange(change, isOneOfSeveral)]
+      const shown = withOwnRemedies(findings, next, verbose)
+      return [renderAboveVerdict(shown, isOneOfSeveral ? `${family}: ` : '')]
+    },
     verdict: verdictOnFailback,
-    columns: COLUMNS,
-    cells: cellsOfRecovery,
+    columns: ['SEND TRAFFIC TO', 'DETAIL'],
+    cells: (failback) => [
+      listReturned(failback) || '-',
+      failback.reason ?? failback.error?.text.headline ?? describeKeys(failback),
+    ],
   }
 }
 
@@ -68,15 +78,6 @@ export function verdictOnRemaining({ region, condition }: RemainingRegion): Verd
   }
 }
 
-function cellsOfRecovery(recovery: Recovery): string[] {
-  const { regions, change } = recovery
-  const working =
-    regions.length > 0
-      ? listWorkingRegions({ regions }) || 'no Region'
-      : formatList(change?.working ?? []) || 'not known'
-  return [working, reasonOfRecovery(recovery)]
-}
-
 function reasonOfRecovery({ outcome, error, findings, regions }: Recovery): string {
   if (outcome === 'done') return ''
   const cause = error?.text ?? findings.find(({ severity }) => severity !== 'note')?.message
@@ -91,9 +92,7 @@ function detailsOfFailover(
 ): Line[][] {
   const { family, regions, needsCluster, findings, error, change, next } = failover
   const prefix = isOneOfSeveral ? `${family}: ` : ''
-  const shown = withOwnRemedies(findings, next, verbose)
-    .filter((finding) => finding.code !== error?.code && !qualifiesVerdict(finding))
-    .map((finding) => ({ ...finding, message: finding.message.withPrefix(prefix) }))
+  const shown = withOwnRemedies(findings, next, verbose).filter(({ code }) => code !== error?.code)
   const label = change?.error ? paint('warning', 'Paused:') : paint('failed', 'Error:')
   const unused = regions
     .filter(({ hsms, started }) => hsms === 0 && !started)
@@ -103,7 +102,7 @@ function detailsOfFailover(
     ...(needsCluster || verbose
       ? regions.map(({ create }) => create.flatMap((step) => stepLines(step)))
       : []),
-    renderFindings(shown),
+    renderAboveVerdict(shown, prefix),
     error ? labeled(label, error.text.withPrefix(prefix)) : [],
     offersStart && !needsCluster
       ? [
@@ -127,28 +126,38 @@ function verdictOnFailover(failover: Failover): Line[] {
   return [`The failover of ${family} isn't complete:`, ...verdicts.map(withMark)]
 }
 
-function renderFailback(
-  { family, change, check, findings }: Failback,
-  isOneOfSeveral: boolean,
-  verbose: boolean,
-): Line[] {
+function renderAboveVerdict(findings: readonly Finding[], prefix: string): Line[] {
   const above = findings.filter((finding) => !qualifiesVerdict(finding))
-  if (check !== null && (verbose || !isOneOfSeveral))
-    return renderFamilyCheck({ ...check, findings: above }, '', verbose)
-  if (check !== null)
-    return renderFindings(
-      findings
-        .filter(({ severity }) => severity !== 'note')
-        .map((one) => ({ ...one, message: one.message.withPrefix(`${family}: `), remedy: null })),
-    )
-  if (change?.error) return detailsOfChange(change, isOneOfSeveral)
-  return [`The repair of ${family} is done, but the check was interrupted.`]
+  return renderFindings(above.map((one) => ({ ...one, message: one.message.withPrefix(prefix) })))
 }
 
 function verdictOnFailback(failback: Failback): Line[] {
-  const { family, outcome, regions } = failback
-  if (outcome !== 'done') return [marked('warning', `The failback of ${family} isn't complete.`)]
-  const hasKeys = regions.every(({ works, keys }) => !works || keys !== null)
-  const proof = `logins work in ${listWorkingRegions(failback)}${hasKeys ? ", and each has the keys that the others' applications see" : ''}`
-  return [marked('ok', `The failback of ${family} is complete: ${proof}`)]
+  const { family, outcome, error, isOver, returned } = failback
+  if (outcome === 'up-to-date') return [marked('ok', `${family} isn't failed over`)]
+  if (error)
+    return isOver
+      ? []
+      : [marked('warning', `${family} is still failed over. Leave the traffic where it is.`)]
+  const where = returned.length > 0 ? ` to ${formatList(returned)}` : ''
+  const working = listReturned(failback)
+  return [
+    marked('ok', `${family} has failed back${where}: ${describeKeys(failback)}`),
+    ...(working
+      ? [`Logins work in ${working}. Once its applications run, move the traffic back.`]
+      : []),
+  ]
+}
+
+function listReturned({ regions, returned }: Failback): string {
+  return listWorkingRegions({ regions: regions.filter(({ region }) => returned.includes(region)) })
+}
+
+function describeKeys({ keys, regions }: Failback): string {
+  const copied = keys.filter(({ result }) => result === 'copied')
+  const sums = [...groupBy(copied, ({ to }) => to.split('/')[0])].map(
+    ([region, alike]) => `${counted(alike.length, 'key')} to ${region}`,
+  )
+  if (sums.length > 0) return `copied ${formatList(sums)}`
+  const wasCompared = regions.some((region) => region.keys !== null)
+  return wasCompared && keys.length === 0 ? 'no key was missing' : 'no key was copied'
 }

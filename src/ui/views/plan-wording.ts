@@ -133,7 +133,7 @@ function repairWording(plan: PlanSummary, parts: Parts): Wording {
 
 function failoverWording(plan: PlanSummary, parts: Parts): Wording {
   if (plan.stages.length === 0)
-    return setting(plan, 'Take over from any other run or job, and change no password')
+    return setting(plan, 'Take over from the other run, and change no password')
   return setting(plan, finishing(plan, parts) ?? `Set the current password again in ${parts.where}`)
 }
 

@@ -103,10 +103,13 @@ function accountRow(plans: readonly PlanSummary[]): Row {
   return ['Account', words.length > 0 ? joinText(words) : 'not known']
 }
 
-function describeRisk({ stops, down }: NonNullable<PlanSummary['risk']>): Text {
+function describeRisk({ stops, down, hasTraffic }: NonNullable<PlanSummary['risk']>): Text {
+  const risk = hasTraffic
+    ? `This stops the applications in ${formatList(stops)}, which have your traffic since the failover.`
+    : `${formatList(down)} may be down, and this stops the applications in ${formatList(stops)}.`
   return joinText([
     paint('warning', 'Warning:'),
-    `${formatList(down)} may be down, and this stops the applications in ${formatList(stops)}. For a while, you may have no Region that works.`,
+    `${risk} For a while, you may have no Region that works.`,
   ])
 }
 
@@ -151,7 +154,8 @@ function isDowntimeUnknown({ password, restartsAll }: PlanSummary): boolean {
 
 function rowsBelowTable({ region, state, blocker }: RegionSummary, plan: PlanSummary): Row[] {
   if (blocker !== null) return [[paint('failed', region), blocker.text.headline]]
-  if (state === 'skipped' && !KIND_VIEWS[plan.kind].listsSkipped) return []
+  if ((state === 'skipped' || state === 'lost') && !KIND_VIEWS[plan.kind].listsSkipped) return []
+  if (state === 'lost') return [['Lost', `${region} is left out until you fail back`]]
   if (state === 'skipped')
     return [['Skipped', `${region} isn't contacted, and keeps the password that it has`]]
   if (state === 'cold')

@@ -9,6 +9,7 @@ import { counted, formatDay, formatList, formatMinute } from '../../common/text.
 import {
   type ClusterStatus,
   type DecisionStatus,
+  describeOutage,
   type GenerationStatus,
   type RegionStatus,
   type Status,
@@ -25,6 +26,7 @@ const STATES: Record<RegionStatus['state'], Verdict> = {
   behind: { tone: 'warning', text: 'behind' },
   pending: { tone: 'warning', text: 'pending' },
   skipped: { tone: 'warning', text: 'skipped' },
+  lost: { tone: 'warning', text: 'lost' },
   changing: { tone: 'warning', text: 'changing' },
   unknown: { tone: 'unknown', text: 'unknown' },
 }
@@ -54,6 +56,7 @@ export function renderStatus(
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
   const history = verbose ? historyRows(status.history) : []
   return [
+    ...renderOutage(status),
     withMark(verdict),
     ...renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
     ...errorsOf(status).flatMap(({ headline, details }) => [
@@ -65,10 +68,18 @@ export function renderStatus(
   ]
 }
 
+/** Renders the lines with which a screen begins if its family is failed over. */
+export function renderOutage({ family, outage }: Pick<Status, 'family' | 'outage'>): Line[] {
+  if (outage === null) return []
+  const { headline, details } = describeOutage(family, outage)
+  return [marked('warning', headline), ...indented(details)]
+}
+
 /** Sorts families so that the one whose step is the most urgent comes last. */
 export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
   const order = ['current', ...WORST_FIRST.toReversed()]
-  return families.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))
+  const rankOf = ({ state, outage }: Status) => order.indexOf(state) + (outage ? order.length : 0)
+  return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 
 /** Returns why Regions couldn't be read, and what is wrong with their secrets, without duplicates. */
@@ -105,6 +116,8 @@ export function verdictOn({ family, state, regions, desired, history }: Status):
       tone: 'warning',
       text: `${family} is up to date in ${where}, but you skipped ${skipped}`,
     }
+  if (regions.some((region) => region.state === 'lost'))
+    return { tone, text: `The password of ${family} is up to date in ${where}` }
   const running = regions.flatMap((region) => region.clusters).filter(({ hsms }) => hsms.length > 0)
   const joined = running.flatMap((cluster) => cluster.joined)
   if (joined.length > 0)
@@ -147,10 +160,11 @@ function factsOf(status: Status): string[] {
   const { desired, dueAt, regions } = status
   if (desired === null) return []
   const due =
-    dueAt === null || status.state !== 'current'
+    dueAt === null || status.state !== 'current' || status.outage
       ? ''
       : ` The next rotation is due on ${formatDay(dueAt)}.`
   const facts = [`The ${nameOf(desired, status)} dates from ${formatDay(desired.createdAt)}.${due}`]
+  if (dueAt && status.outage) facts.push('Scheduled rotations are on hold until you fail back.')
   // Regions often have the same fact, so print each fact once, with all its Regions.
   for (const fact of new Set(regions.flatMap((region) => factsOfRegion(region, status)))) {
     const where = nameRegions(regions, (region) => factsOfRegion(region, status).includes(fact))

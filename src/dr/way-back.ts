@@ -1,0 +1,159 @@
+// What a failback does besides setting passwords: it copies the keys, and ends the outage.
+
+import type { Finding } from '../advice/findings.js'
+import { isoTime } from '../common/clock.js'
+import { Listing, LockstepError, Message, Quotation } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { distinctBy } from '../common/maps.js'
+import { ForeignText } from '../common/printable.js'
+import { counted, formatList } from '../common/text.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import { type OpenClusters, withCredentials } from '../keys/clusters.js'
+import { isExcepted, type Route, requireExceptedExist } from '../keys/compare.js'
+import {
+  confirmAndSync,
+  hasArrived,
+  type KeySync,
+  type KeySyncPlan,
+  planSync,
+  type SyncedKey,
+} from '../keys/sync-keys.js'
+import { formatKey } from '../regions/keys.js'
+import { emptySlots } from '../regions/slots.js'
+import type { RunAccess, WayBack } from '../rotation/change-kind.js'
+import { regionNames } from '../rotation/plan/stages.js'
+import { type Outage, storedReason } from '../state/document.js'
+import { endOutage } from '../state/outages.js'
+
+/** What a failback was told about keys. */
+export interface KeyRequest extends Pick<Route, 'yes' | 'except'> {
+  /** False for `--no-keys`. */
+  readonly keys?: boolean | undefined
+  /** Whether `--all` was given, so that a key of `except` may be another family's. */
+  readonly all?: boolean | undefined
+  /** Shows the keys that one family lacks, and returns whether to copy them. */
+  confirmKeys(plan: KeySync): Promise<boolean>
+}
+
+/** Pauses a failback for keys that aren't there. */
+export class KeysLeft extends LockstepError {
+  /** @param keys empty if they couldn't be listed */
+  constructor(
+    message: string | Message,
+    readonly keys: readonly SyncedKey[],
+  ) {
+    super('KEYS_MISSING', message)
+  }
+}
+
+/** One family's way back from an outage. */
+export class FamilyWayBack implements WayBack {
+  /** The results of the syncs so far, oldest first. */
+  readonly syncs: KeySync[] = []
+
+  constructor(
+    private readonly outage: Outage,
+    readonly returning: readonly RegionName[],
+    private readonly request: KeyRequest,
+  ) {}
+
+  /** If this Region lacks keys, all Regions get theirs now, so that a person is asked only once. */
+  async beforeStart(run: RunAccess, region: RegionName): Promise<void> {
+    const plan = await this.#plan(run)
+    if (plan && [...plan.missing, ...plan.unshared].some(({ to }) => to.region === region))
+      await this.#sync(plan, [region])
+  }
+
+  async finish(run: RunAccess): Promise<Finding[]> {
+    const returning = run.regions.filter(({ region }) => this.returning.includes(region.name))
+    const remaining = run.regions.filter((one) => !returning.includes(one))
+    const broken = returning.find(({ clusters, isAccepted }) => clusters.length > 0 && !isAccepted)
+    if (broken)
+      throw new LockstepError(
+        'LOGIN_REFUSED',
+        `no login has shown that ${broken.region.name} works`,
+      )
+    const plan = await this.#plan(run)
+    const { findings = [], error } = plan ? await this.#sync(plan, plan.to) : {}
+    if (error) throw error
+
+    // A returning Region may have an open outage from before, which would hold if this run were killed.
+    await run.confirmLeases()
+    const { family, caller, request } = run
+    const at = isoTime(family.clock.now())
+    const who = { at, by: new ForeignText(caller), reason: storedReason(request.reason) }
+    for (const { region } of [...returning, ...remaining]) {
+      await region.state.update((draft) => {
+        endOutage(draft, this.outage, request.skip.regions, who)
+      })
+    }
+    // The sync has chosen its step while the family was still failed over.
+    return findings.map((finding) => (finding.needs ? { ...finding, remedy: null } : finding))
+  }
+
+  /** Compares the keys of all running clusters. Null with CMU or `--no-keys`. */
+  async #plan(run: RunAccess): Promise<KeySyncPlan | null> {
+    const { family, sessions, regions } = run
+    const { keys = true, yes, except, all } = this.request
+    if (!keys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
+    const running = regions.filter(({ clusters }) => clusters.length > 0)
+    const unknown = running.find((one) => emptySlots(family.settings, one.credentials).length > 0)
+    if (unknown)
+      throw new KeysLeft(
+        `lockstep has no password with which to list the keys of ${unknown.region.name}`,
+        [],
+      )
+    const names = regionNames(running)
+    const plan = await planSync(
+      {
+        family,
+        skip: run.request.skip,
+        skipped: [],
+        withOpen: (work) => openClusters(run).then(work),
+      },
+      { from: names, to: names, yes, except },
+    )
+    if (!all && plan.missing.length > 0) requireExceptedExist([plan], except)
+    return plan
+  }
+
+  /**
+   * Copies a plan's keys, and throws unless these Regions have got theirs. Keys that are newer than the
+   * plan are only findings, since applications may never stop making them.
+   */
+  async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySync> {
+    const sync = await confirmAndSync(plan, this.request.confirmKeys)
+    this.syncs.push(sync)
+    const lacks = (region: RegionName, key: SyncedKey) =>
+      key.to.startsWith(`${region}/`) && !hasArrived(key) && !isExcepted(key, plan.except)
+    const lacking = regions.filter((region) => sync.keys.some((key) => lacks(region, key)))
+    if (lacking.length === 0) return sync
+    if (sync.error) throw sync.error
+
+    const left = sync.keys.filter((key) => lacking.some((region) => lacks(region, key)))
+    const reasons = distinctBy(left, ({ reason }) => String(reason)).map(
+      ({ result, reason }) =>
+        reason !== null &&
+        (result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason)),
+    )
+    const what = sync.outcome === 'declined' ? 'you declined to copy' : "lockstep couldn't copy"
+    const headline = `${what} ${counted(left.length, 'key')} to ${formatList(lacking)}`
+    throw new KeysLeft(
+      new Message(headline, new Listing('Keys', left.map(formatKey)), ...reasons),
+      left,
+    )
+  }
+}
+
+/** A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords. */
+async function openClusters(run: RunAccess): Promise<OpenClusters> {
+  const { family, sessions, guard, regions, confirmLeases } = run
+  const clusters = regions.flatMap(({ clusters, credentials }) =>
+    clusters.map((one) => withCredentials(family.settings, one, credentials, credentials)),
+  )
+  // The sessions may have been idle during a hook or a question.
+  await sessions.closeBroken(clusters, family.clock, 'user')
+  await confirmLeases()
+  const allRegions = new Map(regions.map(({ region }) => [region.name, region]))
+  return { clusters, hasKeyCommands: true, guard, allRegions, requireStillNotInUse: confirmLeases }
+}

@@ -1,0 +1,48 @@
+// The two points at which a run calls its kind's `WayBack`.
+
+import { HsmFailure } from '../../hsm/hsm-client.js'
+import { isStopped } from '../../regions/condition.js'
+import { publishedCredentials } from '../../regions/region.js'
+import type { RegionAccess, RunAccess } from '../change-kind.js'
+import { regionNames } from '../plan/stages.js'
+import type { RegionGoal } from './goal.js'
+import { mayBeWritten, type Run, type StageRun } from './run.js'
+
+/** Throws unless a Region whose `after-change` is about to run has all that its applications need. */
+export async function prepareStart(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const { wayBack } = stage.kind
+  const { name } = goal.region
+  if (!stage.family.settings.hooks['after-change'] || goal.clusters.length === 0) return
+  if (!wayBack?.returning.includes(name)) return
+  await wayBack.beforeStart(accessTo(stage, goal), name).catch((error) => fail(stage, error))
+}
+
+/** Completes the return of the lost Regions, if this run is for that. */
+export async function finishWayBack(run: Run): Promise<void> {
+  const findings = await run.kind.wayBack?.finish(accessTo(run)).catch((error) => fail(run, error))
+  run.progress.findings.push(...(findings ?? []))
+}
+
+function fail({ progress }: Run, error: unknown): never {
+  if (error instanceof HsmFailure) progress.lastContact.set(error.where.region, error)
+  throw error
+}
+
+/** @param starting the goal whose applications are about to start */
+function accessTo(run: Run, starting?: RegionGoal): RunAccess {
+  const regions = run.regions.map((listed): RegionAccess => {
+    const { region } = listed
+    const isAccepted = run.progress.lastContact.get(region.name) === null
+    const stage = run.progress.begun.get(region.name)
+    const goal = stage?.goals.find((one) => one.region === region)
+    if (stage === undefined || goal === undefined) {
+      const credentials = isStopped(listed) ? [] : publishedCredentials(run.family.settings, region)
+      return { ...listed, credentials, isAccepted }
+    }
+    const isSet = goal.clusters.every(({ targets }) => stage.writer.verifiedAt(targets) !== null)
+    if (isSet || goal === starting) return { ...goal, isAccepted }
+    const isUnknown = isStopped(goal) && mayBeWritten(stage, goal)
+    return { ...goal, credentials: isUnknown ? [] : goal.published, isAccepted }
+  })
+  return { ...run, regions, confirmLeases: () => run.leases.confirm(regionNames(regions)) }
+}

@@ -1,0 +1,356 @@
+// What a family does between a failover and its failback.
+
+import { describe, expect, test } from '@jest/globals'
+import { exitCodeFor } from '../../src/advice/ending.js'
+import { stepLines } from '../../src/advice/step.js'
+import { checkFamily } from '../../src/check/check-family.js'
+import { readStatus } from '../../src/check/status-report.js'
+import type { RegionName } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
+import type { FailbackRequest } from '../../src/dr/failback.js'
+import type { FailoverRequest } from '../../src/dr/family-failover.js'
+import { syncKeys } from '../../src/keys/sync-keys.js'
+import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
+import { rotateIfDue } from '../../src/rotation/schedule.js'
+import { renderStatus } from '../../src/ui/views/status.js'
+import { errorOf } from '../helpers/errors.js'
+import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { skipping } from '../helpers/skip.js'
+import { callNumbers, TWO_REGIONS } from '../world/each-call.js'
+import { AP, B, EU, INACTIVE, type Layout, STATE, US, USER } from '../world/layout.js'
+import { alone, failBackOne, failOverOne } from '../world/recovery.js'
+import { rotated, type World } from '../world/world.js'
+
+const DAY_MS = 86_400_000
+const FAILBACK = 'lockstep dr failback payments'
+const BY_HAND = new Secret('changed-by-hand')
+const COLD_STANDBY = [
+  { region: US, hsms: 1 },
+  { region: EU, hsms: 0 },
+]
+
+function failOverFrom(world: World, lost: RegionName[], flags: Partial<FailoverRequest> = {}) {
+  return world.run((family) => failOverOne(family, { lost, confirm: world.confirm, ...flags }))
+}
+
+function startFailback(world: World, flags: Partial<FailbackRequest> = {}) {
+  return world.start((family) => failBackOne(family, { confirm: world.confirm, ...flags }))
+}
+
+function runFailback(world: World, flags?: Partial<FailbackRequest>) {
+  return startFailback(world, flags).result()
+}
+
+function startJob(world: World) {
+  return world.start((family) => rotateIfDue(family, { confirm: world.confirm }))
+}
+
+async function lostOf(world: World) {
+  return (await world.run(readStatus)).outage?.lost ?? null
+}
+
+/** Returns a family that has failed over from `US`, and whose standby has made the key `new` since. */
+async function failedOver(layout: Layout = {}): Promise<World> {
+  const world = await rotated({ hooks: true, settings: { everyMs: DAY_MS }, ...layout })
+  await failOverFrom(world, [US], { reason: 'INC-4411' })
+  world.hsms.makeKey(EU, 'new', { owner: world.published(EU)[0]?.user.name ?? USER })
+  return world
+}
+
+/** The same, but `US` has missed a rotation. `started` gets its keys whenever its applications start. */
+async function failedOverAndBehind(layout?: Layout) {
+  const world = await failedOver(layout)
+  await world.change('rotate', { skip: skipping(US) })
+  const started: string[][] = []
+  world.calls.at(
+    { name: 'after-change', region: US },
+    () => started.push(world.hsms.labelsIn(US)),
+    'always',
+  )
+  world.hooks.length = 0
+  world.calls.all.length = 0
+  return { world, started }
+}
+
+describe('while a family is failed over', () => {
+  test('a job that is due does nothing, even once the lost Region answers', async () => {
+    const world = await failedOver()
+    await world.time.pass(5 * DAY_MS)
+    for (const isLost of [true, false]) {
+      world.setLost(US, isLost)
+      expect(exitCodeFor(await startJob(world).result())).toBe(0)
+    }
+    expect([world.hooks, world.calls.hsmWrites]).toEqual([[], []])
+
+    expect(await runFailback(world)).toMatchObject({ outcome: 'done', next: null })
+    expect((await startJob(world).result()).outcome).toBe('done')
+  })
+
+  test('a job may end its stage, but begins no other, even if the takeover is declined', async () => {
+    const settings = { everyMs: DAY_MS, stages: [[EU]], bakeTimeMs: 600_000 }
+    const world = await rotated({ ...TWO_REGIONS, hooks: true, settings })
+    await world.time.pass(DAY_MS)
+    const job = startJob(world)
+    await world.time.pass(60_000)
+    await failOverFrom(world, [US], { confirm: async () => false })
+    expect((await errorOf(job.result())).code).toBe('IN_USE')
+    expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
+  })
+
+  test("the status and a check don't wait for a lost Region, and lead to the failback", async () => {
+    const world = await rotated({ hooks: true, settings: { everyMs: DAY_MS } })
+    await world.change('rotate', { pauseBefore: EU })
+    await failOverFrom(world, [US], { reason: 'INC-4411' })
+    world.calls.latencyMs = ({ region }) => (region === US ? DAY_MS : 50)
+    const startedAt = world.time.now()
+    const status = await world.run(readStatus)
+    expect(world.time.now() - startedAt).toBeLessThan(4000)
+    expectScreen('status-failed-over.txt', [...renderStatus(status), '', ...stepLines(status.next)])
+
+    const { state, needsAttention, next } = await world.run(checkFamily)
+    expect([state, needsAttention, commandsIn(next)]).toEqual(['not-ready', false, [FAILBACK]])
+  })
+
+  test('an overdue password still needs attention', async () => {
+    const world = await failedOver()
+    await world.time.pass(5 * DAY_MS)
+    const { needsAttention, next, outage } = await world.run(checkFamily)
+    expect([needsAttention, commandsIn(next), outage?.answering]).toEqual([true, [FAILBACK], [US]])
+  })
+
+  test('--yes rotates only if --skip names the lost Region, but a person needs no --skip', async () => {
+    const world = await failedOver()
+    expect([(await errorOf(world.change('rotate'))).code, world.hooks]).toEqual([
+      'APPROVAL_NEEDED',
+      [],
+    ])
+    for (const flags of [{ asksPerson: true }, { skip: skipping(US) }]) {
+      const { outcome, next } = await world.change('rotate', flags)
+      expect([outcome, commandsIn(next)]).toEqual(['partial', [FAILBACK]])
+    }
+    expect(world.calls.hsmWrites.filter(({ region }) => region === US)).toEqual([])
+  })
+
+  test("the admins can't be rotated", async () => {
+    const world = await failedOver({ secondAdmin: true })
+    const { remedy } = await errorOf(
+      world.run((family) => rotateAdmins(family, { confirm: world.confirm })),
+    )
+    expect([commandsIn(remedy), world.calls.hsmWrites]).toEqual([[FAILBACK], []])
+  })
+
+  test('a sync copies from the first Region that is left, and not to the lost one', async () => {
+    const world = await failedOver()
+    const request = { from: [], to: [], dryRun: false, confirm: async () => true }
+    await world.run(async (family) => syncKeys(await alone(family), request))
+    expect([US, AP].map((region) => world.hsms.labelsIn(region))).toEqual([[], ['new']])
+  })
+
+  test('a printed --lost repeats the Region that is lost already', async () => {
+    const world = await failedOver()
+    world.setLost(AP)
+    expect(commandsIn((await world.run(readStatus)).next)).toEqual([
+      `lockstep dr failover payments --lost ${US} --lost ${AP}`,
+    ])
+  })
+
+  test('a failback ends the outage of a Region that was removed from lockstep.yaml', async () => {
+    const world = await rotated()
+    await failOverFrom(world, [AP])
+    const [source, standby] = world.settings.members
+    world.settings = { ...world.settings, regions: [US, EU], members: [source, standby ?? source] }
+    expect(commandsIn((await world.run(checkFamily)).next)).toEqual([FAILBACK])
+    expect([(await runFailback(world)).outcome, await lostOf(world)]).toEqual(['done', null])
+  })
+})
+
+describe('a failover', () => {
+  test('needs --lost only the first time, and a dry run is not that', async () => {
+    const world = await rotated()
+    await failOverFrom(world, [US], { dryRun: true })
+    expect((await errorOf(failOverFrom(world, []))).code).toBe('USAGE')
+    await failOverFrom(world, [US])
+    expect(await failOverFrom(world, [])).toMatchObject({ outcome: 'done', lost: [US] })
+    expect(world.state(EU)?.outages).toHaveLength(1)
+  })
+
+  test('there, back and there again leaves the Region lost that was named last', async () => {
+    const world = await rotated(TWO_REGIONS)
+    for (const region of [US, EU, US]) {
+      await failOverFrom(world, [region])
+      expect(await lostOf(world)).toEqual([region])
+    }
+    await runFailback(world)
+    expect(await lostOf(world)).toBeNull()
+  })
+
+  test("warns of a Region that it no longer calls lost, and that wasn't failed back", async () => {
+    const { findings } = await failOverFrom(await failedOver(), [EU])
+    expect(findings.map(({ message }) => message).join()).toContain(`${US} wasn't failed back`)
+  })
+
+  test("that can write no state makes no login, and says that jobs aren't held", async () => {
+    const world = await rotated()
+    world.calls.at({ name: 'PutSecretValue' }, 'deny', 'always')
+    const { outcome, findings } = await failOverFrom(world, [US])
+    expect([outcome, world.calls.matching({ name: 'login' })]).toEqual(['partial', []])
+    expect(findings.at(-1)?.message.headline).toContain("aren't held")
+  })
+
+  test('tries a remembered refusal once more, and stops nothing if the password works', async () => {
+    const world = await rotated({ hooks: true })
+    const [{ password } = { password: BY_HAND }] = world.published(EU)
+    world.hsms.setPassword(USER, BY_HAND, EU)
+    expect((await world.run(checkFamily)).state).toBe('not-ready')
+    world.hsms.setPassword(USER, password, EU)
+    expect([(await failOverFrom(world, [US])).outcome, world.hooks]).toEqual(['done', []])
+  })
+
+  test("doesn't say that a started cluster works whose user has no key", async () => {
+    const world = await rotated({ clusters: COLD_STANDBY })
+    world.hsms.makeKey(US, 'newer than the backup')
+    for (const start of [[EU], []]) {
+      const { outcome, regions, next } = await failOverFrom(world, [US], { start })
+      expect([outcome, regions[0]?.works, commandsIn(next)]).toEqual(['partial', false, [FAILBACK]])
+    }
+    expect((await runFailback(world)).outcome).toBe('done')
+    expect(world.hsms.hasKey(USER, EU)).toBe(true)
+  })
+
+  test('whose cluster has only one HSM is followed by --start', async () => {
+    const world = await rotated({ clusters: COLD_STANDBY, keys: [{ label: 'old', owner: USER }] })
+    world.setLost(US)
+    world.hsms.add(B)
+    const ends = [await failOverFrom(world, [US]), await world.run(readStatus)]
+    const start = `lockstep dr failover payments --lost ${US} --start ${EU}`
+    expect(ends.flatMap(({ next }) => commandsIn(next))).toEqual([start, start])
+  })
+})
+
+describe('a failback', () => {
+  test.each([
+    false,
+    true,
+  ])('copies the keys before it starts applications (alternate: %s)', async (alternate) => {
+    const { world, started } = await failedOverAndBehind({ alternate })
+    let questions = 0
+    const { outcome } = await runFailback(world, { confirmKeys: async () => ++questions > 0 })
+    expect([outcome, started, questions, world.runs(US)]).toEqual(['done', [['new']], 1, true])
+    expect((await world.run(checkFamily)).state).toBe('ready')
+  })
+
+  test('copies them before the restart of an undo too', async () => {
+    const { world, started } = await failedOverAndBehind()
+    world.calls.at({ name: 'setPassword' }, 'deny')
+    expect([(await runFailback(world)).change?.undone, started]).toEqual([[US], [['new']]])
+    expect(await lostOf(world)).toEqual([US])
+  })
+
+  test('first repairs a remaining Region that is down, so that it can list its keys', async () => {
+    const { world, started } = await failedOverAndBehind()
+    for (const region of [US, EU]) world.hsms.lock(USER, region)
+    expect([(await runFailback(world)).outcome, started]).toEqual(['done', [['new']]])
+  })
+
+  test.each([
+    'declined',
+    'refused',
+  ])('pauses for a key that is %s, and --except gets past it', async (why) => {
+    const { world, started } = await failedOverAndBehind()
+    world.calls.at({ name: 'replicateKey' }, 'deny', 'always')
+    const { outcome, next, keys } = await runFailback(world, {
+      confirmKeys: async () => why !== 'declined',
+    })
+    const reference = keys[0]?.reference ?? ''
+    expect([outcome, started, await lostOf(world)]).toEqual(['paused', [], [US]])
+    expect(commandsIn(next)).toEqual([FAILBACK, `${FAILBACK} --except ${reference}`])
+
+    await runFailback(world, { except: [reference] })
+    expect([started, await lostOf(world)]).toEqual([[[]], null])
+  })
+
+  test('copies nothing if --except has a typo', async () => {
+    const world = await failedOver()
+    const { error } = await runFailback(world, { except: ['nwe'] })
+    expect([error?.code, world.hsms.labelsIn(US)]).toEqual(['USAGE', []])
+  })
+
+  test.each([
+    ['--no-keys', {}, { keys: false }],
+    ['CMU', { utility: 'cmu' }, {}],
+  ] as const)('with %s says that it has compared no keys', async (_, layout, flags) => {
+    const { world } = await failedOverAndBehind(layout)
+    const { outcome, findings } = await runFailback(world, flags)
+    expect([outcome, findings[0]?.code, world.runs(US)]).toEqual(['done', 'NOT_CHECKED', true])
+  })
+
+  test('ends the outage although applications keep making keys, and names the sync', async () => {
+    const world = await failedOver()
+    world.calls.at({ name: 'replicateKey' }, () => world.hsms.makeKey(EU, 'newer'))
+    const { outcome, next } = await runFailback(world)
+    expect([outcome, await lostOf(world)]).toEqual(['partial', null])
+    expect(commandsIn(next)[0]).toContain('keys sync')
+  })
+
+  test("gives a started cluster the inactive user's keys", async () => {
+    const keys = [{ label: 'old', owner: USER, sharedWith: [INACTIVE] }]
+    const world = await rotated({ clusters: COLD_STANDBY, alternate: true, keys })
+    world.hsms.makeKey(US, 'customers', { owner: INACTIVE })
+    await world.change('rotate')
+    await failOverFrom(world, [US], { start: [EU] })
+    expect((await runFailback(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(EU)).toContain('customers')
+  })
+
+  test('is finished by running it again, wherever it was killed', async () => {
+    const calm = await failedOverAndBehind(TWO_REGIONS)
+    await runFailback(calm.world)
+    for (const nth of callNumbers(calm.world)) {
+      const { world, started } = await failedOverAndBehind(TWO_REGIONS)
+      world.calls.at({}, 'kill-after', nth)
+      await startFailback(world).stopped()
+      await runFailback(world, { takeOver: true })
+      expect([world.runs(US), started[0], await lostOf(world)]).toEqual([true, ['new'], null])
+    }
+  })
+
+  test('takes a password that was set by hand in the returning Region', async () => {
+    const world = await failedOver()
+    world.hsms.setPassword(USER, BY_HAND, US)
+    world.overwriteSecret(US, BY_HAND)
+    const steps = [(await world.run(checkFamily)).next, (await errorOf(runFailback(world))).remedy]
+    expect(steps.flatMap(commandsIn)).toEqual(
+      steps.map(() => `${FAILBACK} --current-password prompt`),
+    )
+
+    const currentPasswords = [{ user: null, source: world.sourceOf(BY_HAND) }]
+    const { next } = await runFailback(world, { currentPasswords })
+    expect([await lostOf(world), commandsIn(next)]).toEqual([null, ['lockstep repair payments']])
+    await world.change('repair')
+    expect(world.hsms.accept(USER, BY_HAND)).toBe(true)
+  })
+
+  test("rebuilds a returning Region's damaged state with --take-over", async () => {
+    const world = await failedOver()
+    world.cloud.write(US, STATE, 'damaged')
+    expect(commandsIn((await errorOf(runFailback(world))).remedy)).toEqual([
+      `${FAILBACK} --take-over`,
+    ])
+    expect((await runFailback(world, { takeOver: true })).outcome).toBe('done')
+  })
+
+  test("leaves the Regions lost that it skips, and can't skip all lost ones", async () => {
+    const world = await failedOver()
+    expect((await errorOf(runFailback(world, { skip: skipping(US) }))).code).toBe('USAGE')
+    const { outcome, next } = await runFailback(world, { skip: skipping(AP) })
+    expect([outcome, await lostOf(world), commandsIn(next)]).toEqual(['partial', [AP], [FAILBACK]])
+    await runFailback(world)
+    expect([await lostOf(world), world.hsms.labelsIn(AP)]).toEqual([null, ['new']])
+  })
+
+  test("doesn't say that there is no outage if the Region that would know is unreachable", async () => {
+    const world = await failedOver(TWO_REGIONS)
+    world.setLost(EU)
+    expect((await errorOf(runFailback(world))).code).toBe('AWS_UNREACHABLE')
+  })
+})
