@@ -21,10 +21,10 @@ import { failbackKind } from '../rotation/kinds/failback.js'
 import type { RepairOptions } from '../rotation/kinds/repair.js'
 import { type PlannedChange, planChange } from '../rotation/run-change.js'
 import { interruptedIn, noteUnseenCopy, type Recovery } from './recovery.js'
-import { FamilyWayBack, type KeyRequest, KeysLeft } from './way-back.js'
+import { type FailbackKeyOptions, FamilyWayBack, KeysLeft } from './way-back.js'
 
 /** What `dr failback` was asked to do. */
-export interface FailbackRequest extends ChangeRequest, RepairOptions, KeyRequest {}
+export interface FailbackRequest extends ChangeRequest, RepairOptions, FailbackKeyOptions {}
 
 /** The result of a failback. It's `up-to-date` for a family that wasn't failed over. */
 export interface Failback extends Recovery {

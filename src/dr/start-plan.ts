@@ -138,10 +138,10 @@ function isListedAsCold({ regions, members }: FamilySettings, name: RegionName):
   return regions.includes(name) && (own.length === 0 || own.some(({ role }) => role === 'cold'))
 }
 
-/** Tells whether a Region works, and lockstep has set and verified its password on every HSM. */
+/** Tells whether logins work in a Region, and lockstep has set and verified its password on every HSM. */
 function isSetUp(health: RegionHealth): boolean {
   const { family, region } = health
-  if (checkedCondition(health) !== 'works' || region === null) return false
+  if (!['works', 'without-keys'].includes(checkedCondition(health)) || region === null) return false
   const { document } = region.state
   const { clusters } = regionStatus(family, region, document)
   // Before lockstep has stored a password, it has none to set.

@@ -26,7 +26,7 @@ import { type Outage, storedReason } from '../state/document.js'
 import { endOutage } from '../state/outages.js'
 
 /** What a failback was told about keys. */
-export interface KeyRequest extends Pick<Route, 'yes' | 'except'> {
+export interface FailbackKeyOptions extends Pick<Route, 'yes' | 'except'> {
   /** False for `--no-keys`. */
   readonly keys?: boolean | undefined
   /** Whether `--all` was given, so that a key of `except` may be another family's. */
@@ -54,7 +54,7 @@ export class FamilyWayBack implements WayBack {
   constructor(
     private readonly outage: Outage,
     readonly returning: readonly RegionName[],
-    private readonly request: KeyRequest,
+    private readonly request: FailbackKeyOptions,
   ) {}
 
   /** If this Region lacks keys, all Regions get theirs now, so that a person is asked only once. */

@@ -6,7 +6,7 @@ import { unchanged } from '../advice/ending.js'
 import { needsOf } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
 import { LockstepError, Message, throwIfInterrupted, waitForAll } from '../common/errors.js'
-import { personAgrees, rerunStep } from '../common/operator.js'
+import { personAgrees } from '../common/operator.js'
 import { withSecondTry } from '../common/second-try.js'
 import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
@@ -139,7 +139,7 @@ async function requireKnownOutage({
   throw new LockstepError(
     'APPROVAL_NEEDED',
     new Message(fact, "So --yes alone doesn't change the Regions that have the traffic."),
-    rerunStep(family.operator, "If this can't wait for the failback", { skip: lost }),
+    `If this can't wait for the failback, answer in a terminal, or add --skip ${lost.join()}.`,
   )
 }
 

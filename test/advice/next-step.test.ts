@@ -69,18 +69,6 @@ test("a failover that is interrupted after its repair doesn't go by what it saw 
   expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
 })
 
-test('a failover warns of scheduled jobs, also if it is not complete', async () => {
-  const world = await rotated({ settings: { everyMs: 86_400_000 } })
-  world.overwriteSecret(EU, BY_HAND)
-  const { outcome, next } = await world.run((family) =>
-    failOverOne(family, { lost: [US], confirm: world.confirm }),
-  )
-  expect([outcome, stepText(next)]).toEqual([
-    'partial',
-    expect.stringContaining('Turn scheduled rotations off'),
-  ])
-})
-
 test("a mistyped user gets no command that would empty the applications' secret", async () => {
   const world = new World({ settings: { secret: `hsm/payments/${USER}` } })
   world.settings = { ...world.settings, users: [{ type: 'CU', name: 'app_crytpo' }] }

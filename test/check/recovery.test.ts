@@ -388,7 +388,10 @@ test('without a secret, a failover says which Region still has the previous pass
 })
 
 test("a drill's record has the time until a cold Region worked, and the backup that it started from", async () => {
-  const world = await rotated({ clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }] })
+  const world = await rotated({
+    keys: COLD.keys,
+    clusters: [...TWO_BY_TWO, { region: AP, hsms: 0 }],
+  })
   const caller = await world.run((family) => identifyCaller(family, skipping(US)))
   async function record<T extends Recovery>(command: string, work: () => Promise<T>) {
     const startedAt = isoTime(world.time.now())

@@ -61,7 +61,7 @@ const COMMANDS: Record<string, (family: OpenFamily, world: World) => Promise<unk
   rotate: (family) => change(family, 'rotate', { confirm }),
   repair: (family) => change(family, 'repair', { confirm, takeOver: true }),
   'dr failover': (family) => failOverOne(family, { lost: [US], confirm }),
-  'dr failback': (family) => failBackOne(family, { to: [EU], confirm, takeOver: true }),
+  'dr failback': (family) => failBackOne(family, { confirm, takeOver: true }),
 }
 
 test('the table has every command', () => {

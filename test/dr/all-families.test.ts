@@ -8,15 +8,15 @@ import { renderEndings } from '../../src/ui/views/ending.js'
 import { failoverView } from '../../src/ui/views/failover.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { AP, EU, US } from '../world/layout.js'
+import { AP, EU, type Layout, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
 
 const NAMES = ['a', 'b', 'c']
 const CLUSTERS = [US, EU, AP].map((region) => ({ region, hsms: 1 }))
 
 /** `a` and `b` have their standby in `EU`, and `c` in `AP`. It records the questions by their families. */
-async function rotatedFamilies(clusters = CLUSTERS) {
-  const { world, run, open } = manyFamilies({ a: [0, 1], b: [0, 1], c: [0, 2] }, { clusters })
+async function rotatedFamilies(clusters = CLUSTERS, keys?: Layout['keys']) {
+  const { world, run, open } = manyFamilies({ a: [0, 1], b: [0, 1], c: [0, 2] }, { clusters, keys })
   for (const Name of NAMES) world.cloud.send(AP, 'CreateSecret', { Name })
   await run()
   const questions: string[][] = []
@@ -82,7 +82,10 @@ test('a family whose plan has changed since the question is asked about again', 
 
 test('families that share a cold cluster start it once, and one step names every Region to start', async () => {
   const cold = CLUSTERS.map((cluster, at) => ({ ...cluster, hsms: at === 0 ? 1 : 0 }))
-  const { world, questions, failOverAll } = await rotatedFamilies(cold)
+  const { world, questions, failOverAll } = await rotatedFamilies(
+    cold,
+    NAMES.map((owner) => ({ label: owner, owner })),
+  )
   const [first] = await failOverAll()
   expect(commandsIn(first?.next ?? [])).toEqual([
     expect.stringContaining(`--start ${EU} --start ${AP}`),

@@ -142,7 +142,7 @@ describe('dr failover --start', () => {
     const world = new World(COLD)
     world.overwriteSecret(EU, new Secret('newer-than-backup'))
     const [step] = commandsIn((await begin(world).result()).next)
-    expect(step).toBe(`lockstep repair payments --current-password prompt --skip ${US}`)
+    expect(step).toBe(`lockstep repair payments --current-password prompt`)
   })
 
   test("the inactive alternating user loses the backup's password, and shares its keys, after one question", async () => {
@@ -167,7 +167,7 @@ describe('dr failover --start', () => {
     world.calls.at({ name: 'setPassword', user: USER }, 'deny')
     const { outcome, next } = await begin(world).result()
     expect([outcome, world.runs(EU)]).toEqual(['partial', true])
-    expect(commandsIn(next)).toEqual([`lockstep rotate start payments --skip ${US}`])
+    expect(commandsIn(next)).toEqual([`lockstep rotate start payments`])
     await world.change('rotate', { skip: skipping(US) })
     expect((await begin(world).result()).outcome).toBe('done')
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(false)
@@ -177,7 +177,7 @@ describe('dr failover --start', () => {
     const world = await rotated({ alternate: true, keys: [{ label: 'signing', owner: USER }] })
     world.hsms.shareKeys([], B)
     const [step] = commandsIn((await begin(world, { start: [] }).result()).next)
-    expect(step).toBe(`lockstep keys sync payments --from ${EU} --to ${EU} --skip ${US}`)
+    expect(step).toBe(`lockstep keys sync payments --from ${EU} --to ${EU}`)
   })
 
   test('a signal ends the wait, and the run pauses', async () => {

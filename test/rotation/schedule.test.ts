@@ -21,7 +21,7 @@ import {
   USER,
 } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
-import { failOverOne } from '../world/recovery.js'
+import { failBackOne, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
@@ -193,7 +193,9 @@ describe('--due', () => {
     )
     world.setLost(US, false)
     await world.time.pass(DAY)
-    expect([failover.outcome, await runJob(world)]).toEqual(['done', 'blocked'])
+    expect([failover.outcome, await runJob(world)]).toEqual(['done', 'on-hold'])
+    await world.run((family) => failBackOne(family, { confirm: world.confirm }))
+    expect(await runJob(world)).toBe('blocked')
     expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
   })
 })

@@ -82,11 +82,7 @@ describe('a change', () => {
   test('without a secret or a hook, every command that sets a password says how to deliver it', async () => {
     const file = join(fleet.dir, 'undelivered.yaml')
     await writeFile(file, SETTINGS.slice(0, SETTINGS.indexOf('    secret:')))
-    for (const command of [
-      'rotate:start --all',
-      'rotate:start --skip us-east-1',
-      'dr:failback --to us-east-1',
-    ])
+    for (const command of ['rotate:start --all', 'rotate:start --skip us-east-1', 'dr:failback'])
       expect((await run(`${command} -y --file ${file}`)).stdout).toContain('lockstep password get')
   })
 
@@ -147,7 +143,7 @@ describe('jobs and notifications', () => {
     expect(await notified('rotate:rollback')).toEqual([3, 'us-east-1 failed'])
     expect(await notified('repair')).toEqual([0, 'us-east-1 done'])
     // Its check finds the cold clone, which these settings don't list.
-    expect(await notified('dr:failback --to us-east-1')).toEqual([6, 'us-east-1 partial'])
+    expect(await notified('dr:failback')).toEqual([6, 'us-east-1 partial'])
     expect(await notified('rotate:start --due')).toEqual([0])
     expect(await notified('rotate:start --pause-before eu-west-1')).toEqual([4, 'us-east-1 paused'])
     expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
@@ -363,8 +359,8 @@ describe('a typo', () => {
     'repair payments -y',
     'rotate:start payments -y',
     'rotate:start --all -y',
-    'dr:failback payments -y --to us-east-1',
-    'dr:failback --all -y --to us-east-1',
+    'dr:failback payments -y',
+    'dr:failback --all -y',
     'dr:failover payments -y --lost us-east-1',
     'dr:failover --all -y --lost us-east-1',
   ])('in the --skip of %s is refused', async (command) => {
