@@ -17,6 +17,7 @@ import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
 const COLD: Layout = {
+  keys: [{ label: 'old', owner: USER }],
   clusters: [
     { region: US, hsms: 1, certificate: 'absent' },
     { region: EU, hsms: 0, certificate: 'absent' },
@@ -189,7 +190,10 @@ describe('dr failover --start', () => {
   })
 
   test('first repairs a Region that has HSMs, and says so before the long wait', async () => {
-    const world = await rotated({ clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }] })
+    const world = await rotated({
+      ...COLD,
+      clusters: [...(COLD.clusters ?? []), { region: AP, hsms: 1 }],
+    })
     world.hsms.lock(USER, AP)
     const working: [string, number][] = []
     await begin(world, {

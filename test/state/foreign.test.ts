@@ -56,7 +56,7 @@ describe('a test cluster and production in one account', () => {
       `repair ${change} --take-over --current-password env:OLD`,
       `rotate:start ${change} --take-over`,
       `rotate:start ${change} --due`,
-      `dr:failback ${change} --to ${US}`,
+      `dr:failback ${change}`,
       `users:set-password ${change} --user batch --password env:OLD`,
     ]) {
       const { exitCode, stdout, stderr } = await run(line)

@@ -82,8 +82,10 @@ describe('a change', () => {
   test('without a secret or a hook, every command that sets a password says how to deliver it', async () => {
     const file = join(fleet.dir, 'undelivered.yaml')
     await writeFile(file, SETTINGS.slice(0, SETTINGS.indexOf('    secret:')))
-    for (const command of ['rotate:start --all', 'rotate:start --skip us-east-1', 'dr:failback'])
+    for (const command of ['rotate:start --all', 'rotate:start --skip us-east-1', 'dr:failback']) {
+      if (command === 'dr:failback') await run(`dr:failover --lost us-east-1 --file ${file}`)
       expect((await run(`${command} -y --file ${file}`)).stdout).toContain('lockstep password get')
+    }
   })
 
   test('a skipped Region exits with 6, and progress is timed lines on stderr', async () => {
@@ -142,8 +144,9 @@ describe('jobs and notifications', () => {
     expect(await notified('rotate:start --due --dry-run')).toEqual([0])
     expect(await notified('rotate:rollback')).toEqual([3, 'us-east-1 failed'])
     expect(await notified('repair')).toEqual([0, 'us-east-1 done'])
-    // Its check finds the cold clone, which these settings don't list.
-    expect(await notified('dr:failback')).toEqual([6, 'us-east-1 partial'])
+    await notified('dr:failover --lost eu-west-1')
+    expect(await notified('rotate:start --due')).toEqual([0])
+    expect(await notified('dr:failback')).toEqual([0, 'us-east-1 done'])
     expect(await notified('rotate:start --due')).toEqual([0])
     expect(await notified('rotate:start --pause-before eu-west-1')).toEqual([4, 'us-east-1 paused'])
     expect(await notified('rotate:start --due')).toEqual([6, 'us-east-1 blocked'])
@@ -246,13 +249,12 @@ describe('disaster recovery', () => {
     expect((await run(`${failover},eu-west-1 --file`, file)).exitCode).toBe(6)
   })
 
-  test('a failback exits with 4 if its repair pauses, and with 6 if its check finds a fault', async () => {
+  test('a failback exits with 4 if its repair pauses, and then with 0', async () => {
     await run('rotate:start payments -y --skip eu-west-1')
-    const failback = 'dr:failback payments --to eu-west-1 -y --file'
+    await run('dr:failover payments --lost eu-west-1')
+    const failback = 'dr:failback payments -y --file'
     expect((await run(failback, await settingsWith('after-change: exit 1'))).exitCode).toBe(4)
-    expect(
-      await run(failback, await settingsWith('search-regions: [ap-southeast-2]')),
-    ).toMatchObject({ exitCode: 6, stdout: expect.stringContaining('cluster-ccccccccccc') })
+    expect((await run(failback, await settingsWith('after-change: exit 0'))).exitCode).toBe(0)
   })
 })
 

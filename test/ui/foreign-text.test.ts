@@ -87,7 +87,19 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
       expectHarmless(await outputOf(command))
     expectHarmless(await readFile(notified, 'utf8'))
     const record = join(fleet.dir, 'drill.html')
-    await run('dr:failback --to us-east-1 -y --take-over --out', record)
+    state.outages = [
+      {
+        at: new Date().toISOString(),
+        by: hostile,
+        reason: hostile,
+        lost: ['sa-east-1'],
+        ended: null,
+      },
+    ]
+    await put(STATE, JSON.stringify(state))
+    for (const command of ['status', 'status --json', 'check', 'check --format html'])
+      expectHarmless(await outputOf(command))
+    await run('dr:failback -y --take-over --out', record)
     expectHarmless(await readFile(record, 'utf8'))
     expect(await readFile(events, 'utf8')).not.toContain(PASSWORD)
   })
