@@ -196,6 +196,13 @@ function stepAfter(
   if (outcome === 'done' || next === null) return null
   if (!(next.command instanceof LockstepCommand)) return next
   const { name, flags } = next.command
+  if (error?.code === 'USAGE' && flags['except']) {
+    const command = next.command.withFlags({ except: false })
+    return {
+      instruction: 'To see the missing keys, fail back again, and decline to copy them:',
+      command,
+    }
+  }
   if (error instanceof KeysLeft && name === 'dr failback') {
     const references = [...new Set(error.keys.map(({ reference }) => reference))]
     const isFew = references.length > 0 && references.length <= MAX_EXCEPTED

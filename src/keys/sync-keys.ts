@@ -131,7 +131,7 @@ export async function syncKeys(
     throw new LockstepError(
       'USAGE',
       'found no two running clusters that CloudHSM CLI could copy between',
-      'In --from and --to, name Regions that have HSMs. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
+      'In --from and --to, name Regions that have HSMs, and are not lost. If lockstep uses CMU, install CloudHSM CLI, and set "utility: cloudhsm-cli" in lockstep.yaml.',
     )
 
   const toCopy = plans.filter(hasWork)

@@ -271,7 +271,8 @@ describe('a failback', () => {
 
   test('copies nothing if --except has a typo', async () => {
     const world = await failedOver()
-    const { error } = await runFailback(world, { except: ['nwe'] })
+    const { error, next } = await runFailback(world, { except: ['nwe'] })
+    expect(commandsIn(next)).toEqual([FAILBACK])
     expect([error?.code, world.hsms.labelsIn(US)]).toEqual(['USAGE', []])
   })
 

@@ -105,7 +105,7 @@ function accountRow(plans: readonly PlanSummary[]): Row {
 
 function describeRisk({ stops, down, hasTraffic }: NonNullable<PlanSummary['risk']>): Text {
   const risk = hasTraffic
-    ? `This stops the applications in ${formatList(stops)}, which have your traffic since the failover.`
+    ? `This stops the applications in ${formatList(stops)}, where your traffic has failed over to.`
     : `${formatList(down)} may be down, and this stops the applications in ${formatList(stops)}.`
   return joinText([
     paint('warning', 'Warning:'),
