@@ -2,7 +2,7 @@
 
 import { DESIRED_HSMS } from '../clusters/active.js'
 import { formatList } from '../common/text.js'
-import { unlessExpired } from '../state/document.js'
+import { liveLease } from '../state/lease.js'
 import { failbackStep, finishChange, keepPasswordSetByHand, waitOrTakeOver } from './changes.js'
 import type { ChangeStep, StepInputs } from './facts.js'
 import { joinSteps, type Step } from './step.js'
@@ -15,7 +15,7 @@ export function stepForReturnedRegion(inputs: StepInputs): Step | null {
   const { family, regions, returned } = inputs
   if (returned.length === 0) return null
   const step = keepPasswordSetByHand(inputs) ?? failBackWhenBack(inputs)
-  if (regions.some(({ state }) => unlessExpired(state.document.lease, family.clock.now())))
+  if (regions.some(({ state }) => liveLease(state.document, family.clock.now())))
     return waitOrTakeOver(step)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
   return joinSteps(step, completeFailover(inputs))

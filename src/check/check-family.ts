@@ -346,6 +346,8 @@ function checkState(family: OpenFamily, status: Status, findings: Findings): voi
       "lockstep hasn't stored the password yet, so a failover couldn't repair a Region",
       '"rotate start" stores a new password, and "repair" stores the current one.',
     )
+  for (const holder of new Set(regions.flatMap(({ killed }) => killed?.holder ?? [])))
+    findings.note('IN_USE', `a run was killed (${holder})`)
   if (regions.length === 1)
     findings.note(
       'ONE_REGION',

@@ -18,6 +18,7 @@ import { readSecrets } from '../regions/secrets/published-secret.js'
 import { emptySlots } from '../regions/slots.js'
 import { startedClusters } from '../regions/targets.js'
 import { countsAsStopped, unlessExpired } from '../state/document.js'
+import { liveLease } from '../state/lease.js'
 import type { StoredState } from '../state/stored-state.js'
 import { checkLogins } from './logins.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
@@ -100,7 +101,7 @@ function mayLogIn(
 ): boolean {
   const now = family.clock.now()
   if (request.isFailover) {
-    const lease = unlessExpired(state.document.lease, now)
+    const lease = liveLease(state.document, now)
     // In a Region that isn't changing, recording the outage ends the lease.
     if (lease && state.document.changing)
       findings.note(
@@ -185,10 +186,13 @@ function emptyHealth(
  * no run can.
  */
 function describeOtherRun({ document }: StoredState, now: number): string | null {
-  const lease = unlessExpired(document.lease, now)
+  const lease = liveLease(document, now)
   if (lease)
     return `Another run (${lease.holder}) may be changing the password until ${formatMinute(lease.until)}.`
-  const inFlight = document.changing && unlessExpired(document.inFlight, now)
+  // Until somebody takes a killed run's lease, only its expiry limits when a command may arrive.
+  const inFlight =
+    document.changing &&
+    (unlessExpired(document.lease, now) ?? unlessExpired(document.inFlight, now))
   return (
     inFlight &&
     `A command of an interrupted run may still reach the HSMs until ${formatMinute(inFlight.until)}.`

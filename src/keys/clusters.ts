@@ -25,7 +25,8 @@ import {
 import { credentialFor } from '../regions/slots.js'
 import { type ActiveClusterWithState, changeableClusters } from '../regions/targets.js'
 import { watchForChange } from '../regions/watch.js'
-import { type RegionState, unlessExpired } from '../state/document.js'
+import type { RegionState } from '../state/document.js'
+import { liveLease } from '../state/lease.js'
 
 /** A running cluster, with the passwords of the family's users there. */
 export interface ClusterWithCredentials extends ActiveClusterWithState {
@@ -113,12 +114,12 @@ function requireUsable(
 function describeChange(
   { settings, clock }: OpenFamily,
   name: RegionName,
-  { lease, changing }: RegionState,
+  state: RegionState,
 ): LockstepError | null {
-  const running = unlessExpired(lease, clock.now())
+  const running = liveLease(state, clock.now())
   if (running) return new LockstepError('IN_USE', `${settings.name} is in use by ${running.holder}`)
   const unfinished = `a password change is unfinished in ${name}`
-  return changing && new LockstepError('UNFINISHED_CHANGE', unfinished)
+  return state.changing && new LockstepError('UNFINISHED_CHANGE', unfinished)
 }
 
 /**

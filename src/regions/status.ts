@@ -13,7 +13,6 @@ import {
   type DecisionKind,
   type Generation,
   type RegionState,
-  unlessExpired,
   userRecord,
 } from '../state/document.js'
 import {
@@ -26,6 +25,7 @@ import {
   isPending,
   wasVerified,
 } from '../state/history.js'
+import { killedLease, liveLease } from '../state/lease.js'
 import { concernsAny } from '../state/refusals.js'
 import type { Condition, EvidenceByRegion } from './condition.js'
 import { conditionOf } from './condition.js'
@@ -151,9 +151,17 @@ export interface RegionStatus {
   readonly stopped: boolean
   /** The code of the error that paused the change in this Region, if any. */
   readonly pausedBy: string | null
-  /** The lease, which is a run's lock on the Region. Null if there is none, or it has expired. */
-  readonly inUse: { readonly holder: string; readonly until: string } | null
+  /** The lease of a run that may still be at work in the Region. */
+  readonly inUse: LeaseStatus | null
+  /** The lease that a run has left behind, if this host sees that it was killed. */
+  readonly killed: LeaseStatus | null
   readonly clusters: readonly ClusterStatus[]
+}
+
+/** A lease, which is a run's lock on a Region. */
+interface LeaseStatus {
+  readonly holder: string
+  readonly until: string
 }
 
 /** The part of a `RegionStatus` that follows from the Region's own state and secrets. */
@@ -303,7 +311,6 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
   const { settings, clock } = family
   const { document } = region.state
   if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
-  const lease = unlessExpired(document.lease, clock.now())
   return {
     region: region.name,
     state: regionState(settings, region, history),
@@ -311,7 +318,8 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
     published: describePublished(settings, region, history),
     stopped: countsAsStopped(document),
     pausedBy: document.changing?.error?.toString() ?? null,
-    inUse: lease && { holder: String(lease.holder), until: lease.until },
+    inUse: leaseStatus(liveLease(document, clock.now())),
+    killed: leaseStatus(killedLease(document, clock.now())),
     clusters: settings.members.flatMap((member) => {
       const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
       return cluster ? [clusterStatus(settings, member, cluster, document)] : []
@@ -334,6 +342,7 @@ function unreadRegion(region: RegionName, error: LockstepError | null): Recorded
     stopped: false,
     pausedBy: null,
     inUse: null,
+    killed: null,
     clusters: [],
   }
 }
@@ -399,6 +408,10 @@ function clusterStatus(
       : null,
     refused: [...new Set(refused.map(formatUser))],
   }
+}
+
+function leaseStatus(lease: RegionState['lease']): LeaseStatus | null {
+  return lease && { holder: String(lease.holder), until: lease.until }
 }
 
 function generationStatus(settings: FamilySettings, generation: Generation): GenerationStatus {

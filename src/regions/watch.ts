@@ -4,7 +4,7 @@
 import { LockstepError, waitForAll } from '../common/errors.js'
 import { rerunStep } from '../common/operator.js'
 import type { OpenFamily } from '../family/family.js'
-import { unlessExpired } from '../state/document.js'
+import { liveLease } from '../state/lease.js'
 import type { StoredState } from '../state/stored-state.js'
 import { readValidState } from './region.js'
 
@@ -20,8 +20,8 @@ export function watchForChange(
   states: readonly StoredState[],
 ): () => Promise<void> {
   async function look({ region, document }: StoredState): Promise<void> {
-    const { lease, changing } = (await readValidState(family, region)).document
-    if (unlessExpired(lease, family.clock.now()) || (changing && !document.changing))
+    const latest = (await readValidState(family, region)).document
+    if (liveLease(latest, family.clock.now()) || (latest.changing && !document.changing))
       throw new LockstepError(
         'IN_USE',
         `another run has begun to change ${region}`,

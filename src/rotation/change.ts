@@ -108,6 +108,8 @@ export interface PlanSummary {
   readonly wait: string | null
   /** The names of the other runs whose leases this run would take. */
   readonly takesOver: readonly string[]
+  /** The names of the runs that were killed on this host. `takesOver` doesn't have them. */
+  readonly killedRuns: readonly string[]
   /** The error that prevents the change, if any: a Region's, or else the whole family's. */
   readonly blocker: LockstepError | null
 }

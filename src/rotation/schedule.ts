@@ -11,7 +11,7 @@ import { readableRegions } from '../regions/region.js'
 import type { Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
-import type { RegionState } from '../state/document.js'
+import { type RegionState, unlessExpired } from '../state/document.js'
 import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { repairKind } from './kinds/repair.js'
@@ -60,7 +60,7 @@ export async function rotateIfDue(
     const why = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
     return { ...resultWithoutChange(family, allRegions, 'on-hold', skip), reason: why, next }
   }
-  requireReadAndFree(status, next)
+  requireReadAndFree(status, next, family.clock.now())
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
@@ -92,11 +92,19 @@ export async function rotateIfDue(
 
 /**
  * Throws if a Region couldn't be read or another run has its lease. The job can't tell what is due
- * then: that Region may know a later decision, and that run may make one.
+ * then: that Region may know a later decision, and that run may make one. Only a person takes a
+ * killed run's lease before it has expired.
  */
-function requireReadAndFree({ family, regions }: Status, next: Step | null): void {
-  for (const { error, inUse } of regions) {
+function requireReadAndFree({ family, regions }: Status, next: Step | null, now: number): void {
+  for (const { error, inUse, killed } of regions) {
     if (error) throw new LockstepError(error.code, error.text, next)
+    if (killed && unlessExpired(killed, now)) {
+      const message = new Message(
+        `a run of ${family} was killed (${killed.holder})`,
+        `A job can go on after ${formatMinute(killed.until)}.`,
+      )
+      throw new LockstepError('IN_USE', message, next)
+    }
     if (inUse) {
       const message = new Message(
         `${family} is in use by ${inUse.holder}`,

@@ -134,7 +134,14 @@ export const stateSchema = z.strictObject({
   attempts: z.int().nonnegative(),
   clusters: z.record(z.string().refine(isClusterId), clusterRecordSchema),
   /** A lock that says which run may make changes in this Region, and until when. */
-  lease: z.strictObject({ holder: freeText, until: time }).nullable(),
+  lease: z
+    .strictObject({
+      holder: freeText,
+      until: time,
+      /** Lets a run on the same host see that the holder was killed. See process-identity.ts. */
+      process: z.string().optional(),
+    })
+    .nullable(),
   /**
    * Until when an earlier run's command may still reach an HSM or a secret, and which generation it
    * would set. `generation` is null if runs with different generations may have sent commands.

@@ -35,7 +35,7 @@ import type { AdminLoginCluster, AdminScope } from '../regions/logins/admin-scop
 import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
 import { needsNewPassphrase } from '../regions/logins/login.js'
 import { readValidState } from '../regions/region.js'
-import { unlessExpired } from '../state/document.js'
+import { liveLease } from '../state/lease.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { OpenClones } from './clones.js'
 
@@ -149,7 +149,7 @@ export class ActingAdmins {
     const { settings } = family
     for (const region of new Set(targets.map((target) => target.region))) {
       const state = await readValidState(family, region)
-      const lease = unlessExpired(state.document.lease, family.clock.now())
+      const lease = liveLease(state.document, family.clock.now())
       if (lease) {
         throw new LockstepError('IN_USE', `${settings.name} is in use by ${lease.holder}`, {
           instruction: 'Wait until that run has ended. To see how far it is:',

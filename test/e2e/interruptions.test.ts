@@ -27,10 +27,8 @@ test('after SIGKILL during a write, a resume from a file state finishes by syncU
   await using site = await Site.open('cmu', FILE_STATE)
   await killDuringFirstWrite(site)
 
-  expect(await runOnFleet(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 5 })
-  expect(await runOnFleet(site.host(), 'rotate:resume --yes --take-over')).toMatchObject({
-    exitCode: 0,
-  })
+  expect((await runOnFleet(site.host(), 'status')).stdout).toContain('a run was killed')
+  expect(await runOnFleet(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 0 })
   expect(await site.passwords()).toEqual(ALL_NEW)
   const [, clone] = (await site.fleet.state({ counters: true })).hsms
   expect(clone?.operations).toHaveProperty('insert', 1)
@@ -41,7 +39,7 @@ test('after SIGKILL during a write, a rollback waits, and restores the old passw
   await using site = await Site.open('cloudhsm-cli')
   await killDuringFirstWrite(site)
 
-  const rollback = 'rotate:rollback --yes --take-over --events events.jsonl'
+  const rollback = 'rotate:rollback --yes --events events.jsonl'
   using _ = skipLongWaits()
   expect(await runOnFleet(site.host(), rollback)).toMatchObject({ exitCode: 0 })
   expect(await site.passwords()).toEqual(ALL_OLD)

@@ -5,6 +5,7 @@ import { type Clock, isoTime } from '../../common/clock.js'
 import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { ForeignText } from '../../common/printable.js'
+import { ownProcessIdentity } from '../../common/process-identity.js'
 import { formatList } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { Region } from '../../regions/region.js'
@@ -257,6 +258,10 @@ class Lease {
 
   #extend(draft: RegionState): void {
     const until = this.clock.now() + LEASE_MS + this.responseTimeoutMs
-    draft.lease = { holder: new ForeignText(this.holder), until: isoTime(until) }
+    draft.lease = {
+      holder: new ForeignText(this.holder),
+      until: isoTime(until),
+      process: ownProcessIdentity(),
+    }
   }
 }

@@ -37,7 +37,8 @@ export function withInFlightWrite(
 
 /**
  * Returns what a state's `inFlight` becomes when this run takes the lease. If another run still has
- * the lease, that run may just have sent a command, which counts as a late one.
+ * the lease, that run may just have sent a command, which counts as a late one. That also holds
+ * for a run that is known to be killed, since nothing says when it was.
  */
 export function inFlightOnTaking(
   state: RegionState,

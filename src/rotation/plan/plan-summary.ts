@@ -16,7 +16,6 @@ import {
 } from '../../regions/region.js'
 import { credentialFor, credentialsOf, includesCredentials } from '../../regions/slots.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
-import { unlessExpired } from '../../state/document.js'
 import {
   desiredGeneration,
   generationById,
@@ -24,6 +23,7 @@ import {
   isUnfinished,
   unfinishedKind,
 } from '../../state/history.js'
+import { killedLease, liveLease } from '../../state/lease.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
 import { conditionInChange, storedHistory } from '../situation.js'
 import { safeFrom } from './in-flight-writes.js'
@@ -40,16 +40,13 @@ import { bakeTimeOf, regionNames } from './stages.js'
 
 /** Describes a plan for the person who confirms it. The summary contains no password. */
 export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
-  const { family, kind, request, regions, blocker } = plan
-  const { settings, clock } = family
+  const { family, kind, request, blocker } = plan
+  const { settings } = family
   const [first] = readableRegions(plan.allRegions)
   const credentials = [...plan.choice.byRegion.values()].flatMap((one) =>
     credentialsOf(settings, one),
   )
   const users = credentials.length > 0 ? credentials.map(({ user }) => user) : settings.users
-  const holders = regions.flatMap(
-    ({ region }) => unlessExpired(region.state.document.lease, clock.now())?.holder ?? [],
-  )
   const stages = blocker ? [] : expectedStages(plan)
   const inactive = stages
     .flat()
@@ -76,9 +73,17 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     restartsAll: kind.rules.applicationsStop === 'everywhere',
     notes: blocker ? [] : notesOn(plan, stages.flat()),
     wait: blocker ? null : describeWait(plan),
-    takesOver: [...new Set(holders.map(String))],
+    takesOver: holdersOf(plan, liveLease),
+    killedRuns: holdersOf(plan, killedLease),
     blocker,
   }
+}
+
+function holdersOf({ family, regions }: Plan, leaseOf: typeof liveLease): string[] {
+  const leases = regions.flatMap(
+    ({ region }) => leaseOf(region.state.document, family.clock.now()) ?? [],
+  )
+  return [...new Set(leases.map(({ holder }) => String(holder)))]
 }
 
 function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'] {

@@ -46,8 +46,8 @@ import {
   activeClustersWithState,
   requireChangeable,
 } from '../../regions/targets.js'
-import { unlessExpired } from '../../state/document.js'
 import { hasUser, isUnfinished } from '../../state/history.js'
+import { liveLease } from '../../state/lease.js'
 import type { StoredState } from '../../state/stored-state.js'
 import type { ChangeKind } from '../change-kind.js'
 import { usersInUse } from '../current-passwords.js'
@@ -242,7 +242,7 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
  */
 function requireNotInUse(draft: Draft, { state }: Region): void {
   const { family, request, kind } = draft
-  const lease = unlessExpired(state.document.lease, family.clock.now())
+  const lease = liveLease(state.document, family.clock.now())
   const mustFinish = isUnfinished(state.document) && kind.rules.refusesUnfinished
   if (lease && !request.asksPerson && !kind.rules.takesLeases) {
     const wait = 'Wait until that run has ended.'

@@ -41,6 +41,10 @@ export function renderPlan(plan: PlanSummary, settings: Settings, verbose = fals
         paint('warning', 'Note'),
         note,
       ]),
+      ...plan.killedRuns.map((holder) => [
+        paint('warning', 'Killed run'),
+        describeOtherRun(holder, settings),
+      ]),
       ...plan.takesOver.map((holder) => [
         paint('warning', 'Other run'),
         describeOtherRun(holder, settings),

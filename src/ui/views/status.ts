@@ -210,7 +210,7 @@ function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[
 }
 
 function factsOfRegion(
-  { published, pausedBy, inUse, clusters }: RegionStatus,
+  { published, pausedBy, inUse, killed, clusters }: RegionStatus,
   status: Status,
 ): string[] {
   const facts: string[] = []
@@ -218,6 +218,7 @@ function factsOfRegion(
     facts.push(
       `a run is still going, or was killed (${inUse.holder}). Scheduled rotations can't start before ${formatMinute(inUse.until)}`,
     )
+  else if (killed !== null) facts.push(`a run was killed (${killed.holder})`)
   else if (pausedBy !== null && !['INTERRUPTED', 'PAUSE_REQUESTED'].includes(pausedBy))
     facts.push(`the change paused at the error ${pausedBy}`)
   if (published === 'other') facts.push("the secret has a password that lockstep didn't set")

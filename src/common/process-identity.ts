@@ -1,0 +1,57 @@
+// Names a process so that a later run on the same host can tell whether it's gone. A PID alone isn't
+// enough, since other hosts and containers have the same PIDs, and Linux reuses them.
+// Source: proc(5), pid_namespaces(7) and time_namespaces(7).
+
+import { existsSync, readFileSync, readlinkSync } from 'node:fs'
+
+/** Returns `SCOPE PID START-TIME` for this process, or undefined if /proc doesn't tell. */
+export function ownProcessIdentity(): string | undefined {
+  try {
+    return `${readScope()} ${process.pid} ${readStat(process.pid).startTime}`
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * Tells whether the process with this identity has certainly ended. The answer is false for one of
+ * another host or container, for text that is no identity, and in any other doubt.
+ */
+export function isProcessGone(identity: string): boolean {
+  const [, scope, pid, startTime] = /^(\S+) ([1-9]\d{0,6}) (\d+)$/.exec(identity) ?? []
+  try {
+    if (scope !== readScope()) return false
+    if (!pidExists(Number(pid))) return true
+    const stat = readStat(Number(pid))
+    return stat.isZombie || stat.startTime !== startTime
+  } catch {
+    return false
+  }
+}
+
+/** Names the boot and the namespaces within which a PID and a start time mean the same to everybody. */
+function readScope(): string {
+  // The /proc of an outer namespace lists several PIDs here, and has other processes under our PIDs.
+  if (!readFileSync('/proc/self/status', 'utf8').includes(`\nNSpid:\t${process.pid}\n`))
+    throw new Error("/proc isn't that of this PID namespace")
+  const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
+  // Linux has had time namespaces only since 5.6.
+  const time = existsSync('/proc/self/ns/time') ? readlinkSync('/proc/self/ns/time') : ''
+  return `${boot}/${readlinkSync('/proc/self/ns/pid')}/${time}`
+}
+
+/** Asks the kernel, because /proc may hide other users' processes. Signal 0 sends nothing. */
+function pidExists(pid: number): boolean {
+  try {
+    return process.kill(pid, 0)
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'ESRCH'
+  }
+}
+
+function readStat(pid: number): { isZombie: boolean; startTime: string | undefined } {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+  // These fields follow the program's name, which may itself have spaces and parentheses.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return { isZombie: fields[0] === 'Z', startTime: fields[19] }
+}

@@ -1,0 +1,104 @@
+// Runs that were killed on this host. test/e2e/interruptions.test.ts kills the real program.
+
+import { expect, jest, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { readStatus } from '../../src/check/status-report.js'
+import { readValidState } from '../../src/regions/region.js'
+import { rotateIfDue } from '../../src/rotation/schedule.js'
+import { killedLease, liveLease } from '../../src/state/lease.js'
+import { renderPlans } from '../../src/ui/views/plan.js'
+import { questionAbout } from '../../src/ui/views/plan-wording.js'
+import { renderStatus } from '../../src/ui/views/status.js'
+import { errorOf } from '../helpers/errors.js'
+import { commandsIn, stepText, textOf } from '../helpers/screens.js'
+import { EU, US } from '../world/layout.js'
+import { manyFamilies } from '../world/many-families.js'
+import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../world/world.js'
+
+const DAY = 24 * 60 * 60_000
+const LAYOUT = { hooks: true, settings: { everyMs: DAY } }
+
+test('status says that the run was killed, and its step needs no --take-over', async () => {
+  const world = await killedJob()
+  expect(stepText((await world.run(readStatus)).next)).toContain('--take-over')
+  using _ = onSameHost()
+  const status = await world.run(readStatus)
+  expect(textOf(renderStatus(status))).toContain('a run was killed')
+  expect(stepText(status.next)).not.toMatch(/take.over|wait/)
+  expect(commandsIn(status.next)[0]).toBe('lockstep rotate resume payments')
+})
+
+test("a person isn't asked to take over, but still waits for a write in flight", async () => {
+  const world = await killedJob()
+  using _ = onSameHost()
+  await world.change('rollback')
+  await world.time.pass(RESPONSE_TIMEOUT_MS)
+  expect(world.runs(US)).toBe(true)
+  const plans = world.plans.slice(-1)
+  expect(plans[0]?.wait).not.toBeNull()
+  expect(questionAbout(plans)).not.toMatch(/take over/i)
+  expect(textOf(renderPlans(plans, () => world.settings).flat())).toMatch(
+    /Killed run .*before-change/,
+  )
+})
+
+test('a job waits until the lease has expired', async () => {
+  const world = await killedJob()
+  using _ = onSameHost()
+  const { code, message } = await errorOf(startJob(world).result())
+  expect([code, message]).toEqual(['IN_USE', expect.stringContaining('payments was killed')])
+  await world.time.pass(DAY)
+  await startJob(world).result()
+  expect(world.runs(US)).toBe(true)
+})
+
+test('a check needs attention for the stopped Region, and logs in only in the others', async () => {
+  const world = await killedJob()
+  expect((await world.run(checkFamily)).needsAttention).toBe(false)
+  using _ = onSameHost()
+  world.calls.all.length = 0
+  const { needsAttention, findings } = await world.run(checkFamily)
+  expect(needsAttention).toBe(true)
+  expect(JSON.stringify(findings)).toContain('a run was killed')
+  expect(world.calls.matching({ name: 'login', region: US })).toEqual([])
+  expect(world.calls.matching({ name: 'login', region: EU })).not.toEqual([])
+})
+
+test("a run that ends after its lease was read doesn't look killed", async () => {
+  const world = await killedJob()
+  const { document } = await world.run((family) => readValidState(family, US))
+  expect(liveLease(document, world.time.now())).not.toBeNull()
+  using _ = onSameHost()
+  expect(killedLease(document, world.time.now())).toBeNull()
+})
+
+test('--all stops no other family while the killed run has a Region stopped', async () => {
+  const { world, run } = manyFamilies({ cards: [0], signing: [1] }, { hooks: true })
+  await run()
+  world.calls.at({ name: 'setPassword' }, 'kill-after')
+  await expect(run({}, ['signing'])).rejects.toThrow('killed')
+  world.hooks.length = 0
+  using _ = onSameHost()
+  const [cards] = await run()
+  expect([cards?.reason, world.hooks]).toEqual([expect.stringContaining('signing are stopped'), []])
+})
+
+/** Returns a world whose job was killed while its first write was on its way. */
+async function killedJob(): Promise<World> {
+  const world = await rotated(LAYOUT)
+  await world.time.pass(DAY)
+  world.calls.at({ name: 'setPassword', region: US }, 'kill-late')
+  await startJob(world).stopped()
+  return world
+}
+
+function startJob(world: World) {
+  return world.start((family) => rotateIfDue(family, { confirm: world.confirm }))
+}
+
+/** A world's runs all have the PID of this test. This lets the kernel say that it's gone. */
+function onSameHost(): Disposable {
+  return jest.spyOn(process, 'kill').mockImplementation(() => {
+    throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' })
+  })
+}
