@@ -37,12 +37,12 @@ import { isLocked, lacksUser, rowsByUser } from '../hsm/listed-users.js'
 import { compareKeys, countKeys } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
 import { CONDITIONS, isStopped } from '../regions/condition.js'
+import type { HistoryEntry } from '../regions/history-entries.js'
 import { reportGaps } from '../regions/key-findings.js'
 import { askUnlessLost, type FamilyReading, regionFrom } from '../regions/read-family.js'
 import { fetchState, type Region } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/published-secret.js'
 import {
-  type DecisionStatus,
   describeFamily,
   describeOutage,
   type OutageStatus,
@@ -84,8 +84,8 @@ export interface FamilyCheck {
    * Null while no state has a password. `dueAt` is null without the `every` setting.
    */
   readonly password: { readonly createdAt: string; readonly dueAt: string | null } | null
-  /** The decisions about the password, oldest first. */
-  readonly history: readonly DecisionStatus[]
+  /** What `lockstep history` lists, newest first. */
+  readonly history: readonly HistoryEntry[]
   /** What the check didn't cover, as phrases for the report, such as `keys`. */
   readonly notChecked: readonly string[]
   readonly simulated: boolean

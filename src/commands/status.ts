@@ -10,9 +10,8 @@ import { lastStep } from '../ui/views/step.js'
 
 export default class ShowStatus extends BaseCommand {
   static override summary = 'Show which password each cluster last accepted, and what to do next.'
-  static override description =
-    'It shows what lockstep has recorded, without logging in to an HSM. Add --verbose for the history.'
-  static override examples = ['lockstep status', 'lockstep status payments --verbose']
+  static override description = 'It shows what lockstep has recorded, without logging in to an HSM.'
+  static override examples = ['lockstep status', 'lockstep status payments --json']
   static override args = { family: familiesArg }
   static override flags = {
     skip: skipFlag,
@@ -21,11 +20,11 @@ export default class ShowStatus extends BaseCommand {
   }
 
   async run(): Promise<StatusReport> {
-    const { args, flags } = await this.parse(ShowStatus)
+    const { args } = await this.parse(ShowStatus)
     const report = await readStatusReport(await this.openFamilies(args.family))
     const { families, errors } = report
     this.operator.note(...errors.flatMap((error) => [...renderError(error), '']))
-    const screens = families.map((one) => renderStatus(one, flags))
+    const screens = families.map((one) => renderStatus(one))
     this.print(...paragraphs([...screens, lastStep(byUrgency(families))]))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged

@@ -10,14 +10,11 @@ import type { FamilySettings, Member } from '../family/settings.js'
 import type { PasswordName } from '../state/decisions.js'
 import {
   countsAsStopped,
-  type DecisionKind,
   type Generation,
   type RegionState,
   userRecord,
 } from '../state/document.js'
 import {
-  awaitsDecidedChange,
-  BEFORE_ALL,
   desiredGeneration,
   generationById,
   generationWith,
@@ -29,6 +26,7 @@ import { killedLease, liveLease } from '../state/lease.js'
 import { concernsAny } from '../state/refusals.js'
 import type { Condition, EvidenceByRegion } from './condition.js'
 import { conditionOf } from './condition.js'
+import { type HistoryEntry, historyEntries } from './history-entries.js'
 import {
   damageError,
   historyOf,
@@ -66,8 +64,8 @@ export interface Status {
   /** Whether the rotation is so late that a daily job should have made it. */
   readonly isOverdue: boolean
   readonly regions: readonly RegionStatus[]
-  /** The decisions, oldest first. */
-  readonly history: readonly DecisionStatus[]
+  /** Newest first. */
+  readonly history: readonly HistoryEntry[]
 }
 
 /** A failover that no failback has followed yet. */
@@ -86,29 +84,6 @@ export interface GenerationStatus {
   readonly createdAt: string
   /** For example `CU:app_crypto`. */
   readonly users: readonly string[]
-}
-
-/**
- * A decision: who chose which generation, when and why. To `adopt` is to take over a password that
- * was already in use.
- */
-export interface DecisionStatus {
-  /** Null for the first adoption, if its generation is no longer kept. */
-  readonly at: string | null
-  readonly kind: DecisionKind
-  readonly generation: string
-  readonly by: string
-  readonly reason: string | null
-  /**
-   * Whether a person gave the password, or else lockstep generated it. Null if the generation is no
-   * longer kept.
-   */
-  readonly isGiven: boolean | null
-  /**
-   * Whether the decision has been carried out in every Region. Null if that isn't known: for any but
-   * the last decision, and while a Region wasn't read or needs a repair.
-   */
-  readonly isFinished: boolean | null
 }
 
 /** What one Region's state and secrets say, compared with the family's last decision. */
@@ -233,7 +208,7 @@ export function describeFamily(
     dueAt: dueAt === null ? null : isoTime(dueAt),
     isOverdue: dueAt !== null && clock.now() > dueAt + Math.min(GRACE_MS, everyMs / 2),
     regions,
-    history: describeHistory(history, hasReachedAll(allRegions, regions, desired)),
+    history: historyEntries(readable.map(({ state }) => state.document)),
   }
 }
 
@@ -261,38 +236,6 @@ export function regionsWhere(
   test: (condition: Condition) => boolean,
 ): RegionName[] {
   return regions.filter(({ condition }) => test(condition)).map(({ region }) => region)
-}
-
-/** Returns the last decision's `isFinished`. A later repair doesn't make it unfinished. */
-function hasReachedAll(
-  allRegions: RegionsByName,
-  statuses: readonly RegionStatus[],
-  desired: Generation | undefined,
-): boolean | null {
-  const isAwaited = readableRegions(allRegions).some(
-    ({ state: { document, damage } }) =>
-      damage === null && (document.lastPublished !== desired?.id || awaitsDecidedChange(document)),
-  )
-  if (isAwaited) return false
-  return statuses.every(({ state }) => state === 'current') ? true : null
-}
-
-function describeHistory(history: History, isLastFinished: boolean | null): DecisionStatus[] {
-  const generations = new Map(history.generations.map((one) => [one.id, one]))
-  return history.decisions.map((decision) => {
-    const { at, kind, generation, by, reason = null } = decision
-    const { createdAt = null, isGiven = null } = generations.get(generation) ?? {}
-    const isFinished = decision === history.decisions.at(-1) ? isLastFinished : null
-    return {
-      at: at === BEFORE_ALL ? createdAt : at,
-      kind,
-      generation,
-      by: String(by),
-      reason: reason && String(reason),
-      isGiven,
-      isFinished,
-    }
-  })
 }
 
 /**

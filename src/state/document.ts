@@ -52,6 +52,8 @@ const decisionSchema = z.strictObject({
   /** The caller's ARN, and after "as" the role that it has assumed. */
   by: freeText,
   reason: freeText.optional(),
+  /** When every Region had got the generation. It's enough that one Region's state says so. */
+  endedAt: time.optional(),
 })
 
 const attribution = decisionSchema.pick({ at: true, by: true, reason: true })
@@ -290,7 +292,7 @@ function timesIn(state: RegionState): string[] {
   const { generations, decisions, outages, clusters, lease, inFlight } = state
   return [
     ...generations.map(({ createdAt }) => createdAt),
-    ...decisions.map(({ at }) => at),
+    ...decisions.flatMap(({ at, endedAt }) => [at, endedAt]),
     ...outages.flatMap(({ at, repeatedAt, ended }) => [at, repeatedAt, ended?.at]),
     ...Object.values(clusters).map(({ verifiedAt }) => verifiedAt),
     lease?.until,

@@ -29,13 +29,15 @@ const KEPT_GENERATIONS = 5
 
 /** Merges histories without duplicates, and sorts their entries from oldest to newest. */
 export function mergeHistories(histories: readonly History[]): History {
+  const decisions = histories.flatMap((history) => history.decisions)
   return {
     generations: sortedSet(
       histories.flatMap(({ generations }) => generations),
       ({ createdAt, id }) => `${createdAt} ${id}`,
     ),
     decisions: sortedSet(
-      histories.flatMap(({ decisions }) => decisions),
+      // The last copy wins, so a decision that has ended anywhere has ended.
+      [...decisions, ...decisions.filter(({ endedAt }) => endedAt)],
       ({ at, generation }) => `${isoTime(Date.parse(at))} ${generation}`,
     ),
   }

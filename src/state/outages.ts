@@ -80,6 +80,6 @@ function dateAfter(outage: Outage | null, at: string): string {
 }
 
 /** Tells whether an outage calls these Regions lost, and no others. */
-function hasLostExactly({ lost }: Outage, regions: readonly RegionName[]): boolean {
+export function hasLostExactly({ lost }: Outage, regions: readonly RegionName[]): boolean {
   return [...lost, ...regions].every((one) => lost.includes(one) && regions.includes(one))
 }

@@ -71,7 +71,7 @@ export abstract class ChangeCommand extends BaseCommand {
     const result = await families.single((family, skip) =>
       runChange(family, kind, { ...request, skip, ...own }),
     )
-    await this.finish([result], changeView(flags.verbose))
+    await this.finish([result], changeView())
     return result
   }
 
@@ -179,7 +179,8 @@ export abstract class ChangeCommand extends BaseCommand {
     if (!all && plans[0]) this.operator.progress.setPlan(plans[0])
     const isConfirmed = await this.confirm(screen, questionAbout(plans, starts, all))
     for (const plan of plans) {
-      const { family, blocker, takesOver } = plan
+      const { family, blocker } = plan
+      const takesOver = [...plan.takesOver, ...plan.killedRuns]
       this.#recorder?.addPlan(family, planHeadline(plan), isConfirmed && !blocker, takesOver)
     }
     for (const start of starts)

@@ -83,10 +83,7 @@ describe('a rotation', () => {
     const result = await world.change('rotate', { reason: 'CHG-1' })
 
     expect(result).toMatchObject({ outcome: 'done', status: { state: 'current' } })
-    expect(result.status.history).toMatchObject([
-      { kind: 'adopt' },
-      { kind: 'rotate', reason: 'CHG-1' },
-    ])
+    expect(result.status.history).toMatchObject([{ kind: 'rotate', reason: 'CHG-1' }])
     expect(working(world)).toEqual(ALL)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, US)).toBe(false)
     expect([...world.applications.running.keys()]).toEqual(ALL)

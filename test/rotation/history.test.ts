@@ -2,12 +2,13 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
 import { Secret } from '../../src/common/secret.js'
-import { historyRows } from '../../src/ui/views/status.js'
+import { historyRows } from '../../src/ui/views/history.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import type { ChangeOptions } from '../world/changes.js'
-import { AP, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
+import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
+import { AP, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
 const OTHER = new Secret('another-password')
@@ -36,15 +37,14 @@ test('the history says whether a password was generated or given', async () => {
   const world = await rotated()
   await world.change('rotate', withNew(world, OTHER))
   expect(await historyOf(world)).toEqual([
-    'took over the current password',
-    'rotation to a generated password',
-    'rotation to a given password, finished',
+    'rotation to a generated password, done',
+    'rotation to a given password, done',
   ])
   await world.change('repair', {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
     pauseBefore: EU,
   })
-  expect((await historyOf(world)).at(-1)).toBe('chose a previous password, unfinished')
+  expect((await historyOf(world)).at(-1)).toBe('adopted password, unfinished')
 })
 
 test.each([
@@ -63,18 +63,66 @@ test.each([
   expect((await historyOf(world)).join()).not.toContain('unfinished')
 })
 
-test("the history doesn't call a rotation done that has skipped a Region, even if that one is unreachable", async () => {
-  const world = await rotated()
-  await world.change('rotate', { skip: skipping(EU) })
-  expect((await historyOf(world)).at(-1)).toContain('unfinished')
-  world.setLost(EU)
-  expect((await historyOf(world)).at(-1)).toBe('rotation to a generated password')
+test.each([
+  'a Region',
+  'an HSM',
+])('a rotation that has skipped %s ends with the repair that brings it along', async (what) => {
+  const world = await rotated({ clusters: [US, EU, AP].map((region) => ({ region, hsms: 2 })) })
+  const skip = skipping(what === 'a Region' ? EU : (world.hsms.in(AP)[0]?.hsmId ?? ''))
+  await world.change('rotate', { skip })
+  await world.change('repair', { skip })
+  expect(endsOf(world)[0]).toBeUndefined()
+  await world.change('repair')
+  const [endedAt] = endsOf(world)
+  expect(endedAt).toBeDefined()
+  await world.time.pass(DAY)
+  await world.change('repair')
+  expect(endsOf(world)).toEqual([endedAt, endedAt, endedAt])
 })
 
-test("the history doesn't call a rotation done that has skipped an HSM", async () => {
+test('a rotation whose last stage is undone is replaced by its rollback, and never ends', async () => {
+  const world = await rotated({ hooks: true })
+  world.calls.at({ name: 'before-change', region: AP }, 'deny')
+  expect((await world.change('rotate')).undone).toEqual([AP])
+  await world.change('rollback')
+  expect((await historyOf(world)).slice(1)).toEqual([
+    'rotation to a generated password, replaced',
+    'rollback, done',
+  ])
+})
+
+test.each([
+  'regional',
+  'none',
+] as const)('with the secrets "%s", a rotation that is killed at any call is done only if every Region has it, and always if nothing is left to do', async (secrets) => {
+  await atEachCall({ ...TWO_REGIONS, secrets, hooks: true }, async (world, nth) => {
+    world.calls.at({}, 'kill-before', nth)
+    await world.startChange('rotate').stopped()
+    const {
+      state,
+      history: [last],
+    } = await world.run(readStatus)
+    const isEverywhere = [US, EU].every(
+      (region) =>
+        world.runs(region) &&
+        world
+          .credentialsOf(region, last?.generation)
+          .some(({ password }) => world.hsms.accept(USER, password, region)),
+    )
+    const isRight = last?.result === 'done' ? isEverywhere : state !== 'current'
+    expect({ nth, isRight }).toEqual({ nth, isRight: true })
+  })
+})
+
+test('a decision has ended if any Region says so', async () => {
   const world = await rotated()
-  await world.change('rotate', { skip: skipping(world.hsms.in(US)[0]?.hsmId ?? '') })
-  expect((await historyOf(world)).at(-1)).toBe('rotation to a generated password')
+  for (const region of [US, AP]) {
+    const text = JSON.stringify(world.state(region), (key, value) =>
+      key === 'endedAt' ? undefined : value,
+    )
+    world.cloud.write(region, STATE, text)
+  }
+  expect(await historyOf(world)).toEqual(['rotation to a generated password, done'])
 })
 
 test('without a rollback, the next step brings back a password that a secret still has', async () => {
@@ -144,6 +192,12 @@ async function expectRefusal(
   expect(world.state(US) === before).toBe(true)
 }
 
+function endsOf(world: World): unknown[] {
+  return [US, EU, AP].map((region) => world.state(region)?.decisions.at(-1)?.endedAt)
+}
+
+/** Returns what was done and how it ended, oldest first. */
 async function historyOf(world: World): Promise<unknown[]> {
-  return historyRows((await world.run(readStatus)).history).map(([, what]) => what)
+  const rows = historyRows((await world.run(readStatus)).history, true)
+  return rows.map(([, what, result]) => `${what}, ${result}`).reverse()
 }

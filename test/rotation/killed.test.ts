@@ -13,6 +13,7 @@ import { errorOf } from '../helpers/errors.js'
 import { commandsIn, stepText, textOf } from '../helpers/screens.js'
 import { EU, US } from '../world/layout.js'
 import { manyFamilies } from '../world/many-families.js'
+import { failBackOne, failOverOne } from '../world/recovery.js'
 import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../world/world.js'
 
 const DAY = 24 * 60 * 60_000
@@ -70,6 +71,17 @@ test("a run that ends after its lease was read doesn't look killed", async () =>
   expect(liveLease(document, world.time.now())).not.toBeNull()
   using _ = onSameHost()
   expect(killedLease(document, world.time.now())).toBeNull()
+})
+
+test('a failback needs no --take-over for a lease that was left in the lost Region', async () => {
+  const world = await killedJob()
+  using _ = onSameHost()
+  const { confirm } = world
+  await world.run((family) => failOverOne(family, { lost: [US], confirm }))
+  const { next } = await world.run(readStatus)
+  expect(commandsIn(next)).toEqual(['lockstep dr failback payments'])
+  await world.run((family) => failBackOne(family, { confirm }))
+  expect(world.runs(US)).toBe(true)
 })
 
 test('--all stops no other family while the killed run has a Region stopped', async () => {

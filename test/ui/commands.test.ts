@@ -356,6 +356,7 @@ describe('a typo', () => {
   test.each([
     'check payments',
     'check',
+    'history payments',
     'status payments',
     'status',
     'repair payments -y',

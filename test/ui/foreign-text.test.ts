@@ -70,11 +70,17 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     const stored = await client.send(new GetSecretValueCommand({ SecretId: STATE }))
     const state = JSON.parse(stored.SecretString ?? '')
     state.lease = { holder: hostile, until: new Date(Date.now() + 3_600_000).toISOString() }
-    Object.assign(state.decisions[0], { by: hostile, reason: hostile })
+    Object.assign(state.decisions[0], {
+      at: new Date().toISOString(),
+      by: hostile,
+      reason: hostile,
+    })
     await put(STATE, JSON.stringify(state))
     const events = join(fleet.dir, 'events.jsonl')
     for (const command of [
-      'status --verbose',
+      'history',
+      'history --json',
+      'status',
       'status --json',
       'check --format html',
       'check',

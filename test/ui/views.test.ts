@@ -15,6 +15,7 @@ import { Progress } from '../../src/ui/progress.js'
 import { canRedraw, joinText, paint } from '../../src/ui/style.js'
 import { renderTable } from '../../src/ui/table.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
+import { renderHistory } from '../../src/ui/views/history.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline, questionAbout } from '../../src/ui/views/plan-wording.js'
 import { renderPause } from '../../src/ui/views/results.js'
@@ -83,7 +84,7 @@ describe('screens', () => {
     await world.change('rotate')
     await world.change('rotate', { skip: skipping(EU), reason: 'CHG-1234' })
     const status = await world.run(readStatus)
-    expectScreen('status.txt', screenOf(status, true))
+    expectScreen('status.txt', screenOf(status))
   })
 
   test('a running stage is a task with its commands under it, and the later stages follow', async () => {
@@ -117,7 +118,9 @@ describe('text', () => {
     const { status } = await world.change('rotate')
     const reason = '\x1b[2J\n<script>\u202e'
     const forged = { ...status, history: status.history.map((each) => ({ ...each, reason })) }
-    expect(textOf(renderStatus(forged, { verbose: true }))).toContain('\\x1b[2J\\n<script>\\u202e')
+    expect(textOf(renderHistory({ ...forged, leftOut: [] }))).toContain(
+      '\\x1b[2J\\n<script>\\u202e',
+    )
     const families = [{ ...(await world.run(checkFamily)), history: forged.history }]
     const page = renderCheckPage({ checkedAt: '2027-02-01T12:00:00Z', families }, NO_REPEATED_FLAGS)
     expect(page).not.toContain('<script')
@@ -201,6 +204,6 @@ function screenOfRun(world: World, result: ChangeResult): string {
   )
 }
 
-function screenOf(status: StatusWithStep, verbose = false): string {
-  return textOf(paragraphs([renderStatus(status, { verbose }), stepLines(status.next)]))
+function screenOf(status: StatusWithStep): string {
+  return textOf(paragraphs([renderStatus(status), stepLines(status.next)]))
 }

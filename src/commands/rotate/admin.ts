@@ -21,7 +21,7 @@ export default class Admin extends ChangeCommand {
     const { args, flags } = await this.parse(Admin)
     const { families, request } = await this.prepareChange(args.family, flags)
     const result = await families.single((family) => rotateAdmins(family, request))
-    await this.finish([result], changeView(flags.verbose))
+    await this.finish([result], changeView())
     return result
   }
 }

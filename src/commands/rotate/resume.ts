@@ -35,7 +35,7 @@ export default class Resume extends ChangeCommand {
       ...request,
       onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finish(families, changeView(flags.verbose))
+    await this.finish(families, changeView())
     return { families }
   }
 }

@@ -85,7 +85,7 @@ export default class Start extends ChangeCommand {
   async #rotateIfDue(name: string | undefined, flags: StartFlags): Promise<ChangeResult> {
     const { families, request } = await this.prepareChange(name, flags)
     const result = await families.single((family) => rotateIfDue(family, request))
-    await this.finish([result], changeView(flags.verbose))
+    await this.finish([result], changeView())
     return result
   }
 
@@ -101,7 +101,7 @@ export default class Start extends ChangeCommand {
       confirm: request.confirm,
       onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finish(families, changeView(flags.verbose))
+    await this.finish(families, changeView())
     return { families }
   }
 }

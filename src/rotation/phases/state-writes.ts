@@ -7,6 +7,8 @@ import { isoTime } from '../../common/clock.js'
 import { type LockstepError, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { ForeignText } from '../../common/printable.js'
+import { historyOf } from '../../regions/region.js'
+import { isUpToDate } from '../../regions/status.js'
 import { type Changing, type RegionState, setUserRecord } from '../../state/document.js'
 import {
   desiredGeneration,
@@ -15,10 +17,12 @@ import {
   hasSameDecision,
   isKnown,
   isPending,
+  mergeHistories,
   pruneHistory,
 } from '../../state/history.js'
 import { forgetRefusal } from '../../state/refusals.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
+import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import type { Run, StageRun } from './run.js'
 
@@ -94,7 +98,10 @@ export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> 
 
 /** Writes what was seen in these Regions, and ends the change there. */
 export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  const ending = goals.filter((goal) => hasGotDesired(stage, goal))
+  const endedAt = endOfDecision(stage, regionNames(ending))
   return updateEach(stage, goals, (draft, goal) => {
+    markEnded(draft, stage, endedAt)
     markVerified(draft, stage, goal)
     if (!goal.isUnstored) draft.lastPublished = goal.generation.id
     draft.changing = null
@@ -109,7 +116,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
 
 /**
  * Releases the leases. In a Region whose change hasn't ended, the same write records the error and
- * which clusters were verified.
+ * which clusters were verified. If the decision has ended, it tells every Region so.
  * @param pause the error that paused the run, if any
  * @returns the errors of the Regions that couldn't be written
  */
@@ -117,7 +124,9 @@ export function recordRelease(
   run: Run,
   pause: LockstepError | null,
 ): Promise<Map<RegionName, LockstepError>> {
+  const endedAt = endOfDecision(run)
   return run.leases.release((draft, region) => {
+    markEnded(draft, run, endedAt)
     const last = run.progress.begun.get(region)
     const goal = last?.goals.find((one) => one.region.name === region)
     if (last === undefined || goal === undefined || draft.changing === null) return
@@ -131,6 +140,36 @@ export function recordRelease(
     if (goal.published.every((credential) => isKnown(run.history, credential)))
       markVerified(draft, last, goal)
   })
+}
+
+/**
+ * Returns when the run's decision has ended, or undefined while a Region lacks it or is left out.
+ * @param ending the Regions that have just got it, although their states don't say so yet
+ */
+function endOfDecision(
+  { family, regions, history }: Run,
+  ending: readonly RegionName[] = [],
+): string | undefined {
+  const read = regions.map(({ region }) => region)
+  const recorded = mergeHistories([history, historyOf(read)]).decisions.at(-1)?.endedAt
+  const reached = read.filter(
+    (one) => ending.includes(one.name) || isUpToDate(family, one, history),
+  )
+  const isEverywhere = reached.length === family.settings.regions.length
+  return recorded ?? (isEverywhere ? isoTime(family.clock.now()) : undefined)
+}
+
+/** Tells whether a stage has verified the desired generation on all HSMs of a Region. */
+function hasGotDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
+  if (goal.isUnstored || goal.generation.id !== desiredGeneration(history)?.id) return false
+  return goal.clusters.every(
+    ({ isWhole, targets }) => isWhole && writer.verifiedAt(targets) !== null,
+  )
+}
+
+function markEnded(draft: RegionState, { history }: Run, endedAt: string | undefined): void {
+  const last = draft.decisions.at(-1)
+  if (last && endedAt && hasSameDecision(draft, history)) last.endedAt = endedAt
 }
 
 /** Returns the state's `changing` for a Region that is on its way to a goal. */

@@ -32,7 +32,7 @@ import {
   withOwnRemedies,
   worstLast,
 } from './check.js'
-import { historyRows } from './status.js'
+import { historyRows } from './history.js'
 
 const TERMS: readonly Fact[] = [
   [
@@ -50,10 +50,8 @@ const TERMS: readonly Fact[] = [
     "A login on each of the Region's clusters, with the password that its applications get.",
   ],
   ['Keys', 'How many keys the users had. A key pair counts as two.'],
-  [
-    'finished',
-    'The last change has ended in every Region. Of earlier ones, lockstep keeps only the decision.',
-  ],
+  ['done', 'Every Region has got the password, or the family has failed back.'],
+  ['replaced', 'A later change or failover came before this one was done.'],
 ]
 
 /** Renders a check as one HTML file. For several families, it begins with an overview. */
@@ -97,7 +95,10 @@ function familyArticle(check: FamilyCheck, checkedAt: string, repeated: Repeated
     ...cellsOf(region),
   ])
   const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']
-  const decisions = table(['When', 'What', 'By', 'Reason'], historyRows(history).toReversed())
+  const decisions = table(
+    ['When (UTC)', 'What', 'Result', 'By', 'Reason'],
+    historyRows(history, true),
+  )
   const working = listWorkingRegions(check)
   const summary =
     working === '' ? 'No Region was seen to work.' : `Every login succeeded in ${working}.`

@@ -15,7 +15,7 @@ import type { EndingView } from './ending.js'
 import { nameOf, renderStatus, verdictOn } from './status.js'
 
 /** With `--all`, a family that was left alone may have nothing but an `Ending`. */
-export function changeView(verbose = false): EndingView<Ending | ChangeResult> {
+export function changeView(): EndingView<Ending | ChangeResult> {
   return {
     details: (result, isOneOfSeveral) =>
       'status' in result ? [detailsOfChange(result, isOneOfSeveral)] : [],
@@ -23,7 +23,7 @@ export function changeView(verbose = false): EndingView<Ending | ChangeResult> {
       const verdict = verdictOnChange(result)
       if (verdict === null) return []
       if (!('status' in result) || !result.changed) return [withMark(verdict)]
-      return renderStatus(result.status, { verbose, verdict })
+      return renderStatus(result.status, { verdict })
     },
     briefVerdict: (result) => [verdictOnChange(result)?.text ?? []].flat(),
     columns: ['DETAIL'],

@@ -8,7 +8,6 @@ import { foreignText } from '../../common/printable.js'
 import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
 import {
   type ClusterStatus,
-  type DecisionStatus,
   describeOutage,
   type GenerationStatus,
   type RegionStatus,
@@ -31,30 +30,12 @@ const STATES: Record<RegionStatus['state'], Verdict> = {
   unknown: { tone: 'unknown', text: 'unknown' },
 }
 
-/** The words for a kind of decision. */
-interface DecisionWords {
-  /** Its row in the history. A noun, since the state doesn't say whether an earlier change ended. */
-  readonly history: string
-  /** What the family is while this is the last decision. */
-  readonly family: string
-}
-
-const DECISIONS: Record<DecisionStatus['kind'], DecisionWords> = {
-  adopt: { history: 'took over the current password', family: 'is up to date' },
-  rotate: { history: 'rotation', family: 'is up to date' },
-  rollback: { history: 'rollback', family: 'was rolled back' },
-}
-
 /**
- * Renders a family's status, without the next step. With `verbose`, it includes the history.
+ * Renders a family's status, without the next step.
  * @param options.verdict replaces the first line, for a run that knows more than the state records
  */
-export function renderStatus(
-  status: Status,
-  { verbose = false, verdict = verdictOn(status) } = {},
-): Line[] {
+export function renderStatus(status: Status, { verdict = verdictOn(status) } = {}): Line[] {
   const rows = status.regions.flatMap((region) => rowsOf(region, status))
-  const history = verbose ? historyRows(status.history) : []
   return [
     ...renderOutage(status),
     withMark(verdict),
@@ -64,7 +45,6 @@ export function renderStatus(
       ...indented(details),
     ]),
     ...factsOf(status),
-    ...(history.length > 0 ? ['', ...renderTable(['WHEN', 'WHAT', 'BY', 'REASON'], history)] : []),
   ]
 }
 
@@ -129,7 +109,8 @@ export function verdictOn({ family, state, regions, desired, history }: Status):
   if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
   const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
   const verified = `verified ${summarizeUsers(desired.users)} on ${hsms} (${formatDay(oldest)})`
-  const fact = DECISIONS[history.at(-1)?.kind ?? 'rotate'].family
+  const lastChange = history.find(({ generation }) => generation)
+  const fact = lastChange?.kind === 'rollback' ? 'was rolled back' : 'is up to date'
   return { tone, text: `${family} ${fact}: ${verified}` }
 }
 
@@ -171,32 +152,6 @@ function factsOf(status: Status): string[] {
     facts.push(`In ${where}, ${fact}.`)
   }
   return facts
-}
-
-/** Returns the rows of the history, oldest first: when a decision was made, what, by whom, and why. */
-export function historyRows(history: readonly DecisionStatus[]): string[][] {
-  const seen = new Set<string>()
-  return history.map((decision) => {
-    const { at, generation, by, reason } = decision
-    const what = describeDecision(decision, seen.has(generation))
-    seen.add(generation)
-    return [at === null ? 'earlier' : formatMinute(at), what, by, reason ?? '']
-  })
-}
-
-/** @param isReturn whether an earlier decision has chosen the same password */
-function describeDecision(
-  { kind, isGiven, isFinished }: DecisionStatus,
-  isReturn: boolean,
-): string {
-  if (kind === 'adopt') {
-    const what = isReturn ? 'chose a previous password' : DECISIONS.adopt.history
-    return isFinished === false ? `${what}, unfinished` : what
-  }
-  const origin = isGiven ? 'given' : 'generated'
-  const password = isReturn || isGiven === null ? '' : ` to a ${origin} password`
-  const end = isFinished === null ? '' : `, ${isFinished ? 'finished' : 'unfinished'}`
-  return DECISIONS[kind].history + password + end
 }
 
 function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {

@@ -1,0 +1,27 @@
+import { type HistoryReport, readHistory } from '../check/history-report.js'
+import { EXIT } from '../common/errors.js'
+import { BaseCommand } from '../ui/base-command.js'
+import { familyArg, settingsFlags, skipFlag, verboseFlag } from '../ui/flags.js'
+import { renderHistory } from '../ui/views/history.js'
+
+export default class ShowHistory extends BaseCommand {
+  static override summary = 'List rotations, rollbacks, failovers and failbacks.'
+  static override description =
+    'It shows who began each one, why, and how it ended, newest first. Add --verbose for whole ARNs and every Region.'
+  static override examples = ['lockstep history', 'lockstep history payments --json']
+  static override args = { family: familyArg }
+  static override flags = {
+    skip: skipFlag,
+    ...settingsFlags,
+    verbose: verboseFlag,
+  }
+
+  async run(): Promise<HistoryReport> {
+    const { args, flags } = await this.parse(ShowHistory)
+    const { name } = (await this.readSettings()).family(args.family)
+    const report = await (await this.openFamilies([name])).single(readHistory)
+    this.print(...renderHistory(report, flags.verbose))
+    if (report.leftOut.some(({ error }) => error)) process.exitCode = EXIT.nothingChanged
+    return report
+  }
+}

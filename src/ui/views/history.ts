@@ -1,0 +1,71 @@
+// A family's history, for `history` and the page of `check`.
+
+import { parseArn } from '../../aws/arn.js'
+import type { HistoryReport } from '../../check/history-report.js'
+import { formatList, formatMinute } from '../../common/text.js'
+import type { HistoryEntry } from '../../regions/history-entries.js'
+import { indented, type Line, marked, paragraphs } from '../lines.js'
+import { renderTable } from '../table.js'
+
+const KINDS: Record<HistoryEntry['kind'], string> = {
+  adopt: 'adopted password',
+  rotate: 'rotation',
+  rollback: 'rollback',
+  failover: 'failover from',
+  failback: 'failback to',
+}
+
+const LEFT_OUT: Record<HistoryReport['leftOut'][number]['state'], string> = {
+  lost: 'you have failed over from it',
+  skipped: 'you skipped it',
+  unknown: "it can't be read",
+}
+
+/** Matches the IDs and timestamps after which ECS, EC2 and AWS's SDKs name a role's session. */
+const GENERATED_NAME = /[0-9a-f]{12}|\d{10}/
+
+/** Renders the history as a table, and names the Regions that it doesn't cover. */
+export function renderHistory(
+  { family, history, leftOut }: HistoryReport,
+  verbose = false,
+): Line[] {
+  const head = ['WHEN (UTC)', 'WHAT', 'RESULT', 'BY', 'REASON']
+  const table =
+    history.length > 0
+      ? renderTable(head, historyRows(history, verbose))
+      : [`lockstep found no rotation or failover of ${family}.`]
+  const gaps = leftOut.flatMap(({ region, state, error }) => [
+    marked('warning', `${region} is left out, because ${LEFT_OUT[state]}`),
+    ...indented(error ? [error.text.headline, ...error.text.details] : []),
+  ])
+  return paragraphs([table, gaps])
+}
+
+/**
+ * Returns each entry's cells: when, what, its result, by whom and why.
+ * @param inFull whether to show whole ARNs, every Region, and where a rotation's password came from
+ */
+export function historyRows(history: readonly HistoryEntry[], inFull: boolean): string[][] {
+  return history.map((entry) => [
+    formatMinute(entry.at).replace(' UTC', ''),
+    describeEntry(entry, inFull),
+    entry.result,
+    inFull ? entry.by : shortName(entry.by),
+    entry.reason ?? '',
+  ])
+}
+
+function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {
+  if (regions && regions.length > 1 && !inFull) return `${KINDS[kind]} ${regions.length} Regions`
+  if (regions) return `${KINDS[kind]} ${formatList(regions)}`
+  if (inFull && kind === 'rotate' && isGiven !== undefined)
+    return `rotation to a ${isGiven ? 'given' : 'generated'} password`
+  return KINDS[kind]
+}
+
+/** Returns the name of the caller's user or session, or of its role if a machine has named the session. */
+function shortName(by: string): string {
+  const path = parseArn(by.split(' as ')[0])?.resource.split('/') ?? []
+  const [type, role, session = ''] = path
+  return (type === 'assumed-role' && GENERATED_NAME.test(session) ? role : path.at(-1)) || by
+}
