@@ -132,19 +132,13 @@ function describeLoss(lost: RegionName, families: readonly FamilyFacts[], isAll:
   const targets = groups.map((group) => ({
     target: isAll ? '--all' : group[0]?.family,
     start: distinct(group.flatMap((one) => findLastResort(one, lost) ?? [])).join(','),
-    // Each Region may have keys that the others lack, above all one that has started from a backup.
-    from: distinct(
-      group
-        .filter(({ listsKeys }) => listsKeys)
-        .flatMap(({ members }) => members.map(({ region }) => region)),
-    ).join(','),
   }))
   const starting = affected.filter((one) => findLastResort(one, lost) !== undefined)
   return {
     lost,
     targets,
     starting: formatList(starting.map(({ family }) => family)),
-    copiesKeys: targets.some(({ from }) => from !== ''),
+    copiesKeys: affected.some(({ listsKeys }) => listsKeys),
   }
 }
 
