@@ -2,9 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
+import { unchanged } from '../src/advice/ending.js'
+import { NO_REPEATED_FLAGS } from '../src/common/repeated-flags.js'
 import { Secret } from '../src/common/secret.js'
 import { sha256Hex } from '../src/common/sha256.js'
-import { addRun } from '../src/dr/record.js'
+import { recordRun, runsOf } from '../src/dr/record.js'
 import {
   type DrillRecord,
   parseRecord,
@@ -98,14 +100,12 @@ describe('a record', () => {
     FIXTURES.filter((file) => file.startsWith('record-')),
   )('like %s can be added to', (file) => {
     const record = readRecord(fixture(file))
-    const [failover] = record.earlier
-    const page = renderDrillPage(addRun(record, failover ?? record))
+    const page = renderDrillPage(withAnotherRun(record))
     expect(readRecord(page).earlier).toHaveLength(record.earlier.length + 1)
   })
 
   test('that is damaged anywhere is either refused, or can still be added to and shown', () => {
     const text = fixture(`record-${RECORD_FORMAT}.json`)
-    const intact = readRecord(text)
     const values = [...text.matchAll(/(?<=": )("[^\n]*"|[\w.]+|\[\])(?=,?\n)/g)]
     const results = values.flatMap(({ index, 0: value }) =>
       ['1', '"x"', 'null', '{}'].map((other) =>
@@ -114,40 +114,19 @@ describe('a record', () => {
     )
     const accepted = results.filter((result) => typeof result !== 'string')
     expect(accepted.length).toBeLessThan(results.length / 2)
-    for (const record of accepted)
-      readRecord(renderDrillPage(addRun(record, intact.earlier[0] ?? intact)))
-  })
-
-  test('takes from a paused failback which Regions work, and no times', () => {
-    const failback = readRecord(fixture(`record-${RECORD_FORMAT}.json`))
-    const families = failback.families.map((family) => ({
-      ...family,
-      outcome: 'paused' as const,
-      regions: family.regions.map((region) => ({
-        ...region,
-        works: false,
-        workedAt: null,
-        backupAt: null,
-      })),
-    }))
-    const { summary } = addRun(addRun(null, { ...failback, families }), failback)
-    expect(summary).toEqual(addRun(null, failback).summary)
-    const relapse = addRun(addRun(null, failback), { ...failback, families })
-    expect(relapse.summary[0]?.regions[0]).toMatchObject({ works: false, workedAt: null })
+    for (const record of accepted) readRecord(renderDrillPage(withAnotherRun(record)))
   })
 
   test('of a newer format is recognized, and not added to', () => {
     expect(parseRecord(recordIn('{"format":2}') ?? {})).toContain('newer lockstep')
   })
-
-  test("doesn't call a drill a success if a command of a later release has failed", () => {
-    const record = readRecord(fixture(`record-${RECORD_FORMAT}.json`))
-    const [run = record] = record.earlier
-    const families = run.families.map((family) => ({ ...family, outcome: 'paused' as const }))
-    const page = renderDrillPage(addRun(record, { ...run, command: 'repair', families }))
-    expect(/<h1>.*?<\/h1>/.exec(page)?.[0]).toContain('The last repair of payments paused')
-  })
 })
+
+function withAnotherRun(record: DrillRecord): DrillRecord {
+  const runs = runsOf(record)
+  const endings = [unchanged('payments', 'done')]
+  return recordRun(runs, runs[0] ?? record, [], endings, NO_REPEATED_FLAGS)
+}
 
 function fixture(file: string): string {
   return readFileSync(projectPath('fixtures/formats', file), 'utf8')

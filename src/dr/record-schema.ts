@@ -1,13 +1,13 @@
-// The record of a disaster recovery drill, as `--json` prints it and `--out` stores it. "Drill" covers
-// a real outage too. The record contains no password. Times are UTC, ISO 8601.
+// The record of one outage or drill, as `--json` prints it and `--out` stores it. It contains no
+// password. Times are UTC, ISO 8601.
 
 import * as z from 'zod'
 import { formatAbove } from '../common/json.js'
 
 /**
  * The format that this release writes. Once it's released, any change to the schema must raise this
- * number, and `parseRecord` must go on reading the earlier formats. See docs/upgrading.md. Commands,
- * codes and types of entries are any text, so that a new one needs no new format.
+ * number, and `parseRecord` must go on reading the earlier formats. See docs/upgrading.md. Codes,
+ * results and types of entries are any text, so that a new one needs no new format.
  */
 export const RECORD_FORMAT = 1
 
@@ -16,6 +16,7 @@ const time = z.iso.datetime()
 export const recordedOutcome = z.enum([
   'unfinished',
   'done',
+  'up-to-date',
   'partial',
   'paused',
   'failed',
@@ -55,21 +56,36 @@ const regionSchema = z.strictObject({
   wasCold: z.boolean(),
   keys: z.number().nullable(),
   workedAt: time.nullable(),
-  /** From the start of the command until `workedAt`: the HSMs' part of the recovery time (RTO). */
+  /** From the start of the record's first run until `workedAt`: the HSMs' part of the recovery time (RTO). */
   secondsUntilWorking: z.number().nullable(),
   backupAt: time.nullable(),
-  /** From `backupAt` until the start of the command: a cold Region's recovery point (RPO). */
+  /** From `backupAt` until that same start: a cold Region's recovery point (RPO). */
   backupAgeSeconds: z.number().nullable(),
+})
+
+/** A `SyncedKey`: one that the cluster `to` lacked, and what the failback has done about that. */
+const keySchema = z.strictObject({
+  label: z.string(),
+  reference: z.string(),
+  to: z.string(),
+  result: z.string(),
 })
 
 const familySchema = z.strictObject({
   family: z.string(),
   outcome: recordedOutcome,
   error: errorSchema.nullable(),
+  lost: z.array(z.string()),
+  /** The kind of change that the command has found unfinished, such as `rotate`. */
+  interrupted: z.string().nullable(),
+  /** Whether a failback has ended the outage, or has found none. */
+  isOver: z.boolean(),
+  keys: z.array(keySchema),
   /** Empty if the command ended before it knew anything about the Regions. */
   regions: z.array(regionSchema),
   /** The notes with the code `NOT_CHECKED` say what the outcome doesn't rest on. */
   findings: z.array(findingSchema),
+  next: remedySchema,
 })
 
 const timelineEntrySchema = z.strictObject({
@@ -93,10 +109,8 @@ const runSchema = z.strictObject({
   /** The accounts in which the command acted. */
   accounts: z.array(z.string()),
   simulated: z.boolean(),
-  /** Such as `failover`, `failback`, `keys sync` or `resume`. */
-  command: z.string(),
+  command: z.enum(['failover', 'failback']),
   reason: z.string().nullable(),
-  lost: z.array(z.string()),
   skipped: z.array(z.string()),
   dryRun: z.boolean(),
   host: z.string(),
@@ -108,34 +122,17 @@ const runSchema = z.strictObject({
   families: z.array(familySchema).min(1),
 })
 
-const summarySchema = z.strictObject({
-  family: z.string(),
-  /** The outcomes of the last failover and the last failback. Null if there was none. */
-  failover: recordedOutcome.nullable(),
-  failback: recordedOutcome.nullable(),
-  /**
-   * The Regions of the drill's failovers or, if there were none, of its failbacks. Durations are
-   * measured from the start of the first of those runs.
-   */
-  regions: z.array(regionSchema),
-})
-
 /** The record as it's stored. docs/formats/ has the same as a JSON schema. */
 export const recordSchema = z.strictObject({
   format: z.literal(RECORD_FORMAT),
   ...runSchema.shape,
-  /** A summary for each family, over the runs that `runsOfDrill` selects. */
-  summary: z.array(summarySchema),
-  /** For each cluster, AWS's command that shows its HSMs' own audit log for the time of the drill. */
+  /** For each cluster, AWS's command that shows its HSMs' own audit log for the time of all runs. */
   auditLog: z.array(z.string()),
   /** The runs that were already in the file, oldest first. */
   earlier: z.array(runSchema),
 })
 
-/**
- * The latest run, and the runs that were already in the file. A drill takes several runs, from the
- * failover to the last failback.
- */
+/** The latest run, and the runs that were already in the file. */
 export type DrillRecord = z.output<typeof recordSchema>
 
 /** One run of a command. */
@@ -149,9 +146,6 @@ export type FamilyRecord = z.output<typeof familySchema>
 
 /** One Region's result in one run. */
 export type MeasuredRegion = z.output<typeof regionSchema>
-
-/** A family's results over a whole drill. */
-export type FamilySummary = z.output<typeof summarySchema>
 
 /**
  * Validates a stored record.

@@ -1,4 +1,4 @@
-// Builds the record of a disaster recovery drill from the results of its runs.
+// Builds the record of an outage from the results of its failovers and failbacks.
 
 import type { Ending, EndingSummary } from '../advice/ending.js'
 import { overall } from '../advice/ending.js'
@@ -13,24 +13,26 @@ import type { Skip } from '../common/skip.js'
 import type { FamilyOutcome } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { includedRegions } from '../family/skip.js'
-import { CONDITIONS } from '../regions/condition.js'
-import type { ChangeResult } from '../rotation/change.js'
+import type { Failback } from './failback.js'
 import {
   type DrillRecord,
   type FamilyRecord,
-  type FamilySummary,
   type MeasuredRegion,
   RECORD_FORMAT,
   type RunRecord,
   recordedOutcome,
 } from './record-schema.js'
-import type { RecoveredRegion, Recovery } from './recovery.js'
+import type { RecoveredRegion } from './recovery.js'
 
 /** What a command knows about its own run. */
 type CommandFacts = Omit<
   RunRecord,
   'outcome' | 'error' | 'by' | 'accounts' | 'simulated' | 'clusters' | 'families'
 >
+
+/** A family's result. After an error, it has none of the details. */
+type RecordedEnding = Ending &
+  Partial<Pick<Failback, 'lost' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
 export interface Caller {
@@ -42,7 +44,7 @@ export interface Caller {
   readonly clusters: RunRecord['clusters']
 }
 
-/** The audit log's time window is this much wider than the drill, since clocks differ. */
+/** The audit log's time window is this much wider than the runs, since clocks differ. */
 const MARGIN_MS = 60_000
 
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
@@ -60,33 +62,76 @@ export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Ca
   return { arns, behindRoles, clusters, simulated }
 }
 
-/** Builds the record of one run. */
+/**
+ * Returns the record of a run.
+ * @param earlier the runs that are already in the file, oldest first
+ */
 export function recordRun(
+  earlier: RunRecord[],
   facts: CommandFacts,
   callers: readonly FamilyOutcome<Caller>[],
-  endings: readonly (Ending | ChangeResult | Recovery)[],
+  endings: readonly RecordedEnding[],
   repeated: RepeatedFlags,
-): RunRecord {
+): DrillRecord {
+  const { startedAt } = earlier[0] ?? facts
   const known = withoutErrors(callers.map(({ result }) => result))
   const arns = known.flatMap((caller) => caller.arns)
   const by = [...new Set([...known.flatMap(({ behindRoles }) => behindRoles), ...arns])].filter(
     accountOf,
   )
-  return {
+  const run = {
     ...recordOutcome(overall(endings), repeated),
     by,
     accounts: [...new Set(arns.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
     ...facts,
     clusters: known.flatMap(({ clusters }) => clusters),
-    families: endings.map((ending) => recordFamily(ending, facts.startedAt, repeated)),
+    families: endings.map((ending) => recordFamily(ending, startedAt, repeated)),
   }
+  return { format: RECORD_FORMAT, ...run, auditLog: auditLogCommands([...earlier, run]), earlier }
 }
 
 /** Returns the record of a run that is still at work, which stays if the run is killed. */
-export function asUnfinished(run: RunRecord): RunRecord {
+export function asUnfinished(run: DrillRecord): DrillRecord {
   const outcome = 'unfinished'
   return { ...run, outcome, families: run.families.map((family) => ({ ...family, outcome })) }
+}
+
+/** Returns all runs of a record, oldest first. */
+export function runsOf(record: DrillRecord): RunRecord[] {
+  const { format: _format, auditLog: _auditLog, earlier, ...last } = record
+  return [...earlier, last]
+}
+
+/** Returns the results of each family that has lost a Region or had trouble, oldest first. */
+export function resultsByFamily(runs: readonly RunRecord[]): Map<string, readonly FamilyRecord[]> {
+  const all = groupBy(
+    runs.flatMap(({ families }) => families),
+    ({ family }) => family,
+  )
+  return new Map(
+    [...all].filter(([, results]) =>
+      results.some(({ lost, outcome }) => lost.length > 0 || !isSuccess(outcome)),
+    ),
+  )
+}
+
+/** Tells whether a run has done all that there was to do. */
+export function isSuccess(outcome: RunRecord['outcome']): boolean {
+  return outcome === 'done' || outcome === 'up-to-date'
+}
+
+/**
+ * Returns those of these families whose outage has ended in the record. Once every outage in it has
+ * ended, it's closed to other families too.
+ */
+export function closedFamilies(runs: readonly RunRecord[], names: readonly string[]): string[] {
+  const results = resultsByFamily(runs)
+  const ended = [...results.keys()].filter((name) =>
+    results.get(name)?.some(({ isOver }) => isOver),
+  )
+  const hasEnded = ended.length > 0 && ended.length === results.size
+  return names.filter((name) => hasEnded || ended.includes(name))
 }
 
 function recordOutcome(
@@ -94,8 +139,7 @@ function recordOutcome(
   repeated: RepeatedFlags,
 ): Pick<RunRecord, 'outcome' | 'error'> {
   return {
-    // Only `rotate resume --all` has other outcomes than the record: `blocked` and `up-to-date`.
-    outcome: recordedOutcome.catch(outcome === 'blocked' ? 'partial' : 'done').parse(outcome),
+    outcome: recordedOutcome.parse(outcome),
     error: error && {
       code: error.code,
       message: error.message,
@@ -105,16 +149,19 @@ function recordOutcome(
 }
 
 function recordFamily(
-  ending: Ending | ChangeResult | Recovery,
+  ending: RecordedEnding,
   startedAt: string,
   repeated: RepeatedFlags,
 ): FamilyRecord {
+  const { lost = [], interrupted = null, isOver = false, keys = [], regions = [] } = ending
   return {
     family: ending.family,
     ...recordOutcome(ending, repeated),
-    regions: regionsIn(ending).map((region) =>
-      measure({ ...region, wasCold: region.hsms === 0 || region.started === true }, startedAt),
-    ),
+    lost: [...lost],
+    interrupted,
+    isOver,
+    keys: keys.map(({ label, reference, to, result }) => ({ label, reference, to, result })),
+    regions: regions.map((region) => measure(region, startedAt)),
     findings: ending.findings.map(({ code, severity, region, message, remedy }) => ({
       code,
       severity,
@@ -122,61 +169,8 @@ function recordFamily(
       message: String(message),
       remedy: printedStep(remedy, repeated),
     })),
+    next: printedStep(ending.next, repeated),
   }
-}
-
-/** Returns the Regions as a run has checked them, or else as its change has left them. */
-function regionsIn(ending: Ending | ChangeResult | Recovery): readonly RecoveredRegion[] {
-  if ('regions' in ending)
-    return ending.regions.length === 0 && ending.change ? regionsIn(ending.change) : ending.regions
-  if (!('status' in ending) || !ending.changed) return []
-  const { status } = ending
-  return status.regions
-    .filter(({ state }) => state !== 'skipped')
-    .map(({ region, state, condition, clusters }) => ({
-      region,
-      works: CONDITIONS[condition].works,
-      hsms: state === 'unknown' ? null : clusters.flatMap(({ hsms }) => hsms).length,
-      keys: null,
-      workedAt: null,
-      backupAt: null,
-    }))
-}
-
-/**
- * Adds a run to a drill's record, or starts a new record if `record` is null. It replaces what the same
- * run has stored while it was unfinished.
- */
-export function addRun(record: DrillRecord | null, run: RunRecord): DrillRecord {
-  const earlier = (record === null ? [] : [...record.earlier, lastRunOf(record)]).filter(
-    ({ outcome, host, startedAt }) =>
-      outcome !== 'unfinished' || host !== run.host || startedAt !== run.startedAt,
-  )
-  const runs = runsOfDrill({ ...run, earlier })
-  const summary = [...groupBy(resultsOf(runs), ({ family }) => family)].map(([family, its]) =>
-    summarize(family, its),
-  )
-  return { format: RECORD_FORMAT, ...run, summary, auditLog: auditLogCommands(runs), earlier }
-}
-
-/**
- * Returns the runs that belong to the same drill as the last run: those with the same `reason` and
- * the same value of `simulated`. Dry runs never count. A failover of a family that has completed its
- * failback begins a new drill, so that a file which is used again doesn't mix two outages.
- */
-export function runsOfDrill(last: RunRecord & Pick<DrillRecord, 'earlier'>): RunRecord[] {
-  let runs: RunRecord[] = []
-  for (const run of [...last.earlier, last]) {
-    if (run.reason !== last.reason || run.simulated !== last.simulated || run.dryRun) continue
-    const isAfterFailback = resultsOf(runs).some(
-      ({ command, outcome, family }) =>
-        command === 'failback' &&
-        outcome === 'done' &&
-        run.families.some((one) => one.family === family),
-    )
-    runs = run.command === 'failover' && isAfterFailback ? [run] : [...runs, run]
-  }
-  return runs
 }
 
 /**
@@ -196,81 +190,13 @@ function auditLogCommands(runs: readonly RunRecord[]): string[] {
   return [...new Set(commands)]
 }
 
-function lastRunOf(record: DrillRecord): RunRecord {
-  const {
-    format: _format,
-    summary: _summary,
-    auditLog: _auditLog,
-    earlier: _earlier,
-    ...run
-  } = record
-  return run
-}
-
-/** A family's result, with the command and the start of its run. */
-type FamilyRun = FamilyRecord & Pick<RunRecord, 'command' | 'startedAt'>
-
-/**
- * Lists the results of all families, in the order of the runs. A plan that was declined before anything
- * was checked doesn't replace an earlier result of the same command.
- */
-export function resultsOf(runs: readonly RunRecord[]): FamilyRun[] {
-  const all = runs.flatMap(({ command, startedAt, families }) =>
-    families.map((one) => ({ ...one, command, startedAt })),
-  )
-  return all.filter(
-    ({ family, command, outcome, regions }, at) =>
-      outcome !== 'declined' ||
-      regions.length > 0 ||
-      !all.slice(0, at).some((one) => one.family === family && one.command === command),
-  )
-}
-
-/** @param results the family's results in the runs of the drill, oldest first */
-function summarize(family: string, results: readonly FamilyRun[]): FamilySummary {
-  const failovers = results.filter(({ command }) => command === 'failover')
-  const failbacks = results.filter(({ command }) => command === 'failback')
-  const measured = failovers.length > 0 ? failovers : failbacks
-  const startedAt = measured[0]?.startedAt ?? ''
-  const sightings = groupBy(
-    measured.flatMap(({ command, outcome, regions }) => {
-      // A failback that pauses ends before its check, so it knows which Regions work, but no times.
-      const hasTimes = command !== 'failback' || outcome !== 'paused'
-      return regions.map((region) => ({ ...region, hasTimes }))
-    }),
-    ({ region }) => region,
-  )
-  const regions = [...sightings.values()].map((seen) => {
-    const first = seen.find(({ hasTimes }) => hasTimes) ?? seen[0]
-    // A Region counts as recovered from the first run in which it worked and after which it kept
-    // working.
-    const recovered = seen
-      .slice(seen.findLastIndex(({ works }) => !works) + 1)
-      .find(({ hasTimes }) => hasTimes)
-    // Take the backup's time from the first run. AWS makes a new backup when a cold cluster starts,
-    // so later runs no longer show the backup that the cluster started from.
-    const region = {
-      ...(seen.at(-1) ?? first),
-      workedAt: recovered?.workedAt ?? null,
-      backupAt: first.backupAt,
-      wasCold: first.wasCold,
-    }
-    return measure(region, startedAt)
-  })
-  const failback = failbacks.at(-1)?.outcome ?? null
-  return { family, failover: failovers.at(-1)?.outcome ?? null, failback, regions }
-}
-
-function measure(
-  recovered: Omit<MeasuredRegion, 'secondsUntilWorking' | 'backupAgeSeconds'>,
-  startedAt: string,
-): MeasuredRegion {
-  const { region, works, hsms, wasCold, keys, workedAt, backupAt } = recovered
+function measure(recovered: RecoveredRegion, startedAt: string): MeasuredRegion {
+  const { region, works, hsms, started, keys, workedAt, backupAt } = recovered
   return {
     region,
     works,
     hsms,
-    wasCold,
+    wasCold: hsms === 0 || started === true,
     keys,
     workedAt,
     secondsUntilWorking: workedAt === null ? null : secondsBetween(startedAt, workedAt),

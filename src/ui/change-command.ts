@@ -19,7 +19,7 @@ import type { changeFlags } from './flags.js'
 import type { Line } from './lines.js'
 import { paragraphs } from './lines.js'
 import { hasTerminal } from './prompts.js'
-import type { RecordedFlags, Recorder } from './recorder.js'
+import type { RecordedCommand, Recorder } from './recorder.js'
 import type { EndingView } from './views/ending.js'
 import { failureNotice, noticeOf, renderEndings, wasCarriedOut } from './views/ending.js'
 import { renderPlans, renderStartPlan } from './views/plan.js'
@@ -50,7 +50,10 @@ export abstract class ChangeCommand extends BaseCommand {
    * to `--out`.
    * @param name what the record calls the command
    */
-  protected async startRecording(name: string, flags: RecordedFlags): Promise<Recorder> {
+  protected async startRecording(
+    name: RecordedCommand['name'],
+    flags: RecordedCommand['flags'],
+  ): Promise<Recorder> {
     // Loaded here, because most changes keep no record and should start without it.
     const { Recorder } = await import('./recorder.js')
     this.#recorder = await Recorder.open(this.operator, { name, flags, skip: this.skip })
@@ -96,7 +99,7 @@ export abstract class ChangeCommand extends BaseCommand {
       (own) => ({ recorded, adminPasswords: all ? ownAdminPasswords(file, own, given) : given }),
       lost,
     )
-    this.#recorder?.follow(families)
+    await this.#recorder?.follow(families)
     return families
   }
 

@@ -71,6 +71,10 @@ a { color: inherit; text-underline-offset: .15em; }
 .glance th:has(time) { width: 11rem; }
 h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
 .facts + table, table + table { margin-top: .9rem; }
+h2 + ul li, summary { padding: .2rem 0; }
+summary { cursor: pointer; }
+summary b { margin-left: .5rem; }
+details[open] { margin-bottom: 1.5rem; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
@@ -85,7 +89,7 @@ h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
   h1 { font-size: 16pt; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }
-  header, h2, h3, thead, p:has(+ pre), .facts:has(+ h3) { break-after: avoid; }
+  header, h2, h3, thead, p:has(+ pre) { break-after: avoid; }
   header, tr, li, pre, dl, .runbook table { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
   .runbook hr { break-after: page; visibility: hidden; margin: 0; }

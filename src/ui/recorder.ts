@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { extname } from 'node:path'
 import type { Ending } from '../advice/ending.js'
 import { Failure, unchanged } from '../advice/ending.js'
 import { isoTime } from '../common/clock.js'
@@ -9,30 +10,34 @@ import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import { formatJson } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
-import { addRun, asUnfinished, type Caller, identifyCaller, recordRun } from '../dr/record.js'
+import {
+  asUnfinished,
+  type Caller,
+  closedFamilies,
+  identifyCaller,
+  recordRun,
+  runsOf,
+} from '../dr/record.js'
 import type { RunRecord } from '../dr/record-schema.js'
 import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/families.js'
+import { readFamily } from '../regions/read-family.js'
 import { renderError } from './errors.js'
 import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
 import { Progress } from './progress.js'
 import type { TerminalOperator } from './terminal-operator.js'
 import { renderDrillPage } from './views/drill-page.js'
 
-/** The flags of a recorded command. It has `recordFlags`, and may lack the others. */
-export interface RecordedFlags {
-  readonly out: string | undefined
-  readonly reason: string | undefined
-  readonly json?: boolean | undefined
-  readonly 'dry-run'?: boolean
-  readonly lost?: readonly RegionName[] | undefined
-}
-
 /** What the record says about the command that is running. */
-interface RecordedCommand {
-  /** What the record calls it, such as `failover`. */
-  readonly name: string
-  readonly flags: RecordedFlags
+export interface RecordedCommand {
+  readonly name: RunRecord['command']
+  readonly flags: {
+    readonly out: string | undefined
+    readonly reason: string | undefined
+    readonly 'dry-run'?: boolean
+    readonly lost?: readonly RegionName[] | undefined
+    readonly json?: boolean | undefined
+  }
   readonly skip: Skip
 }
 
@@ -43,7 +48,7 @@ const CHANGING_ENTRIES = ['plan-confirmed', 'write', 'published', 'hsm-created']
 const KEYS_SAVED_MS = 1000
 
 /**
- * Records a command's run for auditors, and adds it to the file of `--out`. A command opens a recorder
+ * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens a recorder
  * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
  */
 export class Recorder {
@@ -62,25 +67,32 @@ export class Recorder {
    */
   static async open(operator: TerminalOperator, command: RecordedCommand): Promise<Recorder> {
     const { out } = command.flags
-    if (out === undefined) return new Recorder(operator, command, null)
+    if (out === undefined) return new Recorder(operator, command, [])
     formatOfFile(out, FORMATS)
     await requireOutputPath(out)
-    return new Recorder(operator, command, await readRecord(out))
+    return new Recorder(operator, command, await readRuns(out))
   }
 
   private constructor(
     private readonly operator: TerminalOperator,
     private readonly command: RecordedCommand,
-    private readonly earlier: DrillRecord | null,
+    private readonly earlier: RunRecord[],
   ) {}
 
-  /** Starts to record who works on these families, and their events. */
-  follow(families: Families): void {
-    const { out, json } = this.command.flags
+  /**
+   * Starts to record who works on these families, and their events.
+   * @throws {LockstepError} `FILE_UNUSABLE` if this run doesn't belong in the file of `--out`
+   */
+  async follow(families: Families): Promise<void> {
+    const { name, flags } = this.command
+    if (flags.out && this.earlier.length > 0) await this.#requireSameOutage(flags.out, families)
     this.#families = families.names
-    // Finding out who ran the command needs a call to STS. A private network may have no route to
-    // STS, so make that call only if the record will be written or printed.
-    if (out || json) this.#callers = families.readEach(identifyCaller)
+    const isLostRemembered = name === 'failover' && !flags.lost
+    // A private network may have no route to STS, so ask it only if the record will be used.
+    if (flags.out || flags.json)
+      this.#callers = families.readEach(async (family, skip) =>
+        identifyCaller(family, isLostRemembered ? (await readFamily(family, skip)).skip : skip),
+      )
     this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
   }
 
@@ -122,9 +134,9 @@ export class Recorder {
   async finish(endings: readonly Ending[]): Promise<DrillRecord> {
     this.#hasEnded = true
     await this.#saving
-    const record = await this.#recordWith(await this.#runWith(endings))
-    const { out } = this.command.flags
-    if (out === undefined) return record
+    const record = await this.#recordWith(endings)
+    const { out, 'dry-run': isDryRun } = this.command.flags
+    if (out === undefined || isDryRun) return record
     const error = await orError(writeRecord(out, record))
     // The command has already run. Throwing would give the exit code for "nothing has changed", so
     // only print the error.
@@ -139,12 +151,30 @@ export class Recorder {
       await this.finish(this.#families.map((family) => new Failure(family, error)))
   }
 
-  async #runWith(endings: readonly Ending[]): Promise<RunRecord> {
+  /** A file holds one outage. Once that has ended, only a failback with nothing to do may follow. */
+  async #requireSameOutage(out: string, families: Families): Promise<void> {
+    const closed = closedFamilies(this.earlier, families.names)
+    const conflicts = await families.readEach(async (family, skip) => {
+      const simulated = await family.aws.isSimulated(family.settings.members[0])
+      if (simulated !== this.earlier.some((run) => run.simulated))
+        return `${out} can't hold both simulated and real runs`
+      if (!closed.includes(family.settings.name)) return null
+      const isNew =
+        this.command.name === 'failover' || (await readFamily(family, skip)).skip.lost.length > 0
+      return isNew ? `${out} is the record of an outage that has ended` : null
+    })
+    const conflict = conflicts.map(({ result }) => result).find((one) => typeof one === 'string')
+    if (conflict === undefined) return
+    const command = this.operator.rerun()?.withFlags({ out: await nextFileName(out) })
+    const instruction = `Use another file for this outage${command ? ':' : '.'}`
+    throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
+  }
+
+  async #recordWith(endings: readonly Ending[]): Promise<DrillRecord> {
     const { name, flags, skip } = this.command
     const facts = {
       command: name,
       reason: flags.reason ?? null,
-      lost: [...(flags.lost ?? [])],
       skipped: skip.names,
       dryRun: flags['dry-run'] ?? false,
       host: hostname(),
@@ -152,14 +182,15 @@ export class Recorder {
       endedAt: isoTime(Date.now()),
       timeline: this.#timeline,
     }
-    return recordRun(facts, await this.#callers, endings, this.operator.repeated)
-  }
-
-  async #recordWith(run: RunRecord): Promise<DrillRecord> {
-    const { out } = this.command.flags
-    if (out === undefined) return addRun(null, run)
+    const callers = await this.#callers
     // Read the file again, because another command may have added its run in the meantime.
-    return addRun(await readRecord(out).catch(() => this.earlier), run)
+    const stored = flags.out ? await readRuns(flags.out).catch(() => this.earlier) : []
+    // Leave out what this run has stored while it was unfinished.
+    const earlier = stored.filter(
+      ({ outcome, host, startedAt }) =>
+        outcome !== 'unfinished' || host !== facts.host || startedAt !== facts.startedAt,
+    )
+    return recordRun(earlier, facts, callers, endings, this.operator.repeated)
   }
 
   /** Writes in the background, and only once for all entries that come during a write. */
@@ -170,9 +201,11 @@ export class Recorder {
     this.#savedAt = Date.now()
     this.#saving = this.#saving.then(async () => {
       this.#isSaveDue = false
-      const run = await this.#runWith(this.#families.map((family) => unchanged(family, 'paused')))
+      const record = await this.#recordWith(
+        this.#families.map((family) => unchanged(family, 'paused')),
+      )
       // If the file can't be written, `finish` says so.
-      await orError(writeRecord(out, await this.#recordWith(asUnfinished(run))))
+      await orError(writeRecord(out, asUnfinished(record)))
     })
   }
 
@@ -197,21 +230,34 @@ export class Recorder {
   }
 }
 
+/**
+ * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback that
+ * is pasted from the runbook is led to the same file as its failover was.
+ */
+async function nextFileName(path: string): Promise<string> {
+  const extension = extname(path)
+  for (let number = 2; ; number++) {
+    const name = `${path.slice(0, -extension.length)}-${number}${extension}`
+    const runs = await readRuns(name).catch(() => null)
+    if (runs?.every(({ families }) => families.every(({ isOver }) => !isOver))) return name
+  }
+}
+
 function writeRecord(path: string, record: DrillRecord): Promise<void> {
   const isPage = formatOfFile(path, FORMATS) === 'html'
   return writeFileAtomically(path, isPage ? renderDrillPage(record) : formatJson(record))
 }
 
 /**
- * Reads the record that this run will be added to. Returns null if the file is missing or empty.
+ * Reads the runs of a record. A missing or empty file has none.
  * @throws {LockstepError} `FILE_UNUSABLE` if the file has any other content, which may be audit
  *   evidence that must not be overwritten
  */
-async function readRecord(path: string): Promise<DrillRecord | null> {
+async function readRuns(path: string): Promise<RunRecord[]> {
   const text = existsSync(path) ? await readText(path) : ''
-  if (text === '') return null
+  if (text === '') return []
   const json = recordIn(text)
   const parsed = json === null ? "exists, and isn't the record of a drill" : parseRecord(json)
-  if (typeof parsed !== 'string') return parsed
+  if (typeof parsed !== 'string') return runsOf(parsed)
   throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, 'In --out, name another file.')
 }

@@ -94,5 +94,7 @@ async function worldFor(command: string): Promise<World> {
     world.calls.at({ name: 'before-change', region: EU }, 'kill-after')
     await world.startChange('rotate').stopped()
   }
+  if (command === 'dr failback')
+    await world.run((family) => failOverOne(family, { lost: [EU], confirm }))
   return world
 }

@@ -1,71 +1,115 @@
 import { readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, expect, jest, test } from '@jest/globals'
 import { split } from 'shlex'
+import { runsOf } from '../../src/dr/record.js'
 import { recordSchema } from '../../src/dr/record-schema.js'
 import { recordIn } from '../../src/ui/output-files.js'
-import { TerminalOperator } from '../../src/ui/terminal-operator.js'
+import { listenOnLoopback } from '../aws/stand-ins.js'
 import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { startBin, startLockstep } from '../helpers/lockstep.js'
+import { lockstep, startBin, startLockstep } from '../helpers/lockstep.js'
 import { readSecretValue } from '../helpers/read-secret.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
 import { AP, EU, US } from '../world/layout.js'
 import { Site } from './site.js'
 
-/** Each family's standby, and how many keys its applications make there. `ledger`'s is cold. */
+/**
+ * Each family's standby, and how many keys its applications make there. The users of `cards`
+ * alternate, and the standby of `ledger` is cold.
+ */
 const FAMILIES = [
-  { name: 'payments', letters: 'ab', standby: EU, hsms: 1, newKeys: 25 },
-  { name: 'cards', letters: 'cd', standby: EU, hsms: 1, newKeys: 5 },
-  { name: 'ledger', letters: 'ef', standby: AP, hsms: 0, newKeys: 10 },
+  { name: 'payments', users: ['payments'], letters: 'ab', standby: EU, hsms: 1, newKeys: 25 },
+  { name: 'cards', users: ['cards_a', 'cards_b'], letters: 'cd', standby: EU, hsms: 1, newKeys: 5 },
+  { name: 'ledger', users: ['ledger'], letters: 'ef', standby: AP, hsms: 0, newKeys: 10 },
 ].map(({ letters, ...family }) => {
   const [source = '', clone = ''] = [...letters].map((letter) => `cluster-${letter.repeat(11)}`)
   return { ...family, source, clone }
 })
 
+/** Each family begins with one key pair. */
+const FIRST_KEYS = 2
+
+type Host = Parameters<typeof runOnFleet>[0]
+
 afterAll(runUtilitiesInProcess())
 
-test("the runbook's first page takes three families through an outage, and its record has every change", async () => {
+test("the runbook's two commands take three families through an outage, and no application starts without its keys", async () => {
   await using fleet = await simulate(describeFleet())
+  const hooks: string[] = []
+  using applications = await listenForHooks(fleet, hooks)
   const host = { env: { ...fleet.env, TERM: 'dumb', ADMIN: 'TEST-officer-1' }, cwd: fleet.dir }
-  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(describeSettings()))
-  expect((await runOnFleet(host, 'rotate:start --all --yes')).exitCode).toBe(0)
+  await writeFile(
+    join(fleet.dir, 'lockstep.yaml'),
+    JSON.stringify(describeSettings(applications.port)),
+  )
+  {
+    // The last rotation was an hour ago, so the next one is due.
+    const { now } = Date
+    using _ = jest.spyOn(Date, 'now').mockImplementation(() => now() - 3_600_000)
+    expect((await runOnFleet(host, 'rotate:start --all --yes')).exitCode).toBe(0)
+  }
   const { stdout: runbook } = await runOnFleet(host, 'dr:runbook')
   const blocks = runbook.split('\n---\n')[0]?.matchAll(/```sh\n(.*?)\n```/gs) ?? []
-  const commands = [...blocks].flatMap(([, block = '']) => block.split('\n'))
-  expect(commands.length).toBeLessThanOrEqual(6)
+  const [failover = '', failback = '', ...others] = [...blocks].flatMap(([, block = '']) =>
+    block.split('\n'),
+  )
+  expect(others).toEqual([])
 
-  const rotation = startLockstep(split('rotate start payments --yes'), host)
+  // The source's Region is lost, with its job, while that job has the applications stopped.
+  hooks.length = 0
+  const job = startLockstep(split('rotate start payments --due --yes'), host)
   {
-    using _ = onHsmRequest((operation) => operation === 'change' && rotation.child.kill('SIGKILL'))
-    await rotation.ended
+    using _ = onHsmRequest((operation) => operation === 'change' && job.child.kill('SIGKILL'))
+    await job.ended
   }
   await fleet.fault('region-lost', '--region', US)
-  const [failover = '', ...afterOutage] = commands
-  const ends = [await paste(failover, host)]
-  expect(ends[0]?.stdout).toMatch(/^payments +done +eu-west-1\n^cards .*\n^ledger +done +ap-s/m)
+  expect(hooks.splice(0)).toEqual([`stop payments in ${US}`])
+
+  expect(await paste(failover, host)).toMatchObject({ exitCode: 0, questions: 1 })
+  expect(hooks.splice(0)).toEqual([`stop ledger in ${AP}`, `start ledger in ${AP} with 2 keys`])
   for (const { name, clone, newKeys } of FAMILIES) {
     const make = (_: unknown, at: number) =>
       `key generate-symmetric aes --label new-${at} --key-length-bytes 32`
     await asApplication(fleet, name, clone, Array.from({ length: newKeys }, make))
   }
-  await fleet.fault('region-lost', '--off')
-  for (const command of afterOutage) ends.push(await paste(command, host))
 
-  expect(ends.map(({ exitCode }) => exitCode)).toEqual([0, 6, 0, 0, 0])
-  for (const { questions } of ends)
-    expect(questions).toEqual([expect.stringMatching(/ for .*\?$|Copy .*\?$/)])
-  for (const { name, source, clone, newKeys } of FAMILIES) {
-    for (const clusterId of [source, clone]) {
-      const answer = await asApplication(fleet, name, clusterId, ['key list'])
-      expect(/"total_key_count": (\d+)/.exec(answer)?.[1]).toBe(String(2 + newKeys))
-    }
+  // The Region returns at night, and its job finds every rotation due.
+  await fleet.fault('region-lost', '--off')
+  {
+    const requests: string[] = []
+    using _ = onHsmRequest((operation) => requests.push(operation))
+    const { exitCode } = await lockstep(split('rotate start --all --due --yes'), host)
+    expect([exitCode, requests, hooks]).toEqual([0, [], []])
   }
 
-  const record = recordSchema.parse(
-    recordIn(await readFile(join(fleet.dir, 'outage.html'), 'utf8')),
+  const back = await paste(failback, host)
+  expect(back).toMatchObject({ exitCode: 6, questions: 1 + FAMILIES.length })
+  expect(hooks.splice(0)).toEqual([
+    `stop payments in ${US}`,
+    `start payments in ${US} with 27 keys`,
+  ])
+  await expectAllKeys(fleet)
+
+  const [resume = ''] = /lockstep rotate resume.*/.exec(back.screen) ?? []
+  expect(await paste(resume, host)).toMatchObject({ exitCode: 0, questions: 1 })
+  expect(hooks).toEqual([`stop payments in ${EU}`, `start payments in ${EU} with 27 keys`])
+  await expectAllKeys(fleet)
+  const { stdout } = await runOnFleet(host, 'rotate:start --all --due --dry-run --json')
+  expect(JSON.parse(stdout).families).toMatchObject(
+    ['not-due', 'planned', 'planned'].map((outcome) => ({ outcome })),
   )
-  const changes = [...record.earlier, record].map(({ command, timeline }) => [
+
+  const page = await readFile(join(fleet.dir, 'outage.html'), 'utf8')
+  const [firstPage] = page.split('<details>')
+  expect(firstPage).toContain(`recovered from the loss of ${US}, with work left to do`)
+  expect(firstPage).toContain('The outage interrupted a rotation')
+  for (const { source, newKeys } of FAMILIES)
+    expect(firstPage).toContain(`${source} lacked ${newKeys} keys`)
+  const record = recordSchema.parse(recordIn(page))
+  const changes = runsOf(record).map(({ command, timeline }) => [
     command,
     ...['hsm-created', 'write', 'key'].map(
       (kind) => timeline.filter(({ type }) => type === kind).length,
@@ -73,12 +117,8 @@ test("the runbook's first page takes three families through an outage, and its r
   ])
   expect(changes).toEqual([
     ['failover', 2, 1, 0],
-    ['failback', 0, 1, 0],
-    ['keys sync', 0, 0, 40],
-    ['resume', 0, 2, 0],
-    ['failback', 0, 0, 0],
+    ['failback', 0, 1, 40],
   ])
-  expect(record.summary[2]).toMatchObject({ failback: 'done', regions: [{ wasCold: true }] })
   expect(record.auditLog).toHaveLength(6)
 })
 
@@ -87,36 +127,57 @@ test('a command that is killed stays in the record, with its timeline so far', a
     'after-change':
       'if [ -n "$KILL" ]; then until [[ $(< dr.json) == *published* ]]; do :; done; kill -9 $PPID; fi',
   })
-  await runOnFleet(site.host(), 'rotate:start --yes --pause-before eu-west-1')
-  expect((await site.run('rotate resume --yes --out dr.json', { KILL: 'yes' })).exitCode).toBeNull()
-  await runOnFleet(site.host(), 'rotate:resume --yes --take-over --out dr.json')
+  await runOnFleet(site.host(), 'dr:failover --yes --lost us-east-1')
+  await runOnFleet(site.host(), 'rotate:start --yes --skip us-east-1')
+  expect((await site.run('dr failback --yes --out dr.json', { KILL: 'yes' })).exitCode).toBeNull()
+  await runOnFleet(site.host(), 'dr:failback --yes --take-over --out dr.json')
   const { earlier, outcome } = recordSchema.parse(JSON.parse(await site.read('dr.json')))
   expect([...earlier.map((run) => run.outcome), outcome]).toEqual(['unfinished', 'done'])
-  expect(earlier[0]?.timeline.filter(({ type }) => type === 'write')).toHaveLength(2)
+  expect(earlier[0]?.timeline.filter(({ type }) => type === 'write')).toHaveLength(1)
 })
 
-/** Runs a line of the runbook, and says yes to its questions. */
-async function paste(line: string, host: Parameters<typeof runOnFleet>[0]) {
-  const [program, topic, command, ...args] = split(line)
+/** Runs a printed command with the real program on a terminal, and says yes to each question. */
+async function paste(line: string, host: Host) {
+  const [program, ...args] = split(line)
   expect(program).toBe('lockstep')
-  using _ = poseAsTerminal()
-  using ask = jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
-  const ended = await runOnFleet(host, `${topic}:${command}`, ...args)
-  return { ...ended, questions: ask.mock.calls.flat() }
+  const screen = lockstepOnScreen(args, host)
+  let questions = 0
+  // `until` throws once the program has ended.
+  while (await screen.until(new RegExp(`(^\\? .*?){${questions + 1}}`, 'ms')).catch(() => false)) {
+    screen.type('y\r')
+    questions += 1
+  }
+  return { exitCode: await screen.ended, questions, screen: screen.text() }
 }
 
-/** Only a person at a terminal is asked whether to take over from the killed rotation. */
-function poseAsTerminal(): Disposable {
-  const { stdin, stderr } = process
-  const before = [stdin.isTTY, stderr.isTTY] as const
-  stdin.isTTY = true
-  stderr.isTTY = true
-  return {
-    [Symbol.dispose]() {
-      stdin.isTTY = before[0]
-      stderr.isTTY = before[1]
-    },
-  }
+/**
+ * Stands in for the applications, and adds each call of a hook to `calls`. While `after-change` waits
+ * for its answer, an application logs in to the simulated HSMs, and counts its keys.
+ */
+function listenForHooks(fleet: RunningFleet, calls: string[]) {
+  const server = createServer(async ({ url = '' }, response) => {
+    const [, action, name = '', region] = url.split('/')
+    const { source = '', clone = '' } = FAMILIES.find((family) => family.name === name) ?? {}
+    const keys =
+      action === 'start'
+        ? ` with ${await countKeys(fleet, name, region === US ? source : clone)} keys`
+        : ''
+    calls.push(`${action} ${name} in ${region}${keys}`)
+    response.end()
+  })
+  return listenOnLoopback(server)
+}
+
+async function expectAllKeys(fleet: RunningFleet): Promise<void> {
+  for (const { name, source, clone, newKeys } of FAMILIES)
+    for (const clusterId of [source, clone])
+      expect(await countKeys(fleet, name, clusterId)).toBe(FIRST_KEYS + newKeys)
+}
+
+async function countKeys(fleet: RunningFleet, name: string, clusterId: string): Promise<number> {
+  // A cold cluster can't be asked.
+  const answer = await asApplication(fleet, name, clusterId, ['key list']).catch(() => '')
+  return Number(/"total_key_count": (\d+)/.exec(answer)?.[1] ?? 0)
 }
 
 /** Runs commands in CloudHSM CLI as a Region's applications would, with the password in its secret. */
@@ -127,56 +188,63 @@ async function asApplication(
   commands: readonly string[],
 ): Promise<string> {
   const hsms = (await fleet.state()).hsms.filter((hsm) => hsm.clusterId === clusterId)
-  const { password } = await readSecretValue(fleet, hsms[0]?.region ?? '', `hsm/${name}`)
+  const { username, password } = await readSecretValue(fleet, hsms[0]?.region ?? '', `hsm/${name}`)
   const servers = hsms.map(({ eniIp }) => ({ hostname: eniIp, port: 2223, enable: true }))
   const cluster = {
     hsm_ca_file: 'ca.crt',
     servers,
     options: { disable_key_availability_check: true },
   }
-  const config = join(fleet.dir, 'application.cfg')
+  const config = join(fleet.dir, `${clusterId}.cfg`)
   await writeFile(config, JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
-  const login = `login --username ${name} --role crypto-user --password ${password}`
+  const login = `login --username ${username} --role crypto-user --password ${password}`
   const stdin = [login, ...commands, ''].join('\n')
   const program = join(fleet.dir, 'cloudhsm-cli')
   return (await startBin(program, ['interactive', '--config', config], { stdin }).ended).stdout
 }
 
 function describeFleet(): object {
-  const families = FAMILIES.map(({ name, source, clone, standby, hsms }) => ({
+  const families = FAMILIES.map(({ name, users, source, clone, standby, hsms }) => ({
     name,
     users: [
       { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
-      { type: 'CU', name, password: 'TEST-old-1' },
+      ...users.map((name) => ({ type: 'CU', name, password: 'TEST-old-1' })),
     ],
-    keys: [{ label: 'signing', owner: name }],
+    keys: [{ label: 'signing', owner: users[0], sharedWith: users.slice(1) }],
     clusters: [
       { clusterId: source, region: US, hsms: 1 },
       { clusterId: clone, region: standby, hsms, clonedFrom: source },
     ],
   }))
-  const secrets = FAMILIES.flatMap(({ name, standby }) =>
+  const secrets = FAMILIES.flatMap(({ name, users, standby }) =>
     [US, standby].flatMap((region) => [
       { region, name: `lockstep/${name}` },
-      { region, name: `hsm/${name}`, value: { username: name, password: 'TEST-old-1' } },
+      { region, name: `hsm/${name}`, value: { username: users[0], password: 'TEST-old-1' } },
     ]),
   )
   return { version: 1, families, secrets, behaviour: { provisionMs: 0 } }
 }
 
-function describeSettings(): object {
-  const families = FAMILIES.map(({ name, source, clone, standby, hsms }) => [
+function describeSettings(port: number): object {
+  function hook(action: string): string {
+    const request = `GET /${action}/$LOCKSTEP_FAMILY/$LOCKSTEP_REGION HTTP/1.0`
+    return `exec 3<>/dev/tcp/127.0.0.1/${port}; printf "${request}\\r\\n\\r\\n" >&3; read -r <&3`
+  }
+  const families = FAMILIES.map(({ name, users, source, clone, standby, hsms }) => [
     name,
     {
       source: `${US}/${source}`,
       [hsms > 0 ? 'destinations' : 'cold']: [`${standby}/${clone}`],
-      users: [name],
+      users,
+      ...(users.length > 1 ? { alternate: true } : { 'before-change': hook('stop') }),
     },
   ])
   const defaults = {
     'admin-password': 'env:ADMIN',
     state: 'secretsmanager:lockstep/{family}',
     secret: 'hsm/{family}',
+    'after-change': hook('start'),
+    every: '1h',
   }
   return { version: 2, defaults, families: Object.fromEntries(families) }
 }

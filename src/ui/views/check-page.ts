@@ -114,7 +114,7 @@ ${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join
 }
 
 /** Lists findings with what to do about them. */
-export function findingList(findings: readonly ShownFinding[], repeated: RepeatedFlags): Content {
+function findingList(findings: readonly ShownFinding[], repeated: RepeatedFlags): Content {
   if (findings.length === 0) return markup`<p>The check found nothing wrong.</p>`
   const items = groupFindings(findings).map(({ severity, code, headlines, message, remedy }) => {
     const paragraphs = [

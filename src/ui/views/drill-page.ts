@@ -1,4 +1,4 @@
-// The HTML page for auditors that a recorded command, such as `dr failover`, writes to `--out`.
+// The HTML page for auditors that `dr failover` and `dr failback` write to `--out`.
 
 import { ExternalCommand } from '../../advice/command.js'
 import { Message } from '../../common/errors.js'
@@ -13,11 +13,10 @@ import {
   formatSecond,
   shortenList,
 } from '../../common/text.js'
-import { resultsOf, runsOfDrill } from '../../dr/record.js'
+import { isSuccess, resultsByFamily, runsOf } from '../../dr/record.js'
 import type {
   DrillRecord,
   FamilyRecord,
-  FamilySummary,
   MeasuredRegion,
   RunRecord,
 } from '../../dr/record-schema.js'
@@ -37,11 +36,11 @@ import {
   verdictLabel,
 } from '../html.js'
 import type { Verdict } from '../style.js'
-import { findingList } from './check-page.js'
 
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
-  partial: { tone: 'warning', text: "isn't complete" },
+  'up-to-date': { tone: 'ok', text: 'had nothing to do' },
+  partial: { tone: 'warning', text: 'left something to do' },
   declined: { tone: 'warning', text: "wasn't carried out" },
   planned: { tone: 'warning', text: "wasn't carried out" },
   paused: { tone: 'failed', text: 'paused' },
@@ -56,171 +55,142 @@ const TERMS: readonly Fact[] = [
   ],
   [
     'Recovery time',
-    "The time from the start of the first failover until lockstep saw the Region work, including the operator's answers. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic. A record without a failover measures the failback.",
+    "The time from the start of the first failover until lockstep saw the Region work, including the operator's answers. This is the HSMs' part of the RTO, and leaves out noticing the outage and moving traffic.",
   ],
   [
     'Backup',
-    "The Region's newest backup at that start. A cold Region starts from it, and lacks all newer keys, so its age is that Region's RPO. A running Region keeps the keys that it has.",
+    "A cold Region starts from its newest backup, and lacks all newer keys, so the backup's age is that Region's RPO. A running Region keeps the keys that it has.",
   ],
   [
-    'Declared lost',
-    "The operator named this Region. lockstep didn't call it, or test whether it was down.",
+    'Loss of a Region',
+    "The operator declared the Region lost, perhaps for a drill. lockstep didn't test whether it was down.",
   ],
 ]
 
 /**
- * Renders the record of a drill as one HTML file. The page embeds the record as JSON, so that the
- * next run can read it back and add to it.
+ * Renders the record as one HTML file. The page embeds the record as JSON, so that the next run can
+ * read it back and add to it.
  */
 export function renderDrillPage(record: DrillRecord): string {
-  const runs = [...record.earlier, record]
-  const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
-  const names = namesOf(runs.flatMap(({ families }) => families))
-  const simulated = runs.some((run) => run.simulated)
-  return renderReport(
-    { kind: 'disaster recovery record', names, at: record.startedAt, simulated },
-    [
-      record.summary.length > 0 && summaryArticle(record),
-      runs.map(runArticle),
-      markup`<script type="application/json">${json}</script>\n`,
-    ],
+  const { startedAt: at, simulated } = record
+  const runs = runsOf(record)
+  const families = resultsByFamily(runs)
+  const names = namesOf(runs.flatMap((run) => run.families))
+  const troubles = [...families.keys()].flatMap((family) =>
+    troublesOf(family, runs).map((text) => markup`<li><b>${family}:</b> ${text}</li>\n`),
   )
-}
-
-function summaryArticle(record: DrillRecord): Content {
-  const runs = runsOfDrill(record)
-  const recovered = record.summary.filter(({ failover, failback }) => failover ?? failback)
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
   )
-  return markup`<article><header>${drillHeading(runs)}\n${factsOf(runs)}</header>
-${recovered.length > 0 && [failoverSection(recovered, runs), failbackSection(runs)]}${commandsSection(record)}
-${section('sign-off', 'Sign-off', factList(signatures))}${auditLogSection(record)}${recovered.length > 0 && legend(TERMS)}</article>\n`
-}
-
-/** Says that a drill has succeeded only if each family's last run of every command has. */
-function drillHeading(runs: readonly RunRecord[]): Content {
-  const results = resultsOf(runs)
-  const last = [...new Map(results.map((one) => [`${one.family} ${one.command}`, one])).values()]
-  const open = last.find(({ outcome }) => outcome !== 'done')
-  if (open) {
-    const { tone, text } = OUTCOMES[open.outcome]
-    return heading(tone, `The last ${open.command} of ${open.family} ${text}`)
-  }
-  const familyCount = new Set(last.map(({ family }) => family)).size
-  const forAll = [...groupBy(last, ({ command }) => command)].filter(
-    ([, its]) => its.length === familyCount,
-  )
-  const commands = formatList(forAll.map(([command]) => command))
-  return heading('ok', `The ${commands || 'recovery'} of ${namesOf(last)} succeeded`)
-}
-
-/** Lists every run of the record, so that the summary page doesn't hide an earlier failure. */
-function commandsSection(record: DrillRecord): Content {
-  const rows = [...record.earlier, record].map((run, index) => [
-    `${index + 1}: ${titleOf(run)}`,
-    markup`<time>${formatSecond(run.startedAt)}</time>`,
-    verdictLabel(OUTCOMES[run.outcome]),
-    detailOf(run),
+  const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
+  return renderReport({ kind: 'disaster recovery record', names, at, simulated }, [
+    markup`<header>${verdictHeading([...families.values()])}\n${factsOf(runs)}</header>\n`,
+    troubles.length > 0 && section('trouble', 'What went wrong', markup`<ul>${troubles}</ul>`),
+    failoverSection(runs),
+    limitsSection(runs),
+    section('commands', 'Commands', runs.map(runDetails)),
+    section('sign-off', 'Sign-off', factList(signatures)),
+    auditLogSection(record),
+    legend(TERMS),
+    markup`<script type="application/json">${json}</script>\n`,
   ])
-  return section(
-    'commands',
-    'Commands',
-    table(['Command', 'Started (UTC)', 'Result', 'Remark'], rows),
-  )
 }
 
-/** Returns a run's summary: its confirmed plans if it succeeded or never ended, or else what went wrong. */
-function detailOf({ outcome, error, families, timeline }: RunRecord): string {
-  if (outcome === 'done' || outcome === 'unfinished') {
-    const plans = groupBy(
-      timeline.filter(({ type }) => type === 'plan-confirmed'),
-      ({ text }) => text,
+/** Says "recovered" only if a failback in this record has ended the outage of every family. */
+function verdictHeading(families: (readonly FamilyRecord[])[]): Content {
+  const lost = formatList([...new Set(families.flat().flatMap((result) => result.lost))])
+  if (lost === '') return heading('warning', 'This record has no completed failover')
+  const open = families.filter((results) => !results.some(hasEndedOutage)).flat()
+  if (open.length > 0)
+    return heading(
+      'warning',
+      `This record has no completed failback of ${namesOf(open)} to ${lost}`,
     )
-    const summary = [...plans].map(([text, alike]) =>
-      families.length > 1
-        ? `${text} (${formatList(alike.flatMap(({ family }) => family ?? []))})`
-        : text,
-    )
-    return shortenList(summary, '; ')
-  }
-  const declined = families.filter((family) => family.outcome === 'declined')
-  if (declined.length > 0) return `the plan for ${namesOf(declined)} was declined`
-  const findings = families.flatMap((family) => family.findings)
+  const ends = families.flat().filter(hasEndedOutage)
+  const text = `${namesOf(ends)} recovered from the loss of ${lost}`
+  return ends.every(({ outcome }) => outcome === 'done')
+    ? heading('ok', text)
+    : heading('warning', `${text}, with work left to do`)
+}
+
+function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
+  return isOver && outcome !== 'up-to-date'
+}
+
+/** Lists a family's bad news in the order of the runs. A later run never removes any. */
+function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
+  const sentences = runs.flatMap(({ command, families }, index) => {
+    const result = families.find((one) => one.family === family)
+    if (result === undefined) return []
+    const { interrupted, keys, outcome } = result
+    const run = `${command} (command ${index + 1})`
+    const change = interrupted === 'rotate' ? 'rotation' : interrupted
+    return [
+      change && `The outage interrupted a ${change}.`,
+      ...[...groupBy(keys, ({ to, result }) => `${to} ${result}`).values()].map((alike) => {
+        const [{ to, result }] = alike
+        const labels = shortenList(
+          alike.map((key) => key.label || key.reference),
+          ', ',
+          3,
+        )
+        const fate = ['copied', 'shared'].includes(result) ? result : "didn't copy"
+        return `${to} lacked ${counted(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
+      }),
+      !isSuccess(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
+    ]
+  })
+  return [...new Set(sentences.flatMap((sentence) => sentence || []))]
+}
+
+/** Returns why a run didn't succeed, after a colon, or nothing if the record doesn't say. */
+function causeOf({ error, findings, regions }: FamilyRecord): string {
   const causes = error ? [error] : findings.filter(({ severity }) => severity !== 'note')
-  const regions = families.flatMap((family) => family.regions)
-  if (causes.length === 0 && regions.length > 0 && regions.every(({ hsms }) => hsms === 0))
-    return 'only cold Regions were left'
-  return shortenList(
-    causes.map(({ message }) => Message.fromJSON(message).headline),
-    '; ',
-    2,
-  )
+  if (causes.length > 0) return `: ${shortenList(causes.map(headlineOf), '; ', 2)}`
+  return regions.length > 0 && regions.every(({ hsms }) => hsms === 0)
+    ? ': only cold Regions were left'
+    : ''
 }
 
-function titleOf({ command, dryRun }: RunRecord): string {
-  return dryRun ? `${command} (dry run)` : command
-}
-
-/** One table for all families, so that the summary fits on a page. */
-function failoverSection(families: readonly FamilySummary[], runs: readonly RunRecord[]): Content {
-  const rows = families.flatMap(({ family, regions }) =>
-    regions.map((region) => {
-      const { workedAt, secondsUntilWorking, backupAt, backupAgeSeconds, wasCold } = region
-      const backup =
-        backupAt && `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
+/** Shows what the failovers have seen of each Region, in one table for all families. */
+function failoverSection(runs: readonly RunRecord[]): Content {
+  const sightings = runs
+    .flatMap(({ command, families }) => (command === 'failover' ? families : []))
+    .flatMap(({ family, regions }) => regions.map((region) => ({ family, ...region })))
+  const rows = [...groupBy(sightings, ({ family, region }) => `${family} ${region}`).values()].map(
+    (seen) => {
+      // AWS makes a new backup when a cold cluster starts, so only the first run shows the right one.
+      const [{ family, region, wasCold, backupAt, backupAgeSeconds }] = seen
+      // A Region counts as recovered from the first run after which it has kept working.
+      const recovered = seen[seen.findLastIndex(({ works }) => !works) + 1]
       return [
         markup`<b>${family}</b>`,
-        `${region.region}${wasCold ? ', was cold' : ''}`,
-        resultOf(region),
-        workedAt === null
-          ? '-'
-          : `${formatSeconds(secondsUntilWorking)}, at ${workedAt.slice(11, 19)} UTC`,
-        wasCold && backup ? markup`<b>RPO:</b> ${backup}` : (backup ?? '-'),
+        region,
+        resultOf(seen.at(-1) ?? seen[0]),
+        recovered ? formatSeconds(recovered.secondsUntilWorking) : '-',
+        wasCold && backupAt
+          ? `${formatSeconds(backupAgeSeconds)} old, from ${formatMinute(backupAt)}`
+          : '-',
       ]
-    }),
+    },
   )
-  const failovers = lastResults(runs, 'failover')
-  return section('recovery', failovers.length > 0 ? 'Failover' : 'Recovery times', [
-    table(['Family', 'Region', 'Result', 'Recovery time', 'Backup'], rows),
-    notesOn(failovers, 'At the failover'),
-  ])
+  const head = ['Family', 'Region', 'Result', 'Recovery time', 'Backup, if it was cold']
+  return rows.length > 0 && section('failover', 'Failover', table(head, rows))
 }
 
-function failbackSection(runs: readonly RunRecord[]): Content {
-  const failbacks = lastResults(runs, 'failback')
-  const rows = failbacks.map(({ family, outcome, regions }) => {
-    const working = regions.filter(({ works }) => works)
-    const names = working.map(({ region, keys }) =>
-      keys === null ? region : `${region} (${counted(keys, 'key')})`,
-    )
-    return [markup`<b>${family}</b>`, verdictLabel(OUTCOMES[outcome]), formatList(names) || '-']
-  })
-  return section(
-    'failback',
-    'Failback',
-    rows.length > 0
-      ? [table(['Family', 'Result', 'Works in'], rows), notesOn(failbacks, 'At the failback')]
-      : markup`<p>This record has no failback.</p>`,
+/** Says what the results don't rest on. */
+function limitsSection(runs: readonly RunRecord[]): Content {
+  const notes = runs.flatMap(({ command, families }) =>
+    families.flatMap(({ family, findings }) =>
+      findings
+        .filter(({ code }) => code === 'NOT_CHECKED')
+        .map((note) => ({ family, text: `At the ${command}, ${headlineOf(note)}` })),
+    ),
   )
-}
-
-/** Returns each family's last result of a command. */
-function lastResults(runs: readonly RunRecord[], command: string): FamilyRecord[] {
-  const results = resultsOf(runs).filter((result) => result.command === command)
-  return [...new Map(results.map((result) => [result.family, result])).values()]
-}
-
-/** Says what the verdicts don't rest on. */
-function notesOn(results: readonly FamilyRecord[], when: string): Content {
-  const notes = results.flatMap(({ family, findings }) =>
-    findings
-      .filter(({ code }) => code === 'NOT_CHECKED')
-      .map(({ message }) => ({ family, text: Message.fromJSON(message).headline })),
+  const items = [...groupBy(notes, ({ text }) => text)].map(
+    ([text, alike]) => markup`<li><b>${namesOf(alike)}:</b> ${text}.</li>\n`,
   )
-  return [...groupBy(notes, ({ text }) => text)].map(
-    ([text, alike]) => markup`<p class="note">${when} of ${namesOf(alike)}: ${text}</p>`,
-  )
+  return items.length > 0 && section('limits', "What wasn't checked", markup`<ul>${items}</ul>`)
 }
 
 function auditLogSection({ auditLog }: DrillRecord): Content {
@@ -233,27 +203,27 @@ function auditLogSection({ auditLog }: DrillRecord): Content {
   )
 }
 
-function runArticle(run: RunRecord, index: number): Content {
-  const { families } = run
-  const timeline = run.timeline.map(({ at, family, text }) => [
+/** Shows a run as one line, which unfolds to its findings and steps. */
+function runDetails(run: RunRecord, index: number): Content {
+  const { command, startedAt, outcome, families, timeline } = run
+  const findings = families.flatMap(({ family, findings }) =>
+    findings.map((finding) => [family, headlineOf(finding)]),
+  )
+  const steps = timeline.map(({ at, family, text }) => [
     markup`<time>${at.slice(11, 21)}</time>`,
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])
-  return section(`run-${index + 1}`, `Command ${index + 1}: ${titleOf(run)}`, [
-    factsOf([run]),
-    families.map(familyResult),
-    timeline.length > 0 && table(['Time (UTC)', 'Step'], timeline),
-  ])
+  return markup`<details><summary>${index + 1}. The ${command} of ${namesOf(families)} at ${formatSecond(startedAt)} UTC ${verdictLabel(OUTCOMES[outcome])}</summary>
+${factsOf([run])}${steps.length > 0 && table(['Time (UTC)', 'Step'], steps)}${findings.length > 0 && table(['Family', 'Finding'], findings)}</details>\n`
 }
 
 /** Lists who started these runs, when and why. */
 function factsOf(runs: readonly RunRecord[]): Content {
-  function all(key: 'reason' | 'lost' | 'skipped' | 'by' | 'accounts' | 'host'): string {
+  function all(key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host'): string {
     return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
   }
   const facts: Fact[] = [
     ['Reason', all('reason') || 'none given'],
-    ['Declared lost', all('lost')],
     ['Skipped', all('skipped')],
     ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
     ['Ended (UTC)', formatSecond(runs.at(-1)?.endedAt ?? '')],
@@ -269,33 +239,8 @@ function namesOf(families: readonly { readonly family: string }[]): string {
   return names.length > 3 ? `${names.length} families` : formatList(names)
 }
 
-function familyResult({ family, outcome, error, regions, findings }: FamilyRecord): Content {
-  const { tone, text } = OUTCOMES[outcome]
-  return [
-    markup`<h3>${label(tone, `${family}: ${text}`)}</h3>`,
-    error !== null && markup`<p>${Message.fromJSON(error.message).headline} (${error.code})</p>`,
-    regionTable('Region', regions),
-    // An auditor has no use for the commands that fix a finding.
-    findings.length > 0 &&
-      findingList(
-        findings.map((finding) => ({
-          ...finding,
-          message: Message.fromJSON(finding.message),
-          remedy: null,
-        })),
-        NO_REPEATED_FLAGS,
-      ),
-  ]
-}
-
-function regionTable(title: string, regions: readonly MeasuredRegion[]): Content {
-  const rows = regions.map((one) => [
-    one.region,
-    resultOf(one),
-    one.hsms ?? '-',
-    one.keys ?? 'not compared',
-  ])
-  return rows.length > 0 && table([title, 'Result', 'HSMs', 'Keys'], rows)
+function headlineOf({ message }: { readonly message: string }): string {
+  return Message.fromJSON(message).headline
 }
 
 function resultOf({ works, hsms }: MeasuredRegion): Content {
