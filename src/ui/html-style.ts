@@ -78,6 +78,7 @@ details[open] { margin-bottom: 1.5rem; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
+.runbook :is(p, li) code { display: inline-block; }
 .runbook hr { margin: 2.5rem 0 0; }
 .runbook ul { padding-left: 1.5rem; list-style: disc; }
 
@@ -93,6 +94,7 @@ details[open] { margin-bottom: 1.5rem; }
   header, tr, li, pre, dl, .runbook table { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
   .runbook hr { break-after: page; visibility: hidden; margin: 0; }
+  .runbook { line-height: 1.35; }
   .runbook h2 { margin-top: 1.4rem; }
 }
 `

@@ -87,6 +87,7 @@ export function renderDrillPage(record: DrillRecord): string {
     markup`<header>${verdictHeading([...families.values()])}\n${factsOf(runs)}</header>\n`,
     troubles.length > 0 && section('trouble', 'What went wrong', markup`<ul>${troubles}</ul>`),
     failoverSection(runs),
+    failbackSection([...families.values()].flat().filter(hasEndedOutage)),
     limitsSection(runs),
     section('commands', 'Commands', runs.map(runDetails)),
     section('sign-off', 'Sign-off', factList(signatures)),
@@ -178,6 +179,16 @@ function failoverSection(runs: readonly RunRecord[]): Content {
   return rows.length > 0 && section('failover', 'Failover', table(head, rows))
 }
 
+function failbackSection(failbacks: readonly FamilyRecord[]): Content {
+  const rows = failbacks.map(({ family, regions }) => {
+    const working = regions
+      .filter(({ works }) => works)
+      .map(({ region, keys }) => (keys === null ? region : `${region} (${counted(keys, 'key')})`))
+    return [markup`<b>${family}</b>`, formatList(working)]
+  })
+  return rows.length > 0 && section('failback', 'Failback', table(['Family', 'Works in'], rows))
+}
+
 /** Says what the results don't rest on. */
 function limitsSection(runs: readonly RunRecord[]): Content {
   const notes = runs.flatMap(({ command, families }) =>
@@ -188,7 +199,7 @@ function limitsSection(runs: readonly RunRecord[]): Content {
     ),
   )
   const items = [...groupBy(notes, ({ text }) => text)].map(
-    ([text, alike]) => markup`<li><b>${namesOf(alike)}:</b> ${text}.</li>\n`,
+    ([text, alike]) => markup`<li><b>${namesOf(alike)}:</b> ${text}</li>\n`,
   )
   return items.length > 0 && section('limits', "What wasn't checked", markup`<ul>${items}</ul>`)
 }
