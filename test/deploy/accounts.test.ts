@@ -102,7 +102,7 @@ test("one file serves two accounts' jobs and a person, and each hook acts in its
 
   await succeedAs(PEOPLE, 'rotate rollback --yes')
   const [{ history }] = JSON.parse((await runAs(PEOPLE, 'status --json')).stdout).families
-  expect(history.at(-1).by).toBe(
+  expect(history[0].by).toBe(
     `arn:aws:iam::${PEOPLE}:user/simulated as arn:aws:iam::${A}:role/lockstep-rotate`,
   )
 })

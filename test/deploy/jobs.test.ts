@@ -169,7 +169,7 @@ describe('the policies', () => {
 
       await lockUserIn(B)
       await succeed(`dr:failover payments --yes --lost ${US}`)
-      await succeed(`dr:failback payments --yes --to ${US}`)
+      await succeed(`dr:failback payments --yes`)
       await succeed('repair signing --yes')
       expect(await compareWithPolicies('rotate')).toEqual({ denied: [], unused: [] })
     },

@@ -1,5 +1,5 @@
 import { jest } from '@jest/globals'
-import { type Command, Config, settings } from '@oclif/core'
+import { Config, settings } from '@oclif/core'
 import { captureOutput } from '@oclif/test'
 import { Retries } from '../../src/rotation/phases/retries.js'
 import { useCheapPassphrases } from './cheap-passphrases.js'
@@ -38,11 +38,6 @@ export async function runOnFleet(
     process.chdir(before)
     variables.restore()
   }
-}
-
-/** Runs a command that a test has defined. */
-export function runClass(command: Command.Class, ...args: string[]) {
-  return capture(() => command.run(args, config))
 }
 
 async function capture(work: () => Promise<unknown>) {
