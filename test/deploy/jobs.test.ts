@@ -170,6 +170,8 @@ describe('the policies', () => {
       await lockUserIn(B)
       await succeed(`dr:failover payments --yes --lost ${US}`)
       await succeed(`dr:failback payments --yes`)
+      // People use this role too, and the runbook tells them to check.
+      await succeed(`check payments`)
       await succeed('repair signing --yes')
       expect(await compareWithPolicies('rotate')).toEqual({ denied: [], unused: [] })
     },

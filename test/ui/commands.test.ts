@@ -218,7 +218,7 @@ describe('disaster recovery', () => {
     const { stdout } = await run(drill, '--json', '--events', events)
 
     expect((await run('check payments --out', out)).exitCode).toBe(3)
-    expect((await run('dr:failback payments --to us-east-2 -y --out', out)).exitCode).toBe(2)
+    expect((await run('dr:failback payments --skip us-east-2 -y --out', out)).exitCode).toBe(2)
     expect(await readFile(out, 'utf8')).toBe(stdout)
     expect(JSON.parse(stdout)).toMatchObject({
       outcome: 'done',
