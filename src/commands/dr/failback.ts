@@ -30,7 +30,10 @@ export default class FailBack extends ChangeCommand {
     const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const confirmKeys = async (plan: KeySync) => {
-      const isConfirmed = await this.confirm(renderKeyPlan([plan]), keyQuestion([plan]))
+      const isConfirmed = await this.confirm(
+        renderKeyPlan([plan]),
+        `${plan.family}: ${keyQuestion([plan])}`,
+      )
       recorder.addPlan(plan.family, keyPlanHeadline(plan), isConfirmed)
       return isConfirmed
     }

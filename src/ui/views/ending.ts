@@ -20,6 +20,8 @@ export interface EndingView<Result extends Ending> {
   verdict(result: Result): Line[]
   /** Returns a shorter verdict for a notification, if the screen's is long. */
   briefVerdict?(result: Result): Line[]
+  /** Returns the lines above the table of several families, if that alone wouldn't say enough. */
+  summary?(results: readonly Result[]): Line[]
   /** The titles of the columns that follow FAMILY and RESULT in the table of several families. */
   readonly columns: readonly string[]
   cells(result: Result): string[]
@@ -41,9 +43,13 @@ export function renderEndings<Result extends Ending>(
       : view.details(one, isSeveral),
   )
   const rows = endings.map((one) => rowOf(one, view))
+  const results = shown.filter((one): one is Result => !(one instanceof Failure))
   const verdict = isSeveral
-    ? renderTable(['FAMILY', 'RESULT', ...view.columns], rows)
-    : shown.flatMap((one) => (one instanceof Failure ? [] : view.verdict(one)))
+    ? [
+        ...(view.summary?.(results) ?? []),
+        ...renderTable(['FAMILY', 'RESULT', ...view.columns], rows),
+      ]
+    : results.flatMap((one) => view.verdict(one))
   // Families that share a cluster have the same commands to create it, which must run only once.
   const distinct = distinctBy(details, (lines) => JSON.stringify(lines))
   return paragraphs([...distinct, [...verdict, ...renderQualifications(shown)]])

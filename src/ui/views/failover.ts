@@ -15,6 +15,8 @@ import type { EndingView } from './ending.js'
 import { qualifiesVerdict, wasCarriedOut } from './ending.js'
 import { detailsOfChange } from './results.js'
 
+const MOVE_TRAFFIC = 'Once the applications run, move the traffic back.'
+
 /** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
 export function failoverView(verbose = false): EndingView<Failover> {
   return {
@@ -41,6 +43,10 @@ export function failbackView(verbose = false): EndingView<Failback> {
       return [renderAboveVerdict(shown, isOneOfSeveral ? `${family}: ` : '')]
     },
     verdict: verdictOnFailback,
+    summary(failbacks) {
+      const names = formatList(failbacks.filter(listReturned).map(({ family }) => family))
+      return names ? [marked('ok', `Failed back ${names}. ${MOVE_TRAFFIC}`)] : []
+    },
     columns: ['SEND TRAFFIC TO', 'DETAIL'],
     cells: (failback) => [
       listReturned(failback) || '-',
@@ -142,9 +148,7 @@ function verdictOnFailback(failback: Failback): Line[] {
   const working = listReturned(failback)
   return [
     marked('ok', `${family} has failed back${where}: ${describeKeys(failback)}`),
-    ...(working
-      ? [`Logins work in ${working}. Once its applications run, move the traffic back.`]
-      : []),
+    ...(working ? [`Logins work in ${working}. ${MOVE_TRAFFIC}`] : []),
   ]
 }
 
