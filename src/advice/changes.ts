@@ -67,12 +67,13 @@ export function repeatRehearsal(inputs: StepInputs): ChangeStep | null {
 
 /** Returns the failback. If only some of the lost Regions answer, it skips the others. */
 export function failbackStep(
-  { family, skip, returned, toRepeat }: StepInputs,
+  { family, skip, answering, toRepeat }: StepInputs,
   instruction: string,
   flags: FlagsOf<'dr failback'> = {},
 ): ChangeStep {
-  const away = skip.lost.filter((name) => !returned.some((one) => one.name === name))
-  const own = toRepeat?.kind === 'failback' ? toRepeat.flags : { skip: returned.length > 0 && away }
+  const away = skip.lost.filter((name) => !answering.some((one) => one.name === name))
+  const own =
+    toRepeat?.kind === 'failback' ? toRepeat.flags : { skip: answering.length > 0 && away }
   return { instruction, command: family.command('dr failback', { ...own, ...flags }) }
 }
 
@@ -184,7 +185,8 @@ export function typeCurrentPassword(
   const prompts = users.map((one) => promptFor(inputs, one))
   const flags = { 'current-password': prompts }
   // A repair would leave out the Regions that have returned.
-  if (inputs.returned.length > 0) return failbackStep(inputs, instruction, { ...flags, all: false })
+  if (inputs.answering.length > 0)
+    return failbackStep(inputs, instruction, { ...flags, all: false })
   return changeStep(inputs, instruction, 'repair', flags)
 }
 

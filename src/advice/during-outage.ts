@@ -12,13 +12,13 @@ export const FAILOVER_COST = 'That holds scheduled rotations, and asks before it
 
 /** Returns the failback if a lost Region answers again. */
 export function stepForReturnedRegion(inputs: StepInputs): Step | null {
-  const { family, regions, returned } = inputs
-  if (returned.length === 0) return null
+  const { family, regions, answering } = inputs
+  if (answering.length === 0) return null
   const step = keepPasswordSetByHand(inputs) ?? failBackWhenBack(inputs)
   if (regions.some(({ state }) => liveLease(state.document, family.clock.now())))
     return waitOrTakeOver(step)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
-  return joinSteps(step, completeFailover(inputs))
+  return joinSteps(step, restOfFailover(inputs))
 }
 
 /** Returns what is left of the failover, or else the failback. Null unless the family is failed over. */
@@ -26,20 +26,20 @@ export function stepDuringOutage(inputs: StepInputs): Step | null {
   if (inputs.status.outage === null) return null
   // A person who rotates during an outage, as after a leak, may not be able to wait for its end.
   const own = inputs.change === 'paused' && !inputs.toRepeat ? finishChange(inputs) : null
-  return joinSteps(completeFailover(inputs) ?? failBackWhenBack(inputs), own)
+  return joinSteps(restOfFailover(inputs) ?? failBackWhenBack(inputs), own)
 }
 
 /** Only a person knows whether a Region is back, even if AWS answers there. */
 export function failBackWhenBack(inputs: StepInputs): ChangeStep {
-  const { returned, skip, toRepeat } = inputs
+  const { answering, skip, toRepeat } = inputs
   if (toRepeat?.kind === 'failback') return failbackStep(inputs, 'Fail back again:')
-  const names = returned.length > 0 ? returned.map(({ name }) => name) : skip.lost
+  const names = answering.length > 0 ? answering.map(({ name }) => name) : skip.lost
   if (names.length === 0) return failbackStep(inputs, 'Fail back, which ends the outage:')
   const instruction = `When you have ${formatList(names)} back, fail back before applications start there:`
   return failbackStep(inputs, instruction)
 }
 
-function completeFailover(inputs: StepInputs): Step | null {
+function restOfFailover(inputs: StepInputs): Step | null {
   const { family, skip, isAnyBroken } = inputs
   if (skip.lost.length === 0) return null
   const again = {

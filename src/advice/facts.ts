@@ -75,7 +75,7 @@ export interface StepInputs extends RunFacts {
   /** The Regions that could be read. */
   readonly regions: readonly Region[]
   /** Those of them that are lost, and that `status` leaves out. */
-  readonly returned: readonly Region[]
+  readonly answering: readonly Region[]
   readonly history: History
   readonly status: Status
   /** The Regions in which an HSM refuses a published password. */
@@ -102,7 +102,7 @@ export function stepInputs(
     family,
     skip,
     regions,
-    returned: regions.filter(({ name }) => skip.lost.includes(name)),
+    answering: regions.filter(({ name }) => skip.lost.includes(name)),
     history: historyOf(regions),
     status,
     refusing: regionsWhere(status, isRefusing),

@@ -90,7 +90,7 @@ function neededChange(inputs: StepInputs): ChangeStep | null {
  * down: any other change would have to wait, while a failover starts that Region at once.
  */
 function stepForLostRegion(inputs: StepInputs): Step | null {
-  const { family, skip, unreachable, isAnyBroken, change, status, returned } = inputs
+  const { family, skip, unreachable, isAnyBroken, change, status, answering } = inputs
   const needed = status.outage ? null : neededChange(inputs)
   const isStuck = needed !== null && skip.regions.length > 0 && isAnyBroken
   if (unreachable.length === 0 && !isStuck) return null
@@ -100,7 +100,7 @@ function stepForLostRegion(inputs: StepInputs): Step | null {
   const lost = [...skip.regions, ...unreachable]
   if (lost.length === family.settings.regions.length) {
     const turnBack = `No Region with your traffic answers. If you have lost ${formatList(unreachable)} too, you can fail over from there, but newer keys would be missing.`
-    const instruction = returned.length > 0 ? turnBack : CHECK_NETWORK
+    const instruction = answering.length > 0 ? turnBack : CHECK_NETWORK
     return followedBy({ instruction }, later ?? lookAgain(inputs))
   }
   return {

@@ -9,7 +9,7 @@ import { Skip } from '../common/skip.js'
 import { counted, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings } from '../family/settings.js'
-import { compareKeys } from '../regions/compare-keys.js'
+import { compareKeys, type KeyListing } from '../regions/compare-keys.js'
 import { reportGaps } from '../regions/key-findings.js'
 import { isPublic } from '../regions/keys.js'
 import { noKeysError } from '../regions/logins/login.js'
@@ -24,11 +24,13 @@ import { checkLogins } from './logins.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
 /** What `check` or a failover passes to `checkRegion`. */
-interface RegionCheckRequest extends RegionCheckOptions {
+export interface RegionCheckRequest extends RegionCheckOptions {
   /** The result of `listClusters` for this Region. If it's an error, nothing else is checked. */
   readonly listed: readonly Cluster[] | LockstepError
   /** Why a failover couldn't write the state. No login is tried then. */
   readonly stateError?: LockstepError | undefined
+  /** An empty listing for each user that a failover has just created, since CMU can't list keys. */
+  readonly created?: readonly KeyListing[]
   /** The clusters that decide which utility is used. Defaults to the Region's own clusters. */
   readonly peers?: readonly Cluster[]
 }
@@ -71,7 +73,7 @@ export async function checkRegion(
 
   await tryPasswords(health, state, request.peers ?? listed, request)
   if (family.settings.alternate) reportKeyless(health)
-  else if (health.skip.lost.length > 0) reportKeylessBackup(health)
+  else reportKeylessBackup(health, request)
   return health
 }
 
@@ -150,9 +152,11 @@ function reportKeyless(health: RegionHealth): void {
 }
 
 /** A backup may be older than all of a user's keys, and in an outage no comparison would show that. */
-function reportKeylessBackup(health: RegionHealth): void {
-  for (const { user, cluster, keys } of health.keys) {
-    if (cluster.role !== 'cold' || !keys.every(isPublic)) continue
+function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheckRequest): void {
+  if (health.skip.lost.length === 0) return
+  const listings = health.keys.length > 0 ? health.keys : created
+  for (const { user, cluster, keys } of listings) {
+    if (cluster.region !== health.name || cluster.role !== 'cold' || !keys.every(isPublic)) continue
     const { code, text } = noKeysError(formatUser(user), cluster)
     const message = text.withDetails("Its backup is probably older than that user's keys.")
     health.findings.add('error', code, message, { needs: 'failback' })
@@ -175,6 +179,7 @@ function emptyHealth(
     region: null,
     contact: undefined,
     lacksKeys: false,
+    hasFailedLogin: false,
     listings: [],
     keys: [],
     skip,

@@ -192,6 +192,7 @@ async function findLoginFault(
   const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
   if (withMfa) requireRotatable(withMfa, user)
   const result = await guard.tryPassword(cluster, credential)
+  health.hasFailedLogin ||= result.failures.length > 0
   // A cluster may accept a login although one of its HSMs lacks the user, or has locked it.
   if (result.isAccepted && listings.every((listing) => mayTryLogin(listing, user))) return null
   const unusable = describeMissingOrLocked(listings, user)

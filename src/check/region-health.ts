@@ -25,6 +25,8 @@ export interface RegionHealth extends Evidence {
   region: Region | null
   contact: Evidence['contact']
   lacksKeys: boolean
+  /** Whether this check has itself made a login that failed. */
+  hasFailedLogin: boolean
   readonly listings: UserListing[]
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */

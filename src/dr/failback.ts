@@ -1,7 +1,6 @@
-import { LockstepCommand } from '../advice/command.js'
+import { stepAfterFailback } from '../advice/after-failback.js'
 import { endingOf, type Failure, unchanged } from '../advice/ending.js'
 import { type Finding, Findings, withNextStep } from '../advice/findings.js'
-import { followedBy, joinSteps, type Step } from '../advice/step.js'
 import { noteCost } from '../check/check-region.js'
 import { isoTime } from '../common/clock.js'
 import { LockstepError } from '../common/errors.js'
@@ -19,9 +18,10 @@ import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { applyInTurn, confirmJointly, planJointly } from '../rotation/joint-plan.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
 import type { RepairOptions } from '../rotation/kinds/repair.js'
+import { inputsOf } from '../rotation/remedies.js'
 import { type PlannedChange, planChange } from '../rotation/run-change.js'
 import { interruptedIn, noteUnseenCopy, type Recovery } from './recovery.js'
-import { type FailbackKeyOptions, FamilyWayBack, KeysLeft } from './way-back.js'
+import { type FailbackKeyOptions, FamilyWayBack } from './way-back.js'
 
 /** What `dr failback` was asked to do. */
 export interface FailbackRequest extends ChangeRequest, RepairOptions, FailbackKeyOptions {}
@@ -41,9 +41,6 @@ interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
   readonly plan: PlannedChange
   readonly wayBack: FamilyWayBack
 }
-
-/** A step names at most this many keys in `--except`. */
-const MAX_EXCEPTED = 10
 
 /**
  * Brings the lost Regions back: gives them the password and the keys, starts their applications if it
@@ -80,7 +77,9 @@ async function planFailback(
     // A Region that couldn't be read may be the only one that knows of an outage.
     const { error } = describeFamily(family, allRegions).regions.find((one) => one.error) ?? {}
     if (error) throw error
-    return null
+    if (skip.regions.length === 0) return null
+    const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`
+    throw new LockstepError('USAGE', message, 'Fail back without --skip.')
   }
   const lost = lostRegions(family.settings, regions)
   const returning = lost.filter((name) => !skip.regions.includes(name))
@@ -99,7 +98,12 @@ async function planFailback(
   }
   const wayBack = new FamilyWayBack(outage, returning, request)
   const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, wayBack, flags })
-  const plan = await planChange(family, kind, { ...request, skip }, allRegions)
+  const plan = await planChange(
+    family,
+    kind,
+    { ...request, skip, retryBeforeStop: true },
+    allRegions,
+  )
   return { plan, wayBack, lost: outage.lost, interrupted: interruptedIn(regions) }
 }
 
@@ -135,7 +139,7 @@ function conclude(
       backupAt: null,
     }))
   const keys = wayBack.syncs.toReversed().flatMap((sync) => sync.keys)
-  const next = stepAfter(plan.family, change)
+  const next = changed ? stepAfterFailback(inputsOf(plan), change) : change.next
   const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, wayBack, status) : [])]
   return {
     family,
@@ -166,9 +170,7 @@ function findingsAfter(
     if (state === 'behind')
       findings.add('error', 'BEHIND', `${region} needs a repair`, { needs: 'repair' })
     if (state === 'pending' || state === 'changing')
-      findings.add('error', 'UNFINISHED_CHANGE', `a password change is unfinished in ${region}`, {
-        needs: 'repair',
-      })
+      findings.note('UNFINISHED_CHANGE', `a password change is unfinished in ${region}`)
     if (state === 'skipped')
       findings.add('error', 'FAILED_OVER', `you skipped ${region}, which counts as lost`, {
         needs: 'failback',
@@ -186,35 +188,4 @@ function findingsAfter(
   )
   noteUnseenCopy(family.settings, findings)
   return findings.all
-}
-
-function stepAfter(
-  family: OpenFamily,
-  { outcome, error, next, status }: ChangeResult,
-): Step | null {
-  // A password that has fallen due meanwhile is left to the next job.
-  if (outcome === 'done' || next === null) return null
-  if (!(next.command instanceof LockstepCommand)) return next
-  const { name, flags } = next.command
-  if (error?.code === 'USAGE' && flags['except']) {
-    const command = next.command.withFlags({ except: false })
-    return {
-      instruction: 'To see the missing keys, fail back again, and decline to copy them:',
-      command,
-    }
-  }
-  if (error instanceof KeysLeft && name === 'dr failback') {
-    const references = [...new Set(error.keys.map(({ reference }) => reference))]
-    const isFew = references.length > 0 && references.length <= MAX_EXCEPTED
-    const without = isFew
-      ? { except: [flags['except'] ?? [], references].flat().map(String) }
-      : { 'no-keys': true }
-    const command = family.command(name, { ...flags, ...without, all: false })
-    return joinSteps(next, {
-      instruction: 'If no application needs those keys, go on without them:',
-      command,
-    })
-  }
-  const mayStop = status.outage === null && (name === 'repair' || name.startsWith('rotate'))
-  return mayStop ? followedBy({ instruction: 'Move the traffic back first.' }, next) : next
 }

@@ -101,7 +101,7 @@ function notesOn({ family, skip, request, checked, regions }: FailoverFacts): Fi
     const backup = started && backupAt ? `its backup of ${formatMinute(backupAt)}` : 'a backup'
     const count = keys === null ? '' : `, and has ${counted(keys, 'key')}`
     const others = "Its other users and admins have that backup's passwords."
-    notes.note('NOT_CHECKED', `${region} has started from ${backup}${count}. ${others}`)
+    notes.note('NOT_CHECKED', `${region} was restored from ${backup}${count}. ${others}`)
   }
   if (skip.lost.length === 0 || request.dryRun) return notes.all
   if (outageOf([...regionsOf(checked).values()]) === null)

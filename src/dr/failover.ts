@@ -19,7 +19,7 @@ import { requireStartable } from './start-plan.js'
  * their password. Usually it changes no HSM, and needs no admin. If a repair or a start fails, its
  * error is returned rather than thrown, so that the caller still learns which Regions work.
  * @param families must have been opened with the lost Regions among those to skip
- * @throws {LockstepError} `USAGE` or `INTERRUPTED`, before anything has changed
+ * @throws {LockstepError} `USAGE` or `INTERRUPTED`, before any HSM has changed
  */
 export async function failOver(
   families: Families,
@@ -74,6 +74,13 @@ async function withLostRegions(
   const named = family.settings.regions.filter((region) => request.lost.includes(region))
   const lost = named.length > 0 ? named : (await readFamily(family, skip)).skip.lost
   if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()
+  const toStart = lost.find((region) => request.start?.includes(region))
+  if (toStart)
+    throw new LockstepError(
+      'USAGE',
+      `${family.settings.name} is failed over from ${toStart}`,
+      `To start ${toStart}, name the Regions that are lost now with --lost.`,
+    )
   return skip.withRegions(lost).withLost(lost)
 }
 

@@ -7,13 +7,15 @@ import { checkedCondition, regionsOf } from '../check/region-health.js'
 import { inactiveHsms } from '../clusters/active.js'
 import { activeHsms } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
-import { type LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
+import { lacksUser } from '../hsm/listed-users.js'
+import type { KeyListing } from '../regions/compare-keys.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
 import type { JointPlan } from '../rotation/joint-plan.js'
 import { applyInTurn } from '../rotation/joint-plan.js'
@@ -28,6 +30,7 @@ import {
   describeNotFailedBack,
   needsRepair,
   type RemainingRegion,
+  recordOutage,
   summarizeRegion,
   type TimedHealth,
 } from './remaining-region.js'
@@ -91,14 +94,15 @@ export class FamilyFailover {
     skip: Skip,
     request: FailoverRequest,
   ): Promise<FamilyFailover> {
-    const declaration = { at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
-    // A login may have failed for a passing reason, so try again before applications are stopped for
-    // that. With `--retry`, the repair makes that one try.
-    const retryStored = !request.retry
-    const first = skip.lost.length > 0 && !request.dryRun ? { declaration, retryStored } : undefined
+    const { lost } = skip
+    const outage = { lost, at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
+    const isRecorded = lost.length > 0 && !request.dryRun
     const checked = await waitForAll(
       includedRegions(family.settings, skip).map(async (name) => {
-        const health = await checkRemainingRegion(family, name, skip, first)
+        const found = isRecorded && (await recordOutage(family, name, outage))
+        // With `--retry`, the repair makes the one more try.
+        const retry = request.retry && { retryStored: false }
+        const health = await checkRemainingRegion(family, name, { ...found, ...retry, skip })
         throwIfInterrupted(family.operator.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
@@ -131,7 +135,12 @@ export class FamilyFailover {
       (health) => needsRepair(health) && !this.#isHalfStarted(health),
     )
     if (broken.length === 0) return null
-    return planChange(this.family, failoverKind(), { ...this.request, skip: this.#allBut(broken) })
+    const retryBeforeStop = !broken.some(({ hasFailedLogin }) => hasFailedLogin)
+    return planChange(this.family, failoverKind(), {
+      ...this.request,
+      retryBeforeStop,
+      skip: this.#allBut(broken),
+    })
   }
 
   /** Applies the plan of `planRepair`, and checks again. */
@@ -145,6 +154,7 @@ export class FamilyFailover {
     await this.#checkAgain(
       this.checked.filter((one) => (works(one) || needsRepair(one)) && !this.#isHalfStarted(one)),
       this.skip,
+      createdUsers(joint.byFamily.get(this.family)),
     )
   }
 
@@ -176,13 +186,15 @@ export class FamilyFailover {
     )
     const starting = this.checked.filter((health) => this.#isStarting(health))
     const ready = starting.filter(({ name }) => running.some(({ region }) => region === name))
+    const created: KeyListing[] = []
     if (ready.length > 0) {
       const kind = failoverKind(ready.map(({ name }) => name))
       const skip = Skip.combine([this.#allBut(ready), withoutLate])
       const plan = planChange(family, kind, { ...request, skip })
       this.#addRepair(await orError(plan.then((one) => applyAfterStart(one, mayStopWorking))))
+      created.push(...createdUsers(await orError(plan)))
     }
-    await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]))
+    await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]), created)
   }
 
   /** Lists the Regions' backups, and returns all that is known. */
@@ -214,12 +226,16 @@ export class FamilyFailover {
     return ending
   }
 
-  async #checkAgain(outdated: readonly TimedHealth[], skip: Skip): Promise<void> {
+  async #checkAgain(
+    outdated: readonly TimedHealth[],
+    skip: Skip,
+    created: readonly KeyListing[],
+  ): Promise<void> {
     const { family, request } = this
     const { signal } = family.operator
     const latest = this.checked.map(async (before) => {
       if (signal.aborted || !outdated.includes(before)) return before
-      const after = await checkRemainingRegion(family, before.name, skip)
+      const after = await checkRemainingRegion(family, before.name, { skip, created })
       if (signal.aborted) return before
       if (request.start?.length && works(after) && !works(before))
         request.onRegion?.(summarizeRegion(after), family.settings.name)
@@ -252,6 +268,21 @@ export class FamilyFailover {
   #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
     return cached(this.#backups, health.name, () => checkBackups(health))
   }
+}
+
+/** Returns an empty listing for each crypto user that a plan creates on a whole cluster. */
+function createdUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
+  if (plan === undefined || plan instanceof LockstepError) return []
+  return plan.regions.flatMap(({ clusters, listings, expected }) =>
+    clusters.flatMap((cluster) => {
+      const own = listings.filter((listing) => listing.cluster === cluster)
+      return expected
+        .filter(
+          ({ user }) => user.type === 'CU' && own.every(({ users }) => lacksUser(users, user)),
+        )
+        .map(({ user }) => ({ user, cluster, isInactive: false, keys: [] }))
+    }),
+  )
 }
 
 function works(health: TimedHealth): boolean {

@@ -111,13 +111,13 @@ export function resultsByFamily(runs: readonly RunRecord[]): Map<string, readonl
   )
   return new Map(
     [...all].filter(([, results]) =>
-      results.some(({ lost, outcome }) => lost.length > 0 || !isSuccess(outcome)),
+      results.some(({ lost, outcome }) => lost.length > 0 || !hasSucceeded(outcome)),
     ),
   )
 }
 
 /** Tells whether a run has done all that there was to do. */
-export function isSuccess(outcome: RunRecord['outcome']): boolean {
+export function hasSucceeded(outcome: RunRecord['outcome']): boolean {
   return outcome === 'done' || outcome === 'up-to-date'
 }
 

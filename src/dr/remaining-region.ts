@@ -4,10 +4,17 @@ import { type Finding, worstFirst } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import { describeCaller } from '../aws/aws.js'
 import type { RestorePoint } from '../check/backups.js'
-import { checkRegion } from '../check/check-region.js'
+import { checkRegion, type RegionCheckRequest } from '../check/check-region.js'
 import { checkedCondition, type RegionHealth, regionsOf } from '../check/region-health.js'
 import { isoTime } from '../common/clock.js'
-import { hasCode, Message, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
+import {
+  hasCode,
+  LockstepError,
+  Message,
+  orError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { ForeignText } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
@@ -36,32 +43,20 @@ export interface TimedHealth extends RegionHealth {
   readonly workedAt: string | null
 }
 
-/** What a failover writes into the state of each remaining Region. */
-export type Declaration = Pick<Outage, 'at' | 'reason'>
-
-/**
- * Logs in to a Region with its applications' password, unless a change has stopped them.
- * @param first.declaration is first written to the Region's state, as an outage of `skip.lost`
- */
+/** Logs in to a Region with its applications' password, unless a change has stopped them. */
 export async function checkRemainingRegion(
   family: OpenFamily,
   name: RegionName,
-  skip: Skip,
-  first?: { declaration: Declaration; retryStored: boolean },
+  request: Partial<RegionCheckRequest>,
 ): Promise<TimedHealth> {
   const { settings } = family
-  const listing = orError(family.listClusters(name))
-  const stateError =
-    first && (await orError(recordOutage(family, name, skip, first.declaration, listing)))
-  const listed = await listing
+  const listed = request.listed ?? (await orError(family.listClusters(name)))
   // Listing keys takes time, so it's done only where a user may have none.
   const isStarted = startedClusters(settings, withoutErrors([listed]).flat()).length > 0
   const health = await checkRegion(family, name, {
+    ...request,
     listed,
-    stateError,
-    skip,
     ...(!isStarted && { keys: settings.alternate }),
-    retryStored: first?.retryStored ?? false,
     isFailover: true,
   })
   if (checkedCondition(health) !== 'works') return { ...health, workedAt: null }
@@ -69,27 +64,32 @@ export async function checkRemainingRegion(
   return { ...health, workedAt: isoTime(family.clock.now()) }
 }
 
-/** Opens the outage in one Region, which holds the jobs, and ends another run's lease there. */
-async function recordOutage(
+/**
+ * Opens the outage in one Region, which holds the jobs, and ends another run's lease there.
+ * @returns what the Region's check needs to know
+ */
+export async function recordOutage(
   family: OpenFamily,
   name: RegionName,
-  { lost }: Skip,
-  declaration: Declaration,
-  listing: Promise<unknown>,
-): Promise<undefined> {
-  const [state, caller, listed] = await Promise.all([
-    fetchState(family, name),
+  { lost, at, reason }: Pick<Skip, 'lost'> & Pick<Outage, 'at' | 'reason'>,
+): Promise<RegionCheckRequest> {
+  const [listed, state, caller] = await Promise.all([
+    orError(family.listClusters(name)),
+    orError(fetchState(family, name)),
     describeCaller(family.aws, family.scopeOf(name)),
-    listing,
   ])
+  if (state instanceof LockstepError) return { listed, stateError: state }
   // The check reports both. Without the family's cluster, this may be the state of another account.
-  if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return
+  if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return { listed }
   throwIfInterrupted(family.operator.signal)
-  await state.updateWithoutLease((draft) => {
-    beginOutage(draft, lost, { ...declaration, by: new ForeignText(caller) })
+  // Only an outage's first failover tries a refused password unasked, or five would lock the user.
+  const retryStored = openOutage(state.document) === null
+  const written = state.updateWithoutLease((draft) => {
+    beginOutage(draft, lost, { at, reason, by: new ForeignText(caller) })
     // A run that is changing this Region may have stopped it, so only a repair takes its place.
     if (draft.changing === null) draft.lease = null
   })
+  return { listed, retryStored, stateError: (await orError(written)) ?? undefined }
 }
 
 /** Tells whether a Region is stopped, refuses its password, or could be stopped by another run. */
@@ -136,7 +136,10 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
   )
 }
 
-/** Returns a sentence for each of these Regions that a failover has called lost since the last failback. */
+/**
+ * Returns a sentence for each of these Regions that a failover has called lost since the last
+ * failback. With two Regions there is none, since only the one that is lost now knew of that.
+ */
 export function describeNotFailedBack(checked: readonly RegionHealth[]): string[] {
   const lost = [...regionsOf(checked).values()].flatMap(({ state: { document } }) => {
     const lastFailback = document.outages.findLastIndex(({ ended }) => ended?.kind === 'failback')

@@ -71,7 +71,7 @@ export async function buildRunbook(
     // The template has a section for each utility, under its name.
     utilities: distinct(families.map(({ utility }) => ({ [utility]: true, utility }))),
     hasCold: families.some(({ hasCold }) => hasCold),
-    clusterRows: distinct(families.flatMap(({ rows }) => rows.map(({ admin: _, ...row }) => row))),
+    clusterRows: families.flatMap(({ family, rows }) => rows.map((row) => ({ ...row, family }))),
     roles: distinct(
       opened.flatMap(({ settings }) =>
         localSettingsOf(settings).flatMap(({ roleArn }) => roleArn ?? []),

@@ -1,6 +1,8 @@
 // What a failback does besides setting passwords: it copies the keys, and ends the outage.
 
+import { KeysLeft } from '../advice/after-failback.js'
 import type { Finding } from '../advice/findings.js'
+import type { Step } from '../advice/step.js'
 import { isoTime } from '../common/clock.js'
 import { Listing, LockstepError, Message, Quotation } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
@@ -18,7 +20,9 @@ import {
   planSync,
   type SyncedKey,
 } from '../keys/sync-keys.js'
-import { formatKey } from '../regions/keys.js'
+import type { MissingKey } from '../regions/compare-keys.js'
+import { CHECK_KEY_USERS, COPY_BY_HAND } from '../regions/key-findings.js'
+import { formatKey, isOwnedBy } from '../regions/keys.js'
 import { emptySlots } from '../regions/slots.js'
 import type { RunAccess, WayBack } from '../rotation/change-kind.js'
 import { regionNames } from '../rotation/plan/stages.js'
@@ -29,21 +33,10 @@ import { endOutage } from '../state/outages.js'
 export interface FailbackKeyOptions extends Pick<Route, 'yes' | 'except'> {
   /** False for `--no-keys`. */
   readonly keys?: boolean | undefined
-  /** Whether `--all` was given, so that a key of `except` may be another family's. */
+  /** Whether the command has several families, so that a key of `except` may be another family's. */
   readonly all?: boolean | undefined
   /** Shows the keys that one family lacks, and returns whether to copy them. */
   confirmKeys(plan: KeySync): Promise<boolean>
-}
-
-/** Pauses a failback for keys that aren't there. */
-export class KeysLeft extends LockstepError {
-  /** @param keys empty if they couldn't be listed */
-  constructor(
-    message: string | Message,
-    readonly keys: readonly SyncedKey[],
-  ) {
-    super('KEYS_MISSING', message)
-  }
 }
 
 /** One family's way back from an outage. */
@@ -56,6 +49,10 @@ export class FamilyWayBack implements WayBack {
     readonly returning: readonly RegionName[],
     private readonly request: FailbackKeyOptions,
   ) {}
+
+  get copiesKeys(): boolean {
+    return this.request.keys ?? true
+  }
 
   /** If this Region lacks keys, all Regions get theirs now, so that a person is asked only once. */
   async beforeStart(run: RunAccess, region: RegionName): Promise<void> {
@@ -81,7 +78,11 @@ export class FamilyWayBack implements WayBack {
     await run.confirmLeases()
     const { family, caller, request } = run
     const at = isoTime(family.clock.now())
-    const who = { at, by: new ForeignText(caller), reason: storedReason(request.reason) }
+    const who = {
+      at,
+      by: new ForeignText(caller),
+      reason: storedReason(request.reason) ?? this.outage.reason,
+    }
     for (const { region } of [...returning, ...remaining]) {
       await region.state.update((draft) => {
         endOutage(draft, this.outage, request.skip.regions, who)
@@ -94,14 +95,13 @@ export class FamilyWayBack implements WayBack {
   /** Compares the keys of all running clusters. Null with CMU or `--no-keys`. */
   async #plan(run: RunAccess): Promise<KeySyncPlan | null> {
     const { family, sessions, regions } = run
-    const { keys = true, yes, except, all } = this.request
-    if (!keys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
+    const { yes, except, all } = this.request
+    if (!this.copiesKeys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
     const running = regions.filter(({ clusters }) => clusters.length > 0)
     const unknown = running.find((one) => emptySlots(family.settings, one.credentials).length > 0)
     if (unknown)
       throw new KeysLeft(
         `lockstep has no password with which to list the keys of ${unknown.region.name}`,
-        [],
       )
     const names = regionNames(running)
     const plan = await planSync(
@@ -124,25 +124,43 @@ export class FamilyWayBack implements WayBack {
   async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySync> {
     const sync = await confirmAndSync(plan, this.request.confirmKeys)
     this.syncs.push(sync)
-    const lacks = (region: RegionName, key: SyncedKey) =>
-      key.to.startsWith(`${region}/`) && !hasArrived(key) && !isExcepted(key, plan.except)
-    const lacking = regions.filter((region) => sync.keys.some((key) => lacks(region, key)))
-    if (lacking.length === 0) return sync
+    const left = sync.keys.filter(
+      (key) => regions.includes(key.region) && !hasArrived(key) && !isExcepted(key, plan.except),
+    )
+    if (left.length === 0) return sync
     if (sync.error) throw sync.error
 
-    const left = sync.keys.filter((key) => lacking.some((region) => lacks(region, key)))
+    const lacking = [...new Set(left.map(({ region }) => region))]
     const reasons = distinctBy(left, ({ reason }) => String(reason)).map(
       ({ result, reason }) =>
         reason !== null &&
         (result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason)),
     )
+    const references = [...new Set(left.map(({ reference }) => reference))]
     const what = sync.outcome === 'declined' ? 'you declined to copy' : "lockstep couldn't copy"
     const headline = `${what} ${counted(left.length, 'key')} to ${formatList(lacking)}`
     throw new KeysLeft(
       new Message(headline, new Listing('Keys', left.map(formatKey)), ...reasons),
-      left,
-    )
+      references,
+      plan.missing.some((gap) => references.includes(gap.key.reference) && lacksOwner(plan, gap)),
+    ).withRemedy(remedyFor(plan, left))
   }
+}
+
+/** Returns what a person must do before another failback could copy these keys, if anything. */
+function remedyFor({ gaps }: KeySyncPlan, left: readonly SyncedKey[]): Step | null {
+  if (left.some(({ result }) => result === 'failed')) return { instruction: CHECK_KEY_USERS }
+  // A key that only `--yes` has held back has no blocker here, and a person can confirm its copy.
+  const blocked = gaps.flatMap((gap) => (gap.kind === 'missing' && gap.blocker ? gap.key : []))
+  const isBlocked = left.some((key) => blocked.some(({ reference }) => reference === key.reference))
+  return isBlocked ? { instruction: COPY_BY_HAND } : null
+}
+
+/** Tells whether a key belongs to one of the family's users that can't log in on both clusters. */
+function lacksOwner({ family, listings }: KeySyncPlan, { key, from, to }: MissingKey): boolean {
+  const listed = listings.filter(({ user }) => isOwnedBy(key, user)).map(({ cluster }) => cluster)
+  const isOwn = family.settings.users.some((user) => isOwnedBy(key, user))
+  return isOwn && !(listed.includes(from) && listed.includes(to))
 }
 
 /** A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords. */

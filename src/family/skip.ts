@@ -7,7 +7,7 @@ import { formatList } from '../common/text.js'
 import type { FamilySettings } from './settings.js'
 
 /**
- * Returns the family's Regions without those that `--skip` names.
+ * Returns the family's Regions without those that are skipped or lost.
  * @throws {LockstepError} `USAGE` if no Region is left, or if a skipped Region isn't in the family
  */
 export function includedRegions(settings: FamilySettings, skip: Skip): RegionName[] {

@@ -30,7 +30,7 @@ import {
   type MissingKey,
   type UnsharedKey,
 } from '../regions/compare-keys.js'
-import { groupOf, keysDetail, reportGaps } from '../regions/key-findings.js'
+import { CHECK_KEY_USERS, groupOf, keysDetail, reportGaps } from '../regions/key-findings.js'
 import { userNamesOf } from '../regions/keys.js'
 import { readFamily } from '../regions/read-family.js'
 import type { RegionsByName } from '../regions/region.js'
@@ -86,6 +86,8 @@ export interface SyncedKey {
   readonly repeatsLabel: boolean
   readonly from: string
   readonly to: string
+  /** The Region of `to`. */
+  readonly region: RegionName
   /** Null for a copy. Otherwise the user to share it with, and `from` is the same as `to`. */
   readonly shareWith: string | null
   /** It's `planned` as long as no command was sent for it. */
@@ -313,10 +315,8 @@ function stepAfter(
   const lead = error?.code === 'INTERRUPTED' ? 'To' : 'When you have fixed that,'
   const again = rerunStep(family.operator, `${lead} copy the remaining keys`)
   if (error !== null) return joinSteps(error.remedy, again)
-  if (keys.some(({ result }) => result === 'failed')) {
-    const instruction = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
-    return joinSteps({ instruction }, again)
-  }
+  if (keys.some(({ result }) => result === 'failed'))
+    return joinSteps({ instruction: CHECK_KEY_USERS }, again)
   const working = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
   const seen = new Map(working.map((region) => [region, { contact: 'accepted' } as const]))
   // A user whose keys couldn't be listed may be the reason for the other findings.
@@ -348,6 +348,7 @@ function summarize(
       repeatsLabel: isCopy && one.repeatsLabel,
       from: formatCluster(isCopy ? one.from : one.to),
       to: formatCluster(one.to),
+      region: one.to.region,
       shareWith: isCopy ? null : one.user.name,
       result: blocker ? 'held-back' : result,
       reason: blocker ?? words,
@@ -357,7 +358,7 @@ function summarize(
   const unseen = new Findings(null)
   if (skipped.length > 0 && from.length > 0) {
     const message = `${formatList(skipped)} may still lack keys, since lockstep leaves out what is skipped or lost`
-    unseen.add('unknown', 'NOT_CHECKED', message, 'Sync again when you no longer need --skip.')
+    unseen.add('unknown', 'NOT_CHECKED', message, 'Sync again when nothing is left out.')
   }
   const findings = [...unlisted.all, ...unseen.all]
   const changed = keys.some(({ result }) => result !== 'planned' && result !== 'held-back')

@@ -11,6 +11,13 @@ import type { DifferentKey, KeyGap, MissingKey, UnsharedKey } from './compare-ke
 import { formatKey } from './keys.js'
 import { noKeysError } from './logins/login.js'
 
+/** The remedy for keys that lockstep won't copy. */
+export const COPY_BY_HAND =
+  'Compare the keys in CloudHSM CLI. As their owner, copy those that you need, and delete those that are meant to be gone.'
+
+/** The remedy for keys whose copy an HSM has refused. */
+export const CHECK_KEY_USERS = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
+
 /** Adds one finding for each group of gaps that differ only in their key. */
 export function reportGaps(findings: Findings, gaps: readonly KeyGap[]): void {
   for (const alike of groupBy(gaps, groupOf).values()) {
@@ -49,9 +56,8 @@ function reportMissing(findings: Findings, gap: MissingKey, keys: readonly Token
       gap.repeatsLabel &&
       "Their labels wouldn't be unique there, so a sync with --yes holds them back.",
   )
-  const byHand = 'Compare the keys in CloudHSM CLI, and copy those that you need as their owner.'
-  if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, byHand)
-  else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, byHand)
+  if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, COPY_BY_HAND)
+  else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, COPY_BY_HAND)
   else findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: from.region })
 }
 

@@ -38,7 +38,7 @@ export interface Region {
 }
 
 /**
- * The Regions that aren't skipped, in the family's order. A Region that couldn't be read maps to
+ * The Regions that a command has asked, in the family's order. A Region that couldn't be read maps to
  * its error.
  */
 export type RegionsByName = ReadonlyMap<RegionName, Region | LockstepError>

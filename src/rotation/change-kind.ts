@@ -77,6 +77,8 @@ export interface ChangeKind {
 /** What returning Regions need besides their passwords. If a method throws, the run pauses. */
 export interface WayBack {
   readonly returning: readonly RegionName[]
+  /** Whether it copies missing keys, if the utility can. */
+  readonly copiesKeys: boolean
   /** Called just before `after-change` starts a returning Region's applications, also in an undo. */
   beforeStart(run: RunAccess, region: RegionName): Promise<void>
   /** Called after the last stage, while the run still has its leases. Returns what is still wrong. */

@@ -22,6 +22,11 @@ export interface ChangeRequest {
   /** Whether passwords that were refused may be tried once more. */
   readonly retry?: boolean | undefined
   /**
+   * The same, but only for a stored password whose refusal would make this run stop a Region. That
+   * login may have failed for a passing reason, and in an outage the Region has all the traffic.
+   */
+  readonly retryBeforeStop?: boolean | undefined
+  /**
    * Whether to take leases from other runs, replace a damaged state, and rotate over an unfinished
    * change.
    */
@@ -98,6 +103,8 @@ export interface PlanSummary {
     /** Whether the family is failed over, so that the Regions of `stops` have all the traffic. */
     readonly hasTraffic: boolean
   } | null
+  /** Whether the run also compares the keys, and offers to copy those that are missing. */
+  readonly copiesKeys: boolean
   readonly bakeTimeMs: number
   readonly pauseBefore: RegionName | null
   /** Whether the hooks run in every Region, also in those that needn't stop. */

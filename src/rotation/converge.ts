@@ -14,6 +14,7 @@ import { isStopped } from '../regions/condition.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
+import { refusedInUse } from './current-passwords.js'
 import {
   confirmKeys,
   renewCredentials,
@@ -123,12 +124,10 @@ async function prepare(
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const guard = new LoginGuard(
-    family,
-    sessions,
-    request.retry ?? false,
-    typedCredentials(given.current),
-  )
+  const guard = new LoginGuard(family, sessions, request.retry ?? false, [
+    ...typedCredentials(given.current),
+    ...(request.retryBeforeStop ? refusedInUse(plan) : []),
+  ])
   const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(plan, kind, change.goals)
   requirePausable(settings, request, stages)

@@ -15,7 +15,6 @@ import { SessionPool } from '../hsm/session-pool.js'
 import { type FamilyReading, readFamily, readRegions } from '../regions/read-family.js'
 import { type RegionsByName, readableRegions, withoutLost } from '../regions/region.js'
 import { describeFamily, regionsWhere } from '../regions/status.js'
-import { storedReason } from '../state/document.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './change.js'
 import type { ChangeKind } from './change-kind.js'
 import { type ConvergeResult, converge } from './converge.js'
@@ -53,8 +52,6 @@ export async function planChange(
   request: ChangeRequest,
   alreadyRead?: RegionsByName,
 ): Promise<PlannedChange> {
-  // This throws for a reason that is too long, before a person is asked anything.
-  storedReason(request.reason)
   const { allRegions, skip } = await readFor(
     family,
     kind,
@@ -187,8 +184,8 @@ async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
     if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
     // mistyped, the users' refused passwords have had that try already.
-    const retry = plan.request.retry && typo?.code !== 'ADMIN_REFUSED'
-    return converge({ ...plan, request: { ...plan.request, retry } }, given)
+    const spent = typo?.code === 'ADMIN_REFUSED' && { retry: false, retryBeforeStop: false }
+    return converge({ ...plan, request: { ...plan.request, ...spent } }, given)
   })
   return converged && resultOf(plan, converged)
 }

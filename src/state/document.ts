@@ -2,7 +2,6 @@
 // explains how a run uses it.
 
 import * as z from 'zod'
-import { LockstepError } from '../common/errors.js'
 import { canonicalUser, type HsmUserRef, isUserName } from '../common/hsm-user.js'
 import { type ClusterId, isClusterId, isHsmId, isRegionName } from '../common/ids.js'
 import { formatAbove, parseJson } from '../common/json.js'
@@ -191,13 +190,8 @@ export type ParsedState =
   | { readonly damage: string }
   | { readonly newerFormat: number }
 
-/**
- * Returns `--reason` as a state stores it.
- * @throws {LockstepError} `USAGE` if it's too long
- */
+/** Returns `--reason` as a state stores it. */
 export function storedReason(reason = ''): ForeignText | undefined {
-  if (reason.length > MAX_REASON_LENGTH)
-    throw new LockstepError('USAGE', `--reason has more than ${MAX_REASON_LENGTH} characters`)
   return reason === '' ? undefined : new ForeignText(reason)
 }
 

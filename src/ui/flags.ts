@@ -16,6 +16,7 @@ import {
   parseAdminPassword,
   parsePasswordSource,
 } from '../family/password-source.js'
+import { MAX_REASON_LENGTH } from '../state/document.js'
 
 /** Without `ignoreStdin`, oclif would read a piped password as the family. */
 export const familyArg = Args.string({
@@ -63,6 +64,10 @@ export const outFlag = Flags.string({ summary: 'Write the result to this file', 
 export const reasonFlag = Flags.string({
   summary: 'Record why in the history, e.g. a ticket',
   helpValue: 'TEXT',
+  async parse(text) {
+    if (text.length <= MAX_REASON_LENGTH) return text
+    throw new LockstepError('USAGE', `expected at most ${MAX_REASON_LENGTH} characters`)
+  },
 })
 
 export const skipFlag = Flags.custom<Skip>({

@@ -29,7 +29,7 @@ export class Outbox {
 
   /**
    * Registers a family, so that `send` notifies its receivers.
-   * @param excluded the lost and skipped Regions, through which no message is sent
+   * @param excluded the Regions of `--lost` and `--skip`, through which no message is sent
    */
   addFamily(family: OpenFamily, excluded: readonly RegionName[]): void {
     this.#runs.push({ family, excluded })

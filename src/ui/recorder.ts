@@ -151,7 +151,7 @@ export class Recorder {
       await this.finish(this.#families.map((family) => new Failure(family, error)))
   }
 
-  /** A file holds one outage. Once that has ended, only a failback with nothing to do may follow. */
+  /** A file holds one outage. Once that has ended, only a run with nothing to do may follow. */
   async #requireSameOutage(out: string, families: Families): Promise<void> {
     const closed = closedFamilies(this.earlier, families.names)
     const conflicts = await families.readEach(async (family, skip) => {
@@ -159,13 +159,14 @@ export class Recorder {
       if (simulated !== this.earlier.some((run) => run.simulated))
         return `${out} can't hold both simulated and real runs`
       if (!closed.includes(family.settings.name)) return null
-      const isNew =
-        this.command.name === 'failover' || (await readFamily(family, skip)).skip.lost.length > 0
+      const isNew = this.command.flags.lost || (await readFamily(family, skip)).skip.lost.length > 0
       return isNew ? `${out} is the record of an outage that has ended` : null
     })
     const conflict = conflicts.map(({ result }) => result).find((one) => typeof one === 'string')
     if (conflict === undefined) return
-    const command = this.operator.rerun()?.withFlags({ out: await nextFileName(out) })
+    const command = this.operator
+      .rerun()
+      ?.withFlags({ out: await nextFileName(out, families.names) })
     const instruction = `Use another file for this outage${command ? ':' : '.'}`
     throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
   }
@@ -234,12 +235,12 @@ export class Recorder {
  * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback that
  * is pasted from the runbook is led to the same file as its failover was.
  */
-async function nextFileName(path: string): Promise<string> {
+async function nextFileName(path: string, families: readonly string[]): Promise<string> {
   const extension = extname(path)
   for (let number = 2; ; number++) {
     const name = `${path.slice(0, -extension.length)}-${number}${extension}`
     const runs = await readRuns(name).catch(() => null)
-    if (runs?.every(({ families }) => families.every(({ isOver }) => !isOver))) return name
+    if (runs && closedFamilies(runs, families).length === 0) return name
   }
 }
 
@@ -257,7 +258,7 @@ async function readRuns(path: string): Promise<RunRecord[]> {
   const text = existsSync(path) ? await readText(path) : ''
   if (text === '') return []
   const json = recordIn(text)
-  const parsed = json === null ? "exists, and isn't the record of a drill" : parseRecord(json)
+  const parsed = json === null ? "exists, and isn't the record of an outage" : parseRecord(json)
   if (typeof parsed !== 'string') return runsOf(parsed)
   throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, 'In --out, name another file.')
 }

@@ -10,6 +10,7 @@ import { Secret } from '../../src/common/secret.js'
 import type { FailbackRequest } from '../../src/dr/failback.js'
 import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import { syncKeys } from '../../src/keys/sync-keys.js'
+import { COPY_BY_HAND } from '../../src/regions/key-findings.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { renderStatus } from '../../src/ui/views/status.js'
@@ -17,9 +18,20 @@ import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers, TWO_REGIONS } from '../world/each-call.js'
-import { AP, B, EU, INACTIVE, type Layout, STATE, US, USER } from '../world/layout.js'
+import {
+  ADMIN_SECRET,
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  INACTIVE,
+  type Layout,
+  STATE,
+  US,
+  USER,
+} from '../world/layout.js'
 import { alone, failBackOne, failOverOne } from '../world/recovery.js'
-import { rotated, type World } from '../world/world.js'
+import { rotated, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 const FAILBACK = 'lockstep dr failback payments'
@@ -184,6 +196,12 @@ describe('a failover', () => {
     expect(await lostOf(world)).toBeNull()
   })
 
+  test('refuses to start a Region that it remembers as lost', async () => {
+    const world = await rotated({ clusters: COLD_STANDBY })
+    await failOverFrom(world, [EU])
+    expect((await errorOf(failOverFrom(world, [], { start: [EU] }))).code).toBe('USAGE')
+  })
+
   test("warns of a Region that it no longer calls lost, and that wasn't failed back", async () => {
     const { findings } = await failOverFrom(await failedOver(), [EU])
     expect(findings.map(({ message }) => message).join()).toContain(`${US} wasn't failed back`)
@@ -204,6 +222,37 @@ describe('a failover', () => {
     expect((await world.run(checkFamily)).state).toBe('not-ready')
     world.hsms.setPassword(USER, password, EU)
     expect([(await failOverFrom(world, [US])).outcome, world.hooks]).toEqual(['done', []])
+  })
+
+  test("doesn't lock the user, however often its repair is declined", async () => {
+    const world = await rotated()
+    world.hsms.setPassword(USER, BY_HAND, EU)
+    for (let run = 0; run < 6; run++)
+      await failOverFrom(world, [US], { confirm: async () => false })
+    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
+  })
+
+  test.each([
+    ['a second one', (world: World) => failOverFrom(world, [US])],
+    ['the failback', (world: World) => runFailback(world)],
+  ])('is followed by a passing refusal, for which %s stops nothing', async (_, recover) => {
+    const world = await failedOver()
+    const [{ password } = { password: BY_HAND }] = world.published(EU)
+    world.hsms.setPassword(USER, BY_HAND, EU)
+    await world.run(checkFamily)
+    world.hsms.setPassword(USER, password, EU)
+    expect([(await recover(world)).outcome, world.hooks]).toEqual(['done', []])
+  })
+
+  test("with CMU doesn't say that a user works which it has just created", async () => {
+    const world = await rotated({ clusters: COLD_STANDBY, utility: 'cmu' })
+    world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, EU)
+    const { outcome, regions } = await failOverFrom(world, [US], { start: [EU] })
+    expect([outcome, regions[0]?.condition, world.works(EU)]).toEqual([
+      'partial',
+      'without-keys',
+      true,
+    ])
   })
 
   test("doesn't say that a started cluster works whose user has no key", async () => {
@@ -267,6 +316,47 @@ describe('a failback', () => {
 
     await runFailback(world, { except: [reference] })
     expect([started, await lostOf(world)]).toEqual([[[]], null])
+  })
+
+  test.each([
+    US,
+    EU,
+  ])("names the rotation if a key's inactive owner is locked in %s", async (region) => {
+    const { world, started } = await failedOverAndBehind({ alternate: true })
+    world.hsms.lock(INACTIVE, region)
+    expect(commandsIn((await runFailback(world)).next)[0]).toBe('lockstep rotate start payments')
+    await world.change('rotate', { asksPerson: true })
+    expect([(await runFailback(world)).outcome, started]).toEqual(['done', [['new']]])
+  })
+
+  test("says what a key's owner must do, if another failback alone wouldn't help", async () => {
+    const world = await failedOver()
+    world.hsms.makeKey(US, 'new', { seed: 'another key' })
+    const { outcome, next } = await runFailback(world)
+    expect([outcome, next?.instruction.startsWith(COPY_BY_HAND)]).toEqual(['paused', true])
+  })
+
+  test('lists the keys of a family that had published no password', async () => {
+    const world = new World({ secrets: 'empty', hooks: true })
+    await failOverFrom(world, [US])
+    world.hsms.makeKey(EU, 'new')
+    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
+    expect((await runFailback(world, { currentPasswords })).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toEqual(['new'])
+  })
+
+  test("isn't held up by the admin's refusal in a Region that it leaves alone", async () => {
+    const { world } = await failedOverAndBehind()
+    world.cloud.write(EU, ADMIN_SECRET, BY_HAND.reveal())
+    await world.run((family) => checkFamily(family, { adminLogin: true }))
+    expect(world.calls.matching({ outcome: 'login-refused', region: EU })).toHaveLength(1)
+    expect((await runFailback(world)).outcome).toBe('done')
+  })
+
+  test("doesn't say that a Region works whose connection has broken at the keys", async () => {
+    const world = await failedOver()
+    world.calls.at({ name: 'listKeys' }, 'drop-before', 'always')
+    expect((await runFailback(world)).change?.working).toEqual([])
   })
 
   test('copies nothing if --except has a typo', async () => {
@@ -353,5 +443,6 @@ describe('a failback', () => {
     const world = await failedOver(TWO_REGIONS)
     world.setLost(EU)
     expect((await errorOf(runFailback(world))).code).toBe('AWS_UNREACHABLE')
+    expect((await errorOf(runFailback(world, { skip: skipping(EU) }))).code).toBe('USAGE')
   })
 })

@@ -104,8 +104,8 @@ test("the runbook's two commands take three families through an outage, and no a
 
   const page = await readFile(join(fleet.dir, 'outage.html'), 'utf8')
   const [firstPage] = page.split('<details>')
-  expect(firstPage).toContain(`recovered from the loss of ${US}, with work left to do`)
-  expect(firstPage).toContain('The outage interrupted a rotation')
+  expect(firstPage).toContain(`recovered from the loss of ${US}`)
+  expect(firstPage).toContain('A rotation was interrupted')
   for (const { source, newKeys } of FAMILIES)
     expect(firstPage).toContain(`${source} lacked ${newKeys} keys`)
   const record = recordSchema.parse(recordIn(page))

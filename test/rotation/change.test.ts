@@ -5,7 +5,7 @@ import type { HsmUserRef } from '../../src/common/hsm-user.js'
 import type { Credential } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import { withInFlightWrite } from '../../src/rotation/plan/in-flight-writes.js'
-import { emptyState, MAX_REASON_LENGTH } from '../../src/state/document.js'
+import { emptyState } from '../../src/state/document.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -127,11 +127,6 @@ describe('a rotation', () => {
   test('refuses one password for two users', async () => {
     const world = new World({ users: [USER, 'second'] })
     expect((await errorOf(world.change('rotate', withCurrent(world, OTHER)))).code).toBe('USAGE')
-  })
-
-  test('refuses a reason that is too long for the state', async () => {
-    const reason = 'x'.repeat(MAX_REASON_LENGTH + 1)
-    expect((await errorOf(new World().change('rotate', { reason }))).code).toBe('USAGE')
   })
 
   test("starts no application while the secret doesn't show the new password", async () => {

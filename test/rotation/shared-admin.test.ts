@@ -59,6 +59,8 @@ test('failovers of five families cost their common admin one failed login for ea
   expect(after.flatMap((hsm) => hsm.users).filter(({ locked }) => locked)).toEqual([])
   expect((await run(`dr:failback --all --yes`)).stdout.match(/^p\d +done/gm)).toHaveLength(5)
 
+  expect((await run('dr:failback --all --yes --except typo')).exitCode).toBe(2)
+
   // Exit code 3 would say that nothing has changed.
   await fleet.fault('failures', '--user=CU:p1', '--count=5', `--cluster=${B}`)
   await fleet.fault('failures', '--user=CU:p2', '--count=5', `--cluster=${B}`)

@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
+import { MAX_REASON_LENGTH } from '../../src/state/document.js'
 import { listenOnLoopback } from '../aws/stand-ins.js'
 import { run } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
@@ -233,6 +234,10 @@ describe('disaster recovery', () => {
     })
     expect(await readFile(events, 'utf8')).toMatch(/"logged-in","user":"CO:admin"/)
     expect(stdout).not.toContain('TEST-')
+  })
+
+  test('a reason that is too long for the state is refused', async () => {
+    expect((await run(failover, '--reason', 'x'.repeat(MAX_REASON_LENGTH + 1))).exitCode).toBe(2)
   })
 
   test('after a dead HSM, the printed failover skips it', async () => {

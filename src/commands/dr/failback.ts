@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core'
+import { LockstepError } from '../../common/errors.js'
 import { failBack } from '../../dr/failback.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
 import type { KeySync } from '../../keys/sync-keys.js'
@@ -26,9 +27,13 @@ export default class FailBack extends ChangeCommand {
 
   async run(): Promise<DrillRecord | undefined> {
     const { args, flags } = await this.parse(FailBack)
-    const { all, yes, except, 'current-password': currentPasswords } = flags
+    const { yes, except, 'current-password': currentPasswords } = flags
     const recorder = await this.startRecording('failback', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
+    const all = families.names.length > 1
+    // A value may be meant for another family, so only a person who reads the lists can notice a typo.
+    if (all && yes && except)
+      throw new LockstepError('USAGE', '--except with --yes needs the name of one family')
     const confirmKeys = async (plan: KeySync) => {
       const isConfirmed = await this.confirm(
         renderKeyPlan([plan]),

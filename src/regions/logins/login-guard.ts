@@ -72,7 +72,7 @@ export class LoginGuard {
   /**
    * @param retry whether `--retry` allows one more try of all passwords that earlier runs saw
    *   refused
-   * @param typed the passwords that a person has just typed, which get one more try without `retry`
+   * @param typed the passwords that get one more try without `retry`, such as those just typed
    * @param watch is awaited before a listing of keys and each of its pages, and ends it by throwing
    */
   constructor(

@@ -10,7 +10,7 @@ import type { Outage } from '../../state/document.js'
 import { desiredGeneration } from '../../state/history.js'
 import { isSameOutage } from '../../state/outages.js'
 import type { ChangeKind, WayBack } from '../change-kind.js'
-import { hasStages } from '../plan/stages.js'
+import { hasNoLogin, hasStages } from '../plan/stages.js'
 import { failOverIfLost, familyStep } from '../remedies.js'
 import {
   type Choice,
@@ -29,6 +29,7 @@ interface FailbackOptions extends RepairOptions {
   readonly flags: FlagsOf<'dr failback'>
 }
 
+/** Returns the kind of change that ends one outage. */
 export function failbackKind(options: FailbackOptions): ChangeKind {
   const { outage, wayBack, flags } = options
   const plain = repairKind(options)
@@ -71,8 +72,8 @@ function isLeftAlone(
   const { region, clusters } = listed
   // A family that was never rotated needs no adoption to fail back, unless a person asks for one.
   const history = currentPasswords.length > 0 ? choice.history : storedHistory(situation)
-  const { isDown, needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
-  if (isDown) return false
+  if (hasNoLogin(situation, listed)) return false
+  const { needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
   if (clusters.length === 0 || wayBack.returning.includes(region.name))
     return isUpToDate(family, region, history) && !needsRepair
   // Without stages, all Regions may get their password from one place, so they must have the same.

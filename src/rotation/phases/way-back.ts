@@ -1,5 +1,6 @@
 // The two points at which a run calls its kind's `WayBack`.
 
+import { hasCode } from '../../common/errors.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import { isStopped } from '../../regions/condition.js'
 import { publishedCredentials } from '../../regions/region.js'
@@ -24,6 +25,8 @@ export async function finishWayBack(run: Run): Promise<void> {
 }
 
 function fail({ progress }: Run, error: unknown): never {
+  // The clusters are listed at once, so others may have failed as well as the one that the error names.
+  if (!hasCode(error, 'KEYS_MISSING')) progress.lastContact.clear()
   if (error instanceof HsmFailure) progress.lastContact.set(error.where.region, error)
   throw error
 }

@@ -68,6 +68,8 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
+    copiesKeys:
+      Boolean(kind.wayBack?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
     bakeTimeMs: bakeTimeOf(settings, kind.rules, plan.choice.history),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.rules.applicationsStop === 'everywhere',

@@ -230,7 +230,9 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   for (const secret of outdatedSecrets({ region, expected }))
     secret.requirePublishable(settings, readableRegions(draft.allRegions))
 
-  const listings = waitForAll(clusters.map((cluster) => planCluster(draft, cluster, expected)))
+  const listings = waitForAll(
+    clusters.map((cluster) => planCluster(draft, cluster, expected, isBystander)),
+  )
   const callerArn = findCaller(family.aws, family.scopeOf(region.name))
   await waitForAll<unknown>([listings, callerArn])
   return { ...listed, expected, callerArn: await callerArn, listings: (await listings).flat() }
@@ -268,15 +270,19 @@ function requireNotInUse(draft: Draft, { state }: Region): void {
   }
 }
 
-/** Lists the users on each of a cluster's targets, and checks that the admin can change them. */
+/**
+ * Lists the users on each of a cluster's targets, and checks that the admin can change them.
+ * @param isBystander whether the admin probably won't log in, so that an earlier refusal is no blocker
+ */
 async function planCluster(
   { family, request, sessions }: PlanInput,
   cluster: ActiveClusterWithState,
   expected: readonly Credential[],
+  isBystander: boolean,
 ): Promise<TargetPlan[]> {
   if (expected.length === 0) return []
   const adminState = await requireAdminAllowed(
-    adminScopeOf(family, cluster, request.retry),
+    adminScopeOf(family, cluster, request.retry || isBystander),
     cluster,
   )
   const session = await sessions.get('user', cluster.targets)

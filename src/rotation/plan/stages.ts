@@ -3,6 +3,8 @@ import type { RegionName } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { CONDITIONS, isRefusing, isStopped } from '../../regions/condition.js'
+import { publishedCredentials } from '../../regions/region.js'
+import { emptySlots } from '../../regions/slots.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
@@ -36,7 +38,7 @@ export function stagesOf<T extends ListedRegion>(
   const others = regions.filter((one) => !returning.includes(one))
   if (!rules.isStaged || !hasStages(settings)) return [[...others, ...returning]]
   if (returning.length > 0) {
-    const isDown = (one: T) => CONDITIONS[conditionInChange(scope, one)].isDown
+    const isDown = (one: T) => hasNoLogin(scope, one)
     const inUsualOrder = (some: T[]) => stagesOf(scope, { rules, wayBack: null }, some)
     return [
       ...inUsualOrder(others.filter(isDown)),
@@ -52,6 +54,14 @@ export function stagesOf<T extends ListedRegion>(
     ...usual.map((stage) => stage.filter(isUrgent)),
     ...usual.map((stage) => stage.filter((one) => !isUrgent(one))),
   ].filter((stage) => stage.length > 0)
+}
+
+/** Tells whether a Region is down, or has HSMs for which it has never published a password. */
+export function hasNoLogin(scope: ChangeScope, listed: ListedRegion): boolean {
+  const { settings } = scope.family
+  const unknown = emptySlots(settings, publishedCredentials(settings, listed.region))
+  const isUnknown = listed.clusters.length > 0 && unknown.length > 0
+  return isUnknown || CONDITIONS[conditionInChange(scope, listed)].isDown
 }
 
 /** @throws {LockstepError} `USAGE` if `--pause-before` names no Region after the first stage */

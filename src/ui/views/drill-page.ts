@@ -13,7 +13,7 @@ import {
   formatSecond,
   shortenList,
 } from '../../common/text.js'
-import { isSuccess, resultsByFamily, runsOf } from '../../dr/record.js'
+import { hasSucceeded, resultsByFamily, runsOf } from '../../dr/record.js'
 import type {
   DrillRecord,
   FamilyRecord,
@@ -109,13 +109,19 @@ function verdictHeading(families: (readonly FamilyRecord[])[]): Content {
     )
   const ends = families.flat().filter(hasEndedOutage)
   const text = `${namesOf(ends)} recovered from the loss of ${lost}`
-  return ends.every(({ outcome }) => outcome === 'done')
+  return ends.every((end) => end.outcome === 'done' || leavesOnlyResume(end))
     ? heading('ok', text)
     : heading('warning', `${text}, with work left to do`)
 }
 
 function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
   return isOver && outcome !== 'up-to-date'
+}
+
+/** A failback leaves an interrupted change alone on purpose, and the record doesn't see its resume. */
+function leavesOnlyResume({ isOver, error, findings }: FamilyRecord): boolean {
+  const isClean = isOver && error === null && findings.every(({ severity }) => severity === 'note')
+  return isClean && findings.some(({ code }) => code === 'UNFINISHED_CHANGE')
 }
 
 /** Lists a family's bad news in the order of the runs. A later run never removes any. */
@@ -127,7 +133,7 @@ function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
     const run = `${command} (command ${index + 1})`
     const change = interrupted === 'rotate' ? 'rotation' : interrupted
     return [
-      change && `The outage interrupted a ${change}.`,
+      change && `A ${change} was interrupted.`,
       ...[...groupBy(keys, ({ to, result }) => `${to} ${result}`).values()].map((alike) => {
         const [{ to, result }] = alike
         const labels = shortenList(
@@ -135,10 +141,14 @@ function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
           ', ',
           3,
         )
-        const fate = ['copied', 'shared'].includes(result) ? result : "didn't copy"
+        if (result === 'shared')
+          return `The ${run} shared ${counted(alike.length, 'key')} on ${to}: ${labels}.`
+        const fate = result === 'copied' ? result : "didn't copy"
         return `${to} lacked ${counted(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
       }),
-      !isSuccess(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
+      leavesOnlyResume(result)
+        ? `The ${run} left it to be finished once the traffic was back. "lockstep history" shows whether it was.`
+        : !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
   })
   return [...new Set(sentences.flatMap((sentence) => sentence || []))]

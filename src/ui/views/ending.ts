@@ -97,13 +97,12 @@ function rowOf<Result extends Ending>(ending: Result | Failure, view: EndingView
 
 /** Prints each such finding once. If only some of the families have it, it names those. */
 function renderQualifications(endings: readonly Ending[]): Line[] {
-  const concerned = endings.filter(({ findings }) => findings.some(qualifiesVerdict))
-  const all = concerned.flatMap(({ family, findings }) =>
+  const all = endings.flatMap(({ family, findings }) =>
     findings.filter(qualifiesVerdict).map(({ message }) => ({ family, text: message.headline })),
   )
   return [...groupBy(all, ({ text }) => text)].map(([text, alike]) => {
     const names =
-      alike.length < concerned.length ? `${formatList(alike.map(({ family }) => family))}: ` : ''
+      alike.length < endings.length ? `${formatList(alike.map(({ family }) => family))}: ` : ''
     return marked('warning', names + text)
   })
 }

@@ -139,7 +139,8 @@ function renderAboveVerdict(findings: readonly Finding[], prefix: string): Line[
 
 function verdictOnFailback(failback: Failback): Line[] {
   const { family, outcome, error, isOver, returned } = failback
-  if (outcome === 'up-to-date') return [marked('ok', `${family} isn't failed over`)]
+  if (outcome === 'up-to-date')
+    return [marked('ok', `${family} isn't failed over, so lockstep has checked nothing`)]
   if (error)
     return isOver
       ? []
@@ -158,7 +159,7 @@ function listReturned({ regions, returned }: Failback): string {
 
 function describeKeys({ keys, regions }: Failback): string {
   const copied = keys.filter(({ result }) => result === 'copied')
-  const sums = [...groupBy(copied, ({ to }) => to.split('/')[0])].map(
+  const sums = [...groupBy(copied, ({ region }) => region)].map(
     ([region, alike]) => `${counted(alike.length, 'key')} to ${region}`,
   )
   if (sums.length > 0) return `copied ${formatList(sums)}`

@@ -187,6 +187,8 @@ function consequencesOf(plan: PlanSummary, { hooks }: Settings): string[][] {
       'Bake time',
       `${formatDuration(plan.bakeTimeMs)} after each stage that changes the password`,
     ])
+  if (plan.copiesKeys)
+    rows.push(['Keys', 'lockstep then lists the missing ones, and offers to copy them'])
   if (plan.pauseBefore !== null) rows.push(['Pause', `before ${plan.pauseBefore}`])
   const publishing = plan.stages.flat().filter(({ publishes }) => publishes.length > 0)
   const secrets = [...new Set(publishing.flatMap(({ publishes }) => publishes))]
