@@ -11,6 +11,7 @@ import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import { Admins } from './admins.js'
 import type { Claims, StartedCommand } from './commands.js'
+import { Failovers } from './failovers.js'
 import { Intentions } from './intentions.js'
 import { Keys } from './keys.js'
 import type { Log } from './log.js'
@@ -45,15 +46,19 @@ export class Checker {
   readonly keys: Keys
   readonly switches: UserSwitches
   readonly starts: Starts
+  readonly failovers: Failovers
   readonly #refusals: Refusals
   readonly #takeovers: Takeovers
   readonly #schedule: Schedule
   readonly #stages: Stages
 
+  /** @param hasKeys whether the family's utility can list keys */
   constructor(
     private readonly world: World,
     private readonly log: Log,
+    private readonly hasKeys: boolean,
   ) {
+    this.failovers = new Failovers(world, (promise, reason) => this.fail(promise, reason))
     this.#refusals = new Refusals(world, (reason) => this.fail(5, reason))
     this.#schedule = new Schedule(world, (reason) => this.fail('of the schedule', reason))
     this.#takeovers = new Takeovers(world, (reason) => this.fail(1, reason))
@@ -61,14 +66,19 @@ export class Checker {
       writerOf: (region: string) => this.#writers.get(region)?.pid,
       isExcused: (region: string) => world.hsms.in(region).some((hsm) => this.#meddledAt.has(hsm)),
     }
-    this.#stages = new Stages(world, witness, (promise, reason) => this.fail(promise, reason))
-    this.restarts = new Restarts(world, (reason) => this.fail(9, reason))
-    this.intentions = new Intentions(world, (reason) => this.fail('of the command', reason))
+    this.#stages = new Stages(world, witness, this.failovers, (promise, reason) =>
+      this.fail(promise, reason),
+    )
+    this.restarts = new Restarts(world, this.failovers, (reason) => this.fail(9, reason))
+    this.intentions = new Intentions(world, this.failovers, (reason) =>
+      this.fail('of the command', reason),
+    )
     this.admins = new Admins(world, (promise, reason) => this.fail(promise, reason))
     this.switches = new UserSwitches(world, (reason) => this.fail(3, reason))
     this.starts = new Starts(world, (reason) => this.fail('of the command', reason))
     this.keys = new Keys(
       world,
+      this.failovers,
       (run, hsm) => this.#wasMeddledIn(run, hsm),
       (promise, reason) => this.fail(promise, reason),
     )
@@ -96,6 +106,7 @@ export class Checker {
     const { name, region = '', outcome, user, secret } = call
     if (run.skip.includes(region)) this.fail(1, `run ${call.pid} calls ${region}, which it skips`)
     if (outcome === undefined) return
+    if (this.failovers.arrived(call, run)) this.keys.outageEnded(run)
     this.#takeovers.arrived(call)
     this.#refusals.arrived(call, run)
     if (isAdminName(user) || secret === ADMIN_STATE || secret === ADMIN_SECRET)
@@ -130,7 +141,7 @@ export class Checker {
   /** Checks what a run has returned or thrown. */
   ended(run: StartedCommand, result: Claims | Error): void {
     this.#refusals.ended(run)
-    this.restarts.ended(run)
+    this.restarts.ended(run, result instanceof Error ? null : result)
     if (result instanceof LockstepError) return
     if (result instanceof Error) {
       this.fail(4, `run ${run.process.pid} has crashed: ${result.stack}`)
@@ -143,6 +154,7 @@ export class Checker {
       return
     }
     this.#schedule.ended(run, result)
+    this.failovers.ended(run, result)
     this.keys.ended(run, result)
     this.switches.ended(run, result)
     this.starts.ended(run, result)
@@ -287,13 +299,14 @@ export class Checker {
       this.fail(3, `run ${pid} says that ${region} works, but ${refusing.hsmId} refuses`)
   }
 
-  /** Promise 3: an alternating user that is said to work sees a key on every cluster. */
+  /** Promise 3: a user that is said to work sees a key, if it alternates or a failover has started the cluster. */
   #requireKeys(region: string, run: StartedCommand): void {
-    if (!this.world.settings.alternate || !this.#isUntouched(region, run)) return
+    if (!this.#isUntouched(region, run) || !this.hasKeys) return
+    const hsms = this.world.hsms
+      .in(region)
+      .filter((hsm) => this.world.settings.alternate || this.starts.creatorOf(hsm) === run)
     for (const { user } of this.world.published(region)) {
-      const keyless = this.world.hsms
-        .in(region)
-        .find(({ clusterId }) => !this.world.hsms.hasKey(user.name, clusterId))
+      const keyless = hsms.find(({ clusterId }) => !this.world.hsms.hasKey(user.name, clusterId))
       if (keyless)
         this.fail(
           3,

@@ -7,7 +7,7 @@ import type { Credential } from '../../src/common/password.js'
 import type { OpenFamily } from '../../src/family/family.js'
 import type { UserPasswordFlag } from '../../src/family/given-passwords.js'
 import { PROMPT } from '../../src/family/password-source.js'
-import { type KeySync, syncKeys } from '../../src/keys/sync-keys.js'
+import { type KeySync, type SyncedKey, syncKeys } from '../../src/keys/sync-keys.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
@@ -27,13 +27,17 @@ export interface CommandLine
   readonly command: ChangeName | 'failback' | 'check' | 'job' | 'admin' | 'sync'
   /** For a failover, the Regions among these are the lost ones. */
   readonly skip: readonly string[]
-  /** The Regions of `--to`, for a failback or a sync. */
+  /** The Regions of a sync's `--to`. */
   readonly to?: readonly RegionName[]
   /** The Regions of a sync's `--from`, and of a failover's `--start`. */
   readonly from?: readonly RegionName[]
   readonly start?: readonly RegionName[]
-  /** Whether a check leaves the keys out. */
+  /** Whether a check or a failback leaves the keys out. */
   readonly noKeys?: boolean
+  /** The references of a failback's `--except`. */
+  readonly except?: readonly string[]
+  /** Whether a person says no when a failback asks to copy keys. */
+  readonly declinesKeys?: boolean
   /** For a job with `--all`: whether another family comes before or after the scenario's. */
   readonly neighbor?: 'before' | 'after' | undefined
   /** The passwords of `--current-password`. */
@@ -70,6 +74,8 @@ export interface Claims {
   /** The Regions of which it has said that an alternating user sees keys there. */
   readonly withKeys: readonly string[]
   readonly sync?: KeySync
+  /** The keys that a failback has found missing. */
+  readonly missingKeys?: readonly SyncedKey[]
   /** The step with which its screen ends. */
   readonly next: Step | null
   /** What `--json` prints, and what `notify` sends. */
@@ -141,15 +147,21 @@ export async function runCommand(
       }
     }
     case 'failback': {
-      const result = await failBackOne(family, request)
+      const result = await failBackOne(family, {
+        ...request,
+        keys: !noKeys,
+        confirmKeys: () => family.clock.wait(answersAfterMs ?? 0).then(() => !line.declinesKeys),
+      })
       const claims = claimsOf(result.change, null, ['skipped', 'pending', 'changing', 'behind'])
       // It says nothing new of a Region that it has left alone, beyond what its check has found.
       const staged = stagedRegions(family.clock as Process)
       const repaired = claims.repaired.filter((region) => staged.includes(region))
       return {
         ...claims,
-        working: claims.working,
+        summary: result.outcome,
+        missingKeys: result.keys,
         next: result.next,
+        shown: result,
         repaired,
         withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
       }
@@ -188,6 +200,8 @@ export function describeCommand(line: CommandLine, log: Log): string {
     line.from && `--from ${line.from}`,
     line.start?.[0] && `--start ${line.start}`,
     line.noKeys && '--no-keys',
+    line.except?.[0] && `--except ${line.except}`,
+    line.declinesKeys && '(the person declines to copy keys)',
     line.to?.[0] && `--to ${line.to}`,
     line.neighbor && `--all (another family comes ${line.neighbor})`,
     pauseBefore && `--pause-before ${pauseBefore}`,

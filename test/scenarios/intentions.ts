@@ -5,12 +5,15 @@ import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
+import type { Failovers } from './failovers.js'
 
 /** A decision, as the checker saw it being made. */
 interface Choice {
   readonly key: string
   readonly run: StartedCommand
   readonly isRotation: boolean
+  /** Whether its run may have left a Region or an HSM out. */
+  readonly isPartial: boolean
   readonly credentials: readonly Credential[]
   /** What applications may have had until then. */
   readonly before: readonly Credential[]
@@ -30,6 +33,7 @@ export class Intentions {
 
   constructor(
     private readonly world: World,
+    private readonly failovers: Failovers,
     private readonly fail: (reason: string) => void,
   ) {}
 
@@ -65,7 +69,11 @@ export class Intentions {
         ...(own?.before ?? published),
         ...older.flatMap(({ credentials }) => credentials),
       ]
-      return published.some((credential) => includesCredential(used, credential))
+      // A person may choose the password of a Region that the run can't see.
+      const chosen = own?.isPartial ? (run.next ?? []) : []
+      return published.some(
+        (one) => includesCredential(used, one) && !includesCredential(chosen, one),
+      )
         ? 'has no new password'
         : null
     }
@@ -75,7 +83,7 @@ export class Intentions {
 
     // Exception "later-wins": if Regions were cut off from each other, their clocks decide.
     const last = this.#choices.at(-1)
-    const isClear = this.#choices.every((choice) => choice.run.skip.length === 0)
+    const isClear = this.#choices.every((choice) => !choice.isPartial)
     if (!isClear || !last || !this.#keysIn(region).includes(last.key)) return null
     return includesCredentials(last.credentials, published)
       ? null
@@ -92,8 +100,9 @@ export class Intentions {
     if (published.some((credential) => includesCredential(rotation.credentials, credential)))
       return 'keeps the new password'
     // Exception "skipped-previous": a rotation can't see what the Regions that it skips have by then.
-    const earlier =
-      rotation.run.skip.length > 0 ? this.#choices.flatMap(({ credentials }) => credentials) : []
+    const earlier = rotation.isPartial
+      ? this.#choices.flatMap(({ credentials }) => credentials)
+      : []
     const isOverUnfinished = rotation.run.takeOver === true
     return includesCredentials(
       [...rotation.before, ...(isOverUnfinished ? earlier : [])],
@@ -115,7 +124,8 @@ export class Intentions {
       if (isRotation && run.command !== 'rotate' && run.command !== 'job')
         this.fail(`run ${run.process.pid} is a ${run.command}, but rotates`)
       const credentials = world.credentialsOf(region, generation)
-      this.#choices.push({ key, run, isRotation, credentials, before: this.#inUse() })
+      const isPartial = this.failovers.leftOutBy(run).length > 0
+      this.#choices.push({ key, run, isRotation, isPartial, credentials, before: this.#inUse() })
     }
   }
 

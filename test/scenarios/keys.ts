@@ -5,12 +5,13 @@ import type { PlacedHsm } from '../world/hsms.js'
 import { isAdminName, STATE, US } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
+import type { Failovers } from './failovers.js'
 import type { Violation } from './violation.js'
 
 /** Some keys of each HSM, as they were at one moment. */
 type Snapshot = Map<PlacedHsm, ListedKey[]>
 
-/** Checks `keys sync`, `check`, and the keys that an alternating user gets. */
+/** Checks the keys that a sync, a check and a failback vouch for, and those that an alternating user gets. */
 export class Keys {
   /** What each run that compares keys could see when it began, and what it has copied since. */
   readonly #visible = new Map<StartedCommand, Snapshot>()
@@ -24,14 +25,14 @@ export class Keys {
   /** @param wasMeddledIn tells whether others have changed an HSM since a run could first read it */
   constructor(
     private readonly world: World,
+    private readonly failovers: Failovers,
     private readonly wasMeddledIn: (run: StartedCommand, hsm: PlacedHsm) => boolean,
     private readonly fail: (promise: Violation['promise'], reason: string) => void,
   ) {}
 
   /** Notes the keys that a run must find. */
   started(run: StartedCommand): void {
-    const isCheck = run.command === 'check' && !run.noKeys
-    if (run.command !== 'sync' && !isCheck) return
+    if (!['sync', 'check', 'failback'].includes(run.command) || run.noKeys) return
     const visible = this.#hsmsOf(run).map((hsm) => {
       // Exception "inactive-keys": without the inactive user's password, the keys that only it sees are unknown.
       const names = namesWithPassword(this.world, hsm)
@@ -47,6 +48,7 @@ export class Keys {
     if (run.command === 'sync' && this.#isChange(call))
       this.fail('of the command', `run ${pid} is a sync, and changes more than keys by ${name}`)
     if (name === 'replicateKey') this.#replicated(call, run)
+    if (name === 'after-change' && run.command === 'failback') this.#requireKeysAtStart(call, run)
     if (name === 'shareKey' && !(alternate && users.some((one) => one.name === user)))
       this.fail(6, `run ${pid} shares a key with ${user}`)
     if (alternate && HSM_WRITES.includes(name) && !isAdminName(user)) this.#noteNeeded(call, run)
@@ -56,16 +58,40 @@ export class Keys {
     if (alternate) this.#requireShared(call, run)
   }
 
+  /** Promise 3: a failback ends the outage only once every cluster has the keys. */
+  outageEnded(run: StartedCommand): void {
+    for (const hsm of this.#visible.get(run)?.keys() ?? []) this.#requireAllKeys(run, hsm)
+  }
+
+  /** No hook starts applications in a returning Region before its keys are there. */
+  #requireKeysAtStart({ region = '' }: Call, run: StartedCommand): void {
+    if (!this.failovers.lostFor(run).includes(region)) return
+    for (const hsm of this.#visible.get(run)?.keys() ?? [])
+      if (hsm.region === region) this.#requireAllKeys(run, hsm)
+  }
+
+  /** Requires the keys that any HSM had when a failback began, except those of `--except`. */
+  #requireAllKeys(run: StartedCommand, hsm: PlacedHsm): void {
+    const keys = [...(this.#visible.get(run) ?? [])].flatMap(([other, seen]) =>
+      this.wasMeddledIn(run, other) ? [] : seen,
+    )
+    for (const { reference } of keys)
+      if (!run.except?.includes(reference)) this.#requireKey(run, hsm, reference)
+  }
+
   /** Promise 3: "copied", "done" and "ready" mean that every HSM has the keys. */
   ended(run: StartedCommand, { sync, summary }: Claims): void {
     const visible = this.#visible.get(run)
-    if (visible === undefined) return
+    if (visible === undefined || run.command === 'failback') return
     if (sync) this.#requireCopied(run, sync)
     if (summary !== (sync ? 'done' : 'ready')) return
     const { alternate } = this.world.settings
     // A sync vouches for as much as a check does, among the Regions of `--from` and `--to`.
+    const leftOut = this.failovers.leftOutBy(run)
     const compared = [...visible].filter(
-      ([{ region }]) => (run.from ?? [US]).includes(region) || isDestination(run, region),
+      ([{ region }]) =>
+        !leftOut.includes(region) &&
+        ((run.from ?? [US]).includes(region) || isDestination(run, region)),
     )
     const keys = compared.flatMap(([hsm, seen]) => (this.wasMeddledIn(run, hsm) ? [] : seen))
     for (const [hsm] of compared)
@@ -103,7 +129,9 @@ export class Keys {
     { region = '', clusterId, key: reference = '', pid }: Call,
     run: StartedCommand,
   ): void {
-    if (run.command !== 'sync' || !isDestination(run, region))
+    const mayCopy =
+      run.command === 'failback' ? !run.noKeys && !run.declinesKeys : run.command === 'sync'
+    if (!mayCopy || !isDestination(run, region) || run.except?.includes(reference))
       this.fail('of the command', `run ${pid} copies a key to ${region} unasked`)
     for (const placed of this.world.hsms.in(clusterId)) {
       const key = placed.hsm.keys.get(reference)

@@ -41,7 +41,7 @@ export class Log {
   #formatState(region: string, name: string): string {
     const state = this.world.state(region, name)
     if (state === null) return 'empty'
-    const { decisions, lastPublished, changing, lease, inFlight } = state
+    const { decisions, lastPublished, changing, lease, inFlight, outages } = state
     const generations = {
       wants: decisions.at(-1)?.generation,
       published: lastPublished,
@@ -51,7 +51,8 @@ export class Log {
       ([label, id]) => id && `${label} g${numberIn(this.#generations, id)}`,
     )
     const marks = [changing?.stopped && 'stopped', lease && 'leased', inFlight && 'in flight']
-    return [...facts, ...marks].filter(Boolean).join(', ')
+    const outage = outages.at(-1)?.ended === null && `lost ${outages.at(-1)?.lost}`
+    return [...facts, ...marks, outage].filter(Boolean).join(', ')
   }
 }
 

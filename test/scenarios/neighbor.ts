@@ -87,6 +87,10 @@ function isStoppedOrTakenOver(world: World, pid: number, result: Ending): boolea
   return hasReadAll && isAlone && leftStopped.length > 0
 }
 
+/** A job leaves the lost Regions out, so it doesn't matter whether those are stopped. */
 function stoppedRegions(world: World): string[] {
-  return world.settings.regions.filter((region) => world.state(region)?.changing?.stopped)
+  const { regions } = world.settings
+  const outages = regions.flatMap((region) => world.state(region)?.outages ?? [])
+  const lost = outages.flatMap(({ lost, ended }) => (ended === null ? lost : []))
+  return regions.filter((one) => world.state(one)?.changing?.stopped && !lost.includes(one))
 }

@@ -15,6 +15,9 @@ import type { Scenario } from './scenario.js'
 /** A refused admin, another run's lease and a paused rotation together take this many. */
 const MAX_STEPS = 6
 
+/** A failback may need the current password, then a takeover, and then help with a key. */
+const MAX_FAILBACKS = 4
+
 /** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
 const MAX_EXTRA_STEPS = 3
 
@@ -50,17 +53,21 @@ interface Screen {
 export async function followNextSteps(scenario: Scenario): Promise<void> {
   const { checker, random } = scenario
   let screen = random.chance(0.7) ? lastScreen(scenario) : null
-  let steps = 0
-  let extraSteps = 0
+  const left = { usual: MAX_STEPS, failback: MAX_FAILBACKS, extra: MAX_EXTRA_STEPS }
+  let taken = 0
   while (checker.violation === null) {
     const step = (screen && chooseStep(scenario, screen)) ?? (await stepOfCheck(scenario))
     if (step === null) return
-    if (step.isAfterHelp || step.line.command === 'sync' || step.line.start?.length) extraSteps += 1
-    else steps += 1
-    if (steps > MAX_STEPS || extraSteps > MAX_EXTRA_STEPS)
-      return checker.fail(10, `${steps + extraSteps - 1} steps don't make the family ready`)
+    if (--left[allowanceFor(step)] < 0)
+      return checker.fail(10, `${taken} steps don't make the family ready`)
+    taken += 1
     screen = { next: nextOf(await takeStep(scenario, step)), after: step.line }
   }
+}
+
+function allowanceFor({ isAfterHelp, line }: Pasted): 'usual' | 'failback' | 'extra' {
+  if (isAfterHelp || line.command === 'sync' || line.start?.length) return 'extra'
+  return line.command === 'failback' ? 'failback' : 'usual'
 }
 
 /** Returns null if the family is ready, and has been rotated. */
@@ -107,8 +114,14 @@ function chooseStep(scenario: Scenario, { next, after }: Screen): Pasted | null 
   return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
 }
 
-/** Tells whether failing over again can't help, so that the person runs `check` instead. */
+/** Tells whether the person has seen that a command can't help, and takes the other one or runs `check`. */
 function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boolean {
+  // Exception "owner-returns-later": the owner gets its password only in another returning Region's stage.
+  if (line.command === 'rotate' && last.command === 'failback') {
+    const run = scenario.runs.at(-1)
+    const isAskedAgain = scenario.runs.slice(-4).some(({ command }) => command === 'rotate')
+    return isAskedAgain && run !== undefined && scenario.checker.failovers.lostFor(run).length > 1
+  }
   if (line.command !== 'failover' || last.command !== 'failover') return false
   // The screen says to create a cluster first, which the world can't do.
   const { backupRegions } = scenario.world.settings
@@ -140,6 +153,8 @@ function toCommandLine(
     skip: [...base.skip, ...valuesOf('skip'), ...valuesOf('lost')],
     to: base.to ?? valuesOf<RegionName>('to'),
     ...(flags['from'] && { from: valuesOf<RegionName>('from') }),
+    except: base.except ?? valuesOf('except'),
+    noKeys: base.noKeys || flags['no-keys'] === true,
     start: base.start ?? valuesOf<RegionName>('start'),
     retry: flags['retry'] === true || wasStranded,
     takeOver: base.takeOver || flags['take-over'] === true,
@@ -147,6 +162,7 @@ function toCommandLine(
     adminLogin: base.adminLogin || flags['admin-login'] === true,
     // The admin's password has been corrected with the other faults.
     wrongAdmin: false,
+    declinesKeys: false,
   }
   return withTyped(scenario, line, valuesOf('current-password'), valuesOf('new-password'))
 }
@@ -188,7 +204,9 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
     .map((region) => ({ region, published: world.published(region) }))
   const byHand = findByHand(scenario)
   const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]
-  const result = await attempt(scenario, line)
+  // A step has no --yes, which during an outage wouldn't be enough for a change.
+  const isAsked = checker.failovers.isOpen && line.command !== 'failback'
+  const result = await attempt(scenario, isAsked ? { ...line, answersAfterMs: 0 } : line)
   const plans = runs[runsBefore]?.plans ?? []
   const said = plans.map((plan) => textOf(renderPlan(plan, world.settings))).join('\n')
 
@@ -196,6 +214,8 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
     const isStopped =
       world.hooks.slice(hooksBefore).includes(`before-change ${region}`) ||
       published.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
+    // The plan of `--start` says to keep that Region's applications stopped.
+    if (line.start?.includes(region)) continue
     if (isStopped && !new RegExp(`^ *\\d+ +${region} .* (stop|must be stopped)`, 'm').test(said))
       checker.fail(10, `a step stops ${region}, which works, and its plan hasn't said so`)
   }

@@ -56,6 +56,16 @@ const SYNC_MOMENTS: Moments = [
   [{ name: 'replicateKey' }, 2],
   [{ name: 'replicateKey' }, 3],
 ]
+const FAILBACK_MOMENTS: Moments = [
+  [{}, 80],
+  [{ name: 'PutSecretValue', secret: STATE }, 12],
+  [{ name: 'PutSecretValue', secret: STATE }, 8],
+  [{ name: 'login' }, 10],
+  [{ name: 'setPassword' }, 1],
+  [{ name: 'listKeys' }, 6],
+  [{ name: 'replicateKey' }, 2],
+  [{ name: 'after-change' }, 1],
+]
 const START_MOMENTS: Moments = [
   [{ name: 'CreateHsm' }, 2],
   [{ name: 'CreateHsm' }, 2],
@@ -73,6 +83,7 @@ const SIGNING_MOMENTS: Moments = [
 const OWN_MOMENTS: Partial<Record<CommandLine['command'], Moments>> = {
   admin: ADMIN_MOMENTS,
   sync: SYNC_MOMENTS,
+  failback: FAILBACK_MOMENTS,
 }
 
 /** A scenario that has been played. `violation` is null if it has kept all promises. */
@@ -116,7 +127,8 @@ async function playScene(scenario: Scenario): Promise<void> {
   if (random.chance(0.4)) random.pick(WORLD_FAULTS)(scenario)
   if (random.chance(0.25)) await makeAndSyncKeys(scenario)
   if (scenario.findStartable() && random.chance(0.15)) await startTwice(scenario)
-  if (random.chance(0.03)) await retryJob(scenario)
+  if (random.chance(world.settings.everyMs ? 0.4 : 0.15)) await playOutage(scenario)
+  else if (random.chance(0.03)) await retryJob(scenario)
   else if (random.chance(0.12)) await overtake(scenario)
   else if (scenario.layout.quorum && random.chance(0.25)) await overtakeSigning(scenario)
   else await runWithFaults(scenario)
@@ -177,6 +189,61 @@ function addPassingTrouble(scenario: Scenario, moments: Moments): (() => void)[]
   for (let nth = random.chance(0.1) ? random.upTo(3) : 0; nth > 0; nth--)
     removals.push(world.calls.at(hook, fail, nth))
   return removals
+}
+
+/**
+ * A Region is lost, perhaps in the middle of a rotation, and a person fails over. Applications make
+ * keys, jobs keep coming, and when the Region is back, a failback meets faults.
+ */
+async function playOutage(scenario: Scenario): Promise<void> {
+  const { world, random, log } = scenario
+  const { regions, everyMs } = world.settings
+  const lost = random.pick(regions)
+  if (random.chance(0.7)) {
+    const { process } = scenario.start({ command: everyMs ? 'job' : 'rotate', skip: [] })
+    const until = world.calls.all.length + random.upTo(130)
+    await world.time.passUntil(() => world.calls.all.length >= until || process.state !== 'running')
+    if (random.chance(0.3)) process.kill()
+  }
+  // In a drill, or if only its applications have failed, the Region still answers.
+  if (random.chance(0.6)) {
+    log.say(`${lost} is lost`)
+    world.setLost(lost)
+  }
+  await failOverFrom(scenario, lost)
+  for (let left = random.upTo(2); left > 0; left--) makeKeys(scenario)
+  if (random.chance(0.3))
+    await runWithFaults(scenario, { command: 'rotate', skip: [lost], takeOver: true })
+
+  log.say(`${lost} is back`)
+  world.setLost(lost, false)
+  if (everyMs) await runJobs(scenario)
+  if (random.chance(0.2)) {
+    await failOverFrom(scenario, random.pick(regions.filter((region) => region !== lost)) ?? lost)
+    makeKeys(scenario)
+  }
+  await world.time.pass(random.pick(PAUSES_MS))
+  if (random.chance(0.4)) await killFailback(scenario)
+  if (random.chance(0.7))
+    await runWithFaults(scenario, randomCommand(scenario, undefined, 'failback'))
+}
+
+/** A failover mostly meets no fault, and starts a cold Region now and then. */
+async function failOverFrom(scenario: Scenario, lost: RegionName): Promise<void> {
+  const named = { command: 'failover', skip: [lost] } as const
+  const line = { ...named, start: randomStart(scenario, named) }
+  if (scenario.random.chance(0.3)) await runWithFaults(scenario, line)
+  else await scenario.start(line).process.stopped()
+}
+
+async function killFailback(scenario: Scenario): Promise<void> {
+  const { world, random } = scenario
+  const [pattern, count] = random.pick(FAILBACK_MOMENTS)
+  const fault = random.pick(['kill-before', 'kill-after', 'kill-late'])
+  const kill = (call: Call) => injectFault(scenario, call, fault)
+  const remove = world.calls.at(pattern, kill, random.upTo(count))
+  await scenario.start({ command: 'failback', skip: [], takeOver: true }).process.stopped()
+  remove()
 }
 
 /** An outage has ended the last command, and the operator fails over. */
@@ -342,9 +409,12 @@ function injectFault({ world, random, log }: Scenario, call: Call, fault: Fault)
   world.time.after(2000 + random.pick(PAUSES_MS), () => world.processes[call.pid - 1]?.resume())
 }
 
-function randomCommand(scenario: Scenario, onlyRegion?: string): CommandLine {
+function randomCommand(
+  scenario: Scenario,
+  onlyRegion?: string,
+  command = randomName(scenario),
+): CommandLine {
   const { world, random, checker } = scenario
-  const command = randomName(scenario)
   const skip = onlyRegion
     ? world.settings.regions.filter((region) => region !== onlyRegion)
     : randomSkips(scenario, command)
@@ -367,7 +437,7 @@ function randomCommand(scenario: Scenario, onlyRegion?: string): CommandLine {
       command === 'repair' &&
       world.settings.hooks['after-change'] !== undefined &&
       random.chance(0.3),
-    ...(command === 'failback' && { to: [random.pick(included) ?? US] }),
+    ...(command === 'failback' && randomKeyFlags(scenario)),
     start: randomStart(scenario, line),
     current: isStaged && random.chance(0.15) ? [current] : [],
   }
@@ -375,6 +445,12 @@ function randomCommand(scenario: Scenario, onlyRegion?: string): CommandLine {
 
 function randomCheckFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {
   return { adminLogin: random.chance(0.3), noKeys: hasKeys && random.chance(0.2) }
+}
+
+/** Only a person at a terminal can decline to copy keys. */
+function randomKeyFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {
+  if (!hasKeys || random.chance(0.85)) return {}
+  return random.chance(0.3) ? { noKeys: true } : { declinesKeys: true, answersAfterMs: 1000 }
 }
 
 function randomStart(scenario: Scenario, { command, skip }: CommandLine): RegionName[] {
@@ -398,7 +474,8 @@ function randomSync(scenario: Scenario): CommandLine {
   }
 }
 
-function randomName({ world, layout, random }: Scenario): CommandLine['command'] {
+function randomName({ world, layout, random, checker }: Scenario): CommandLine['command'] {
+  if (checker.failovers.isOpen && random.chance(0.4)) return 'failback'
   if (layout.secondAdmin && random.chance(0.55)) return 'admin'
   if (world.settings.everyMs && random.chance(0.45)) return 'job'
   return random.pick([
@@ -408,12 +485,14 @@ function randomName({ world, layout, random }: Scenario): CommandLine['command']
 }
 
 /** Operators mostly skip what doesn't answer, and sometimes what does, as in a split network. */
-function randomSkips({ world, random }: Scenario, command: CommandLine['command']): string[] {
+function randomSkips(scenario: Scenario, command: CommandLine['command']): string[] {
+  const { world, random, checker } = scenario
   const { regions } = world.settings
   const skipped = regions.filter((region) =>
     random.chance(world.cloud.unreachable.has(region) ? 0.9 : 0.1),
   )
-  if (command === 'failover' && skipped.length === 0) skipped.push(random.pick(regions))
+  const needsLost = command === 'failover' && !(checker.failovers.isOpen && random.chance(0.5))
+  if (needsLost && skipped.length === 0) skipped.push(random.pick(regions))
   const hsms = world.hsms.all
     .filter(
       ({ region, clusterId }) => !skipped.includes(region) && world.hsms.in(clusterId).length > 1,

@@ -1,4 +1,5 @@
 import type { RegionName } from '../../src/common/ids.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import { AP, EU, type Layout, US, USER } from '../world/layout.js'
 import type { Random } from './random.js'
 import { EVERY_MS } from './schedule.js'
@@ -14,12 +15,6 @@ export function randomLayout(random: Random): Layout {
   // Admins, signers and jobs each make a scenario about twice as long, so most scenarios have none.
   const secondAdmin = random.chance(0.15) && random.pick([true, true, 'existing'])
   const regions = [...new Set([US, ...otherRegions])]
-  // The standby mostly has the key. If it doesn't, it's the reason for a pause.
-  const key = {
-    label: 'signing',
-    owner: USER,
-    sharedWith: random.chance(0.85) ? [SECOND_USER] : [],
-  }
   return {
     utility,
     alternate,
@@ -29,8 +24,7 @@ export function randomLayout(random: Random): Layout {
       // Reading certificates would take a sixth of a scenario's time.
     ].map((cluster) => ({ ...cluster, certificate: 'absent' })),
     backupRegions: random.chance(0.05) ? ['eu-north-1' as RegionName] : [],
-    users: alternate || random.chance(0.25) ? [USER, SECOND_USER] : [USER],
-    keys: alternate ? [key] : [],
+    ...randomUsers(random, utility, alternate),
     secrets: random.chance(0.7) ? 'regional' : random.pick(['none', 'none', 'empty']),
     hooks: randomHooks(random, alternate),
     secondAdmin,
@@ -58,6 +52,15 @@ export function randomLayout(random: Random): Layout {
       cliLoginRefusedByOne: utility !== 'cmu' && random.chance(0.15) ? 'success' : 'failure',
     },
   }
+}
+
+/** Returns the users, and the key that every cluster begins with, if any. */
+function randomUsers(random: Random, utility: UtilityName, alternate: boolean): Layout {
+  const others = alternate || random.chance(0.25) ? [SECOND_USER] : []
+  // The second user mostly has the key. If it doesn't, that is a reason for a pause.
+  const key = { label: 'signing', owner: USER, sharedWith: random.chance(0.85) ? others : [] }
+  const hasKey = alternate || (utility !== 'cmu' && random.chance(0.7))
+  return { users: [USER, ...others], keys: hasKey ? [key] : [] }
 }
 
 /** Alternating users needn't stop, so such a family often has only `after-change`. */

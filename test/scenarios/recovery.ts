@@ -2,7 +2,7 @@ import { LockstepError } from '../../src/common/errors.js'
 import type { Credential } from '../../src/common/password.js'
 import { stepText } from '../helpers/screens.js'
 import { isHook } from '../world/calls.js'
-import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
+import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US, USER } from '../world/layout.js'
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
 import { WRONG_ADMIN_PASSWORD } from './admins.js'
 import type { Claims, CommandLine } from './commands.js'
@@ -12,10 +12,11 @@ import { MAX_HOOK_MS, PROVISION_MS, type Scenario } from './scenario.js'
 import { EVERY_MS } from './schedule.js'
 import { MAX_CREATE_LAG_MS } from './starts.js'
 
-/** Promise 4: once the faults are gone, `repair` and `rotate admin` make every Region right. */
+/** Promise 4: once the faults are gone, `dr failback`, `repair` and `rotate admin` make every Region right. */
 export async function recover(scenario: Scenario): Promise<void> {
   const { world, layout, random, checker } = scenario
   if (random.chance(0.3)) await surviveAlone(scenario, random.pick(world.hsms.all).region)
+  if (checker.failovers.isOpen) await failBack(scenario)
   const adminsFirst = random.chance(0.5)
   if (layout.secondAdmin && adminsFirst) await finishAdmins(scenario)
 
@@ -35,6 +36,17 @@ export async function recover(scenario: Scenario): Promise<void> {
   if (random.chance(0.25))
     await (world.settings.everyMs ? awaitNextRotation(scenario) : requireReady(scenario))
   await startColdCluster(scenario)
+}
+
+async function failBack(scenario: Scenario): Promise<void> {
+  const line = { command: 'failback', skip: [] } as const
+  await insist(scenario, line)
+  // This promise is about passwords. Whether the steps get past every key is promise 10.
+  const end = scenario.runs.at(-1)?.process.end
+  const error = end && 'value' in end && !(end.value instanceof Error) ? end.value.error : null
+  if (error?.code === 'KEYS_MISSING') await insist(scenario, { ...line, noKeys: true })
+  if (scenario.checker.failovers.isOpen)
+    scenario.checker.fail(4, "the last failback doesn't end the outage")
 }
 
 async function requireReady(scenario: Scenario): Promise<void> {
@@ -158,10 +170,13 @@ async function surviveAlone(scenario: Scenario, region: string): Promise<void> {
   const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'
   const command = canFailOver && random.chance(0.7) ? 'failover' : 'repair'
   // This promise is about passwords. Whether the steps also bring lost shares back is promise 10.
-  world.hsms.shareKeys(
-    world.settings.users.map(({ name }) => name),
-    region,
-  )
+  const names = world.settings.users.map(({ name }) => name)
+  world.hsms.shareKeys(names, region)
+  const keyless = world.hsms
+    .in(region)
+    .filter(({ clusterId }) => !world.hsms.hasKey(USER, clusterId))
+  for (const { clusterId } of scenario.hasKeys ? keyless : [])
+    world.hsms.makeKey(clusterId, 'spare', { sharedWith: names.slice(1) })
   const claims = await insist(scenario, { command, skip })
   if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
     checker.fail(1, `a ${command} doesn't make ${region} work alone`)

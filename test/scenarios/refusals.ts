@@ -73,7 +73,15 @@ export class Refusals {
     const repeated = known.find(
       (one) => one.call.sentAt < call.sentAt && this.#isSameCredential(one.call, call),
     )
-    if (repeated)
+    // A failover or failback tries a user's password once more, before it would stop applications for it.
+    const isOneMoreTry =
+      (run.command === 'failover' || run.command === 'failback') &&
+      !isAdminName(call.user) &&
+      !this.#open.some(
+        (one) =>
+          one.call !== call && one.call.pid === call.pid && this.#isSameCredential(one.call, call),
+      )
+    if (repeated && !isOneMoreTry)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)

@@ -5,7 +5,8 @@ import { includesCredentials } from '../../src/regions/slots.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
-import type { StartedCommand } from './commands.js'
+import type { Claims, StartedCommand } from './commands.js'
+import type { Failovers } from './failovers.js'
 
 /** A run's stage in one Region, from the write that has marked the Region as stopped. */
 interface Stop {
@@ -45,6 +46,7 @@ export class Restarts {
 
   constructor(
     private readonly world: World,
+    private readonly failovers: Failovers,
     private readonly fail: (reason: string) => void,
   ) {}
 
@@ -76,9 +78,12 @@ export class Restarts {
   }
 
   /** Checks a run that has returned or thrown. */
-  ended(run: StartedCommand): void {
+  ended(run: StartedCommand, claims: Claims | null): void {
     for (const stop of this.#stops.filter((one) => one.run === run)) {
-      const exception = this.#findException(stop) ?? this.#findSharedException(stop)
+      const exception =
+        this.#findException(stop) ??
+        this.#findSharedException(stop) ??
+        this.#findKeyException(stop, claims)
       if (exception) this.excused.push(exception)
       else
         this.fail(`run ${run.process.pid} leaves ${stop.region} stopped, but could have started it`)
@@ -122,6 +127,28 @@ export class Restarts {
       (stop) => stop.region !== region && this.#findException(stop) !== null,
     )
     return isWritten && isHeldBack ? 'one-place' : null
+  }
+
+  /** Promise 9 itself excepts a returning Region that lacks keys, or whose keys couldn't be compared. */
+  #findKeyException(stop: Stop, claims: Claims | null): string | null {
+    const { run, region } = stop
+    if (run.command !== 'failback' || run.noKeys) return null
+    if (!this.failovers.mayBeLostFor(run).includes(region)) return null
+    const left = claims?.missingKeys?.filter(
+      (key) => key.region === region && !['copied', 'shared'].includes(key.result),
+    )
+    const calls = this.world.calls.all
+      .slice(stop.firstCall)
+      .filter(({ pid }) => pid === run.process.pid)
+    const hasCopyFailed = calls.some(
+      (call) => /^(replicate|share)Key/.test(call.name) && hasFailed(call),
+    )
+    const isHeldBack = left?.some(({ result }) => result === 'held-back')
+    // Exception "keys-missing": a key was declined, or couldn't be copied.
+    if (left?.length && (run.declinesKeys || hasCopyFailed || isHeldBack)) return 'keys-missing'
+    // Exception "keys-unknown": the comparison needs every running cluster, and the lease of its Region.
+    const isUnlisted = calls.some((call) => !isHook(call) && hasFailed(call))
+    return isUnlisted ? 'keys-unknown' : null
   }
 
   #wasTakenOver({ run, region }: Pick<Stop, 'run' | 'region'>): boolean {

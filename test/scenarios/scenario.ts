@@ -50,7 +50,7 @@ export class Scenario {
     this.layout = randomLayout(random)
     this.world = new World(this.layout)
     this.log = new Log(this.world)
-    this.checker = new Checker(this.world, this.log)
+    this.checker = new Checker(this.world, this.log, this.hasKeys)
 
     const { calls, cloud } = this.world
     const readLagMs = random.pick([0, 0, 1000, MAX_READ_LAG_MS])

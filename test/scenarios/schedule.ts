@@ -46,7 +46,7 @@ export class Schedule {
     if (run.command !== 'failover' || error || run.process.signal.aborted) return
     const calls = this.world.calls.matching({ pid: run.process.pid })
     if (calls.some(({ fault, isAnswered }) => fault || !isAnswered)) return
-    // Exception "failover-unseen": a failover leaves its mark only where the change is unfinished.
+    // No job may finish these after the failback either, since the traffic may still be there.
     for (const region of working) {
       const state = this.#states.get(region)
       const last = state?.decisions.at(-1)

@@ -9,6 +9,9 @@ import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
+import type { Failovers } from './failovers.js'
+
+const ONLY_STAGE = 'the only one'
 
 /** What the rest of the checker knows of a Region. */
 interface Witness {
@@ -28,8 +31,9 @@ export class Stages {
   /** Each Region's newest revision, and the one on which its lease was last taken. */
   readonly #states = new Map<string, State>()
   readonly #beforeLease = new Map<string, State | undefined>()
-  /** Whether another tool had changed a Region's secret by then. */
+  /** Whether another tool had changed a Region's secret by then, and whether it had no password. */
   readonly #wasOverwritten = new Map<string, boolean>()
+  readonly #hadPublishedNothing = new Map<string, boolean>()
   /** When each Region that is stopped was marked as that, by any run. */
   readonly #stoppedAt = new Map<string, number>()
   /** The stage that each run has begun last, and when. */
@@ -43,6 +47,7 @@ export class Stages {
   constructor(
     private readonly world: World,
     private readonly witness: Witness,
+    private readonly failovers: Failovers,
     private readonly fail: (promise: 8 | 9, reason: string) => void,
   ) {}
 
@@ -93,7 +98,9 @@ export class Stages {
       if (before?.changing && before.lease) this.#takeovers += 1
       this.#beforeLease.set(region, before)
       const recorded = this.world.credentialsOf(region, before?.lastPublished)
-      this.#wasOverwritten.set(region, !includesCredentials(recorded, this.world.published(region)))
+      const published = this.world.published(region)
+      this.#wasOverwritten.set(region, !includesCredentials(recorded, published))
+      this.#hadPublishedNothing.set(region, published.length === 0)
     }
     if (!after.changing?.stopped) this.#stoppedAt.delete(region)
     else if (!this.#stoppedAt.has(region)) {
@@ -113,7 +120,8 @@ export class Stages {
   }
 
   #requireOneStage(region: string, { command, process: { pid } }: StartedCommand): void {
-    if (command === 'failover') return
+    // A returning Region can start only once the keys of all others can be listed.
+    if (command === 'failover' || (command === 'failback' && !this.#works(region))) return
     const own = [...this.#stoppedAt.keys()].filter((one) => this.witness.writerOf(one) === pid)
     const other = own.find((one) => this.#stageOf(one) !== this.#stageOf(region))
     if (other) this.fail(8, `run ${pid} stops ${region} while ${other} is stopped`)
@@ -124,13 +132,18 @@ export class Stages {
     const { command, process, plans } = run
     if (command === 'failover')
       this.fail(9, `run ${process.pid} is a failover, and stops ${region}, which works`)
+    // A returning Region has no traffic yet.
+    if (command === 'failback' && this.failovers.mayBeLostFor(run).includes(region)) return
     const down = this.world.settings.regions.find((other) => this.#isDown(other, run))
     if (down === undefined) return
     const [plan] = plans.slice(-1)
     const firstLines = plan
       ? drawLines(renderPlan(plan, this.world.settings), NO_REPEATED_FLAGS).slice(1, 3).join()
       : ''
-    const wasTold = command !== 'job' && firstLines.includes(region) && firstLines.includes(down)
+    const isLost =
+      this.failovers.mayBeLostFor(run).length > 0 && firstLines.includes('your traffic')
+    const wasTold =
+      command !== 'job' && firstLines.includes(region) && (isLost || firstLines.includes(down))
     if (!wasTold) this.fail(9, `run ${process.pid} stops ${region} unasked, while ${down} is down`)
   }
 
@@ -138,6 +151,7 @@ export class Stages {
   #isDown(region: string, run: StartedCommand): boolean {
     const { calls, cloud } = this.world
     if (run.skip.includes(region)) return true
+    if (run.command !== 'failback' && this.failovers.lostFor(run).includes(region)) return true
     if ((this.#stoppedAt.get(region) ?? Infinity) < run.startedAt - MAX_READ_LAG_MS) return true
     // Exception "lost-unnoticed": a run looks at the other Regions only before each stage.
     const { stage = 1, at = 0 } = this.#stages.get(run) ?? {}
@@ -146,14 +160,20 @@ export class Stages {
   }
 
   /** Tells whether a Region worked, and either isn't returning or had the right password already. */
-  #needsNoFailback(region: string, { to = [] }: StartedCommand): boolean {
+  #needsNoFailback(region: string, run: StartedCommand): boolean {
     const before = this.#beforeLease.get(region)
     const hsms = this.world.hsms.in(region)
     if (!before || before.changing?.stopped || this.witness.isExcused(region)) return false
+    // Without a password, neither a login nor the keys could be tested there.
+    if (this.#hadPublishedNothing.get(region)) return false
     // Only HSMs are excused, and a cold Region has none.
     if (hsms.length === 0 && this.#wasOverwritten.get(region)) return false
-    if (hsms.length > 0 && !to.some((one) => one === region)) return this.#hadNoRefusal(before)
     const desired = this.world.state(region)?.decisions.at(-1)?.generation
+    if (hsms.length > 0 && !this.failovers.mayBeLostFor(run).includes(region)) {
+      // Without stages, all Regions may get their password from one place, so they must have the same.
+      const mustFollow = this.#stageOf(region) === ONLY_STAGE && before.lastPublished !== desired
+      return !mustFollow && this.#hadNoRefusal(before)
+    }
     const isVerified = hsms.every(({ clusterId }) =>
       Object.values(before.clusters[clusterId]?.users ?? {}).some(
         (user) => user.generation === desired,
@@ -177,7 +197,7 @@ export class Stages {
   /** Names the stage that lockstep.yaml gives a Region. */
   #stageOf(region: string): string {
     const { stages, secret, members } = this.world.settings
-    if (stages === undefined && secret === undefined) return 'the only one'
+    if (stages === undefined && secret === undefined) return ONLY_STAGE
     const named = stages?.find((stage) => stage.some((name) => name === region))
     const isCold = members.every((member) => member.region !== region || member.role === 'cold')
     return named?.join() ?? (isCold ? 'cold' : region)

@@ -52,7 +52,7 @@ export class UserSwitches {
     for (const { region, next, keys, run: first } of own) {
       for (const [hsm, seen] of this.#seenBy(next, region)) {
         const wasUnshared = (this.unsharedAt.get(hsm.clusterId) ?? 0) >= first.startedAt
-        const lost = keys.get(hsm)?.find((reference) => !seen.includes(reference))
+        const lost = keys.get(hsm)?.find((one) => !seen.includes(one) && hsm.hsm.keys.has(one))
         if (lost && !wasUnshared && !run.skip.includes(hsm.hsmId))
           this.fail(
             `run ${run.process.pid} doesn't say that ${next} can't see ${lost} on ${hsm.hsmId}`,
