@@ -128,7 +128,23 @@ async function benchRotation(): Promise<number> {
 async function benchFailover(calmMs: number): Promise<void> {
   await using calm = await openFleet()
   await timeRotation(calm)
+  const goodDayMs = await timeStatus(calm, false)
   printTime('failover, against a calm rotation', await timeFailover(calm), calmMs, 1)
+  const ms = await timeStatus(calm, true)
+  const figure = `${((ms - goodDayMs) / 1000).toFixed(2)} s longer ${formatTimes(ms, goodDayMs)}`
+  printRow('status after it, against a good day', figure, '≤ 4 s', ms - goodDayMs <= 4000)
+}
+
+/** Returns the median time of a `status`, which must know whether the family is failed over. */
+async function timeStatus(fleet: RunningFleet, isFailedOver: boolean): Promise<number> {
+  const times = []
+  for (let round = 0; round < ROUNDS; round++) {
+    const startedAt = performance.now()
+    const { stdout } = await startLockstep(fleet, 'status').ended
+    times.push(performance.now() - startedAt)
+    equal(stdout.includes('failed over'), isFailedOver, stdout)
+  }
+  return median(times)
 }
 
 /**
