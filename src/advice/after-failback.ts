@@ -1,6 +1,7 @@
 // The next step after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../common/errors.js'
+import type { Status } from '../regions/status.js'
 import { canRotate, rotate } from './changes.js'
 import { LockstepCommand } from './command.js'
 import type { Ending } from './ending.js'
@@ -13,12 +14,13 @@ const MAX_EXCEPTED = 10
 /** Pauses a failback for keys that aren't there. */
 export class KeysLeft extends LockstepError {
   /**
-   * @param references those of the keys, or none if they couldn't be listed
+   * @param references those of the keys that couldn't be copied. Empty if keys couldn't be listed, and
+   *   null if a person has declined.
    * @param lacksOwner whether the inactive alternating user owns one, and can't log in
    */
   constructor(
     message: string | Message,
-    readonly references: readonly string[] = [],
+    readonly references: readonly string[] | null = [],
     readonly lacksOwner = false,
   ) {
     super('KEYS_MISSING', message)
@@ -26,8 +28,10 @@ export class KeysLeft extends LockstepError {
 }
 
 /** Completes the family's next step with what only the failback knows. */
-export function stepAfterFailback(inputs: StepInputs, ending: Ending): Step | null {
-  const { outcome, error, next, findings } = ending
+export function stepAfterFailback(
+  inputs: StepInputs,
+  { outcome, error, next, findings, status }: Ending & { readonly status: Status },
+): Step | null {
   // A password that has fallen due meanwhile is left to the next job.
   if (outcome === 'done' || next === null) return null
   const { command } = next
@@ -35,7 +39,7 @@ export function stepAfterFailback(inputs: StepInputs, ending: Ending): Step | nu
   if (command.name === 'dr failback' && error instanceof KeysLeft)
     return {
       ...(rotateForOwner(inputs, error) ?? followedBy(error.remedy, next)),
-      alternative: leaveKeys(inputs, command, error),
+      alternative: error.references ? leaveKeys(inputs, command, error.references) : undefined,
     }
   if (error?.code === 'USAGE' && command.flags['except']) {
     const instruction = 'To see the missing keys, fail back again, and decline to copy them:'
@@ -50,7 +54,7 @@ export function stepAfterFailback(inputs: StepInputs, ending: Ending): Step | nu
   // Only a switch of alternating users has findings about one Region, and they are about its keys.
   const lacksKeys = findings.some(({ region }) => region !== null)
   const mayStop = command.name === 'repair' || command.name.startsWith('rotate')
-  if (inputs.status.outage || lacksKeys || !mayStop) return step
+  if (status.outage || lacksKeys || !mayStop) return step
   return followedBy({ instruction: 'Move the traffic back first.' }, step)
 }
 
@@ -70,7 +74,7 @@ function rotateForOwner(inputs: StepInputs, { lacksOwner }: KeysLeft): Step | nu
 function leaveKeys(
   { family }: StepInputs,
   { flags }: LockstepCommand,
-  { references }: KeysLeft,
+  references: readonly string[],
 ): Step {
   const except = [flags['except'] || [], references].flat().map(String)
   const isFew = references.length > 0 && references.length <= MAX_EXCEPTED

@@ -39,7 +39,7 @@ import type { Condition } from '../regions/condition.js'
 import { CONDITIONS, isStopped } from '../regions/condition.js'
 import type { HistoryEntry } from '../regions/history-entries.js'
 import { reportGaps } from '../regions/key-findings.js'
-import { askUnlessLost, type FamilyReading, regionFrom } from '../regions/read-family.js'
+import { askAllRegions, type FamilyReading, regionFrom } from '../regions/read-family.js'
 import { fetchState, type Region } from '../regions/region.js'
 import { readSecrets } from '../regions/secrets/published-secret.js'
 import {
@@ -164,7 +164,7 @@ async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promi
   throwIfInterrupted(operator.signal)
   const shared = new Findings(null)
 
-  const { answers: all, skip } = await askUnlessLost(family, options.skip ?? Skip.NOTHING, askFirst)
+  const { answers: all, skip } = await askAllRegions(family, options.skip ?? Skip.NOTHING, askFirst)
   const answers = all.filter(({ name }) => !skip.lost.includes(name))
   throwIfInterrupted(operator.signal)
   const clusters = withoutErrors(answers.map((answer) => answer.clusters)).flat()

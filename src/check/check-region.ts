@@ -84,7 +84,7 @@ export function noteCost(
   findings: Findings,
 ): void {
   for (const { region, hsms } of startedClusters(settings, clusters)) {
-    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region} until you make it cold again`
+    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region}, so make it cold again after the failback`
     findings.note('STARTED', message, 'After the failback, delete its HSMs as the runbook shows.')
   }
 }
@@ -179,7 +179,6 @@ function emptyHealth(
     region: null,
     contact: undefined,
     lacksKeys: false,
-    hasFailedLogin: false,
     listings: [],
     keys: [],
     skip,

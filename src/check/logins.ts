@@ -29,7 +29,7 @@ import { readValidState } from '../regions/region.js'
 import { credentialFor, emptySlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { watchForChange } from '../regions/watch.js'
-import { desiredGeneration, hasCredential, hasUser, isKnown } from '../state/history.js'
+import { desiredGeneration, hasCredential, hasUser } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
@@ -69,9 +69,8 @@ export async function checkLogins(
   const credentials = state ? oneForEachSlot(settings, published) : []
   const sessions = new SessionPool(client, operator)
   const watch = watchForChange(health.family, state && !options.isFailover ? [state] : [])
-  const stored = credentials.filter((one) => state && isKnown(state.document, one))
-  const retried = options.retryStored ? stored : []
-  const guard = new LoginGuard(health.family, sessions, options.retry ?? false, retried, watch)
+  const retry = options.retryStored ? 'stored-once' : (options.retry ?? false)
+  const guard = new LoginGuard(health.family, sessions, retry, [], watch)
   const context = { health, options, sessions, guard, credentials }
   const verdicts: (boolean | null)[] = []
   try {
@@ -192,7 +191,6 @@ async function findLoginFault(
   const withMfa = listings.find(({ users }) => findUser(users, user)?.mfa)
   if (withMfa) requireRotatable(withMfa, user)
   const result = await guard.tryPassword(cluster, credential)
-  health.hasFailedLogin ||= result.failures.length > 0
   // A cluster may accept a login although one of its HSMs lacks the user, or has locked it.
   if (result.isAccepted && listings.every((listing) => mayTryLogin(listing, user))) return null
   const unusable = describeMissingOrLocked(listings, user)

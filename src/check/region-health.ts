@@ -25,8 +25,6 @@ export interface RegionHealth extends Evidence {
   region: Region | null
   contact: Evidence['contact']
   lacksKeys: boolean
-  /** Whether this check has itself made a login that failed. */
-  hasFailedLogin: boolean
   readonly listings: UserListing[]
   readonly keys: KeyListing[]
   /** The Regions and HSMs that this run skips. */
@@ -39,7 +37,7 @@ export interface RegionCheckOptions {
   readonly skip?: Skip | undefined
   /** Whether passwords that were refused may be tried once more. */
   readonly retry?: boolean | undefined
-  /** The same, but only for the applications' passwords that the state has. */
+  /** Whether a stored password may be tried once more, unless a failover or failback has done so. */
   readonly retryStored?: boolean
   /**
    * Whether to list the users' keys. By default, they are listed if the utility can do that. With CMU,

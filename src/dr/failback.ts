@@ -1,3 +1,7 @@
+// The `dr failback` command. It runs one change, whose kind is in rotation/kinds/failback.ts. That
+// change calls way-back.ts for the keys and the end of the outage, at the two points in
+// rotation/phases/returning-regions.ts. advice/after-failback.ts completes the next step.
+
 import { stepAfterFailback } from '../advice/after-failback.js'
 import { endingOf, type Failure, unchanged } from '../advice/ending.js'
 import { type Finding, Findings, withNextStep } from '../advice/findings.js'
@@ -76,6 +80,13 @@ async function planFailback(
   if (outage === null) {
     // A Region that couldn't be read may be the only one that knows of an outage.
     const { error } = describeFamily(family, allRegions).regions.find((one) => one.error) ?? {}
+    // Rebuilding that state would forget the outage, and a repair would then stop the Region.
+    if (error && regions.some(({ state }) => state.damage))
+      throw new LockstepError(
+        error.code,
+        error.text,
+        'A damaged state may be the only one that knows of the outage. Restore its previous version, and fail back again.',
+      )
     if (error) throw error
     if (skip.regions.length === 0) return null
     const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`
@@ -98,12 +109,7 @@ async function planFailback(
   }
   const wayBack = new FamilyWayBack(outage, returning, request)
   const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, wayBack, flags })
-  const plan = await planChange(
-    family,
-    kind,
-    { ...request, skip, retryBeforeStop: true },
-    allRegions,
-  )
+  const plan = await planChange(family, kind, { ...request, skip }, allRegions)
   return { plan, wayBack, lost: outage.lost, interrupted: interruptedIn(regions) }
 }
 
@@ -172,9 +178,12 @@ function findingsAfter(
     if (state === 'pending' || state === 'changing')
       findings.note('UNFINISHED_CHANGE', `a password change is unfinished in ${region}`)
     if (state === 'skipped')
-      findings.add('error', 'FAILED_OVER', `you skipped ${region}, which counts as lost`, {
-        needs: 'failback',
-      })
+      findings.add(
+        'error',
+        'FAILED_OVER',
+        `you skipped ${region}, which counts as lost, and whose keys weren't compared`,
+        { needs: 'failback' },
+      )
   }
   if (syncs.length === 0)
     findings.note(

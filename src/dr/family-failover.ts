@@ -97,12 +97,12 @@ export class FamilyFailover {
     const { lost } = skip
     const outage = { lost, at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
     const isRecorded = lost.length > 0 && !request.dryRun
+    // With `--retry`, the repair makes the one more try.
+    const retryStored = isRecorded && !request.retry
     const checked = await waitForAll(
       includedRegions(family.settings, skip).map(async (name) => {
-        const found = isRecorded && (await recordOutage(family, name, outage))
-        // With `--retry`, the repair makes the one more try.
-        const retry = request.retry && { retryStored: false }
-        const health = await checkRemainingRegion(family, name, { ...found, ...retry, skip })
+        const found = isRecorded ? await recordOutage(family, name, outage) : {}
+        const health = await checkRemainingRegion(family, name, { ...found, retryStored, skip })
         throwIfInterrupted(family.operator.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
@@ -135,12 +135,7 @@ export class FamilyFailover {
       (health) => needsRepair(health) && !this.#isHalfStarted(health),
     )
     if (broken.length === 0) return null
-    const retryBeforeStop = !broken.some(({ hasFailedLogin }) => hasFailedLogin)
-    return planChange(this.family, failoverKind(), {
-      ...this.request,
-      retryBeforeStop,
-      skip: this.#allBut(broken),
-    })
+    return planChange(this.family, failoverKind(), { ...this.request, skip: this.#allBut(broken) })
   }
 
   /** Applies the plan of `planRepair`, and checks again. */

@@ -66,7 +66,7 @@ export async function checkRemainingRegion(
 
 /**
  * Opens the outage in one Region, which holds the jobs, and ends another run's lease there.
- * @returns what the Region's check needs to know
+ * @returns the Region's clusters and any error of the write, for the Region's check
  */
 export async function recordOutage(
   family: OpenFamily,
@@ -82,14 +82,12 @@ export async function recordOutage(
   // The check reports both. Without the family's cluster, this may be the state of another account.
   if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return { listed }
   throwIfInterrupted(family.operator.signal)
-  // Only an outage's first failover tries a refused password unasked, or five would lock the user.
-  const retryStored = openOutage(state.document) === null
   const written = state.updateWithoutLease((draft) => {
     beginOutage(draft, lost, { at, reason, by: new ForeignText(caller) })
     // A run that is changing this Region may have stopped it, so only a repair takes its place.
     if (draft.changing === null) draft.lease = null
   })
-  return { listed, retryStored, stateError: (await orError(written)) ?? undefined }
+  return { listed, stateError: (await orError(written)) ?? undefined }
 }
 
 /** Tells whether a Region is stopped, refuses its password, or could be stopped by another run. */

@@ -1,7 +1,7 @@
 // What a failback does besides setting passwords: it copies the keys, and ends the outage.
 
 import { KeysLeft } from '../advice/after-failback.js'
-import type { Finding } from '../advice/findings.js'
+import { type Finding, Findings } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import { isoTime } from '../common/clock.js'
 import { Listing, LockstepError, Message, Quotation } from '../common/errors.js'
@@ -24,7 +24,7 @@ import type { MissingKey } from '../regions/compare-keys.js'
 import { CHECK_KEY_USERS, COPY_BY_HAND } from '../regions/key-findings.js'
 import { formatKey, isOwnedBy } from '../regions/keys.js'
 import { emptySlots } from '../regions/slots.js'
-import type { RunAccess, WayBack } from '../rotation/change-kind.js'
+import type { RegionAccess, RunAccess, WayBack } from '../rotation/change-kind.js'
 import { regionNames } from '../rotation/plan/stages.js'
 import { type Outage, storedReason } from '../state/document.js'
 import { endOutage } from '../state/outages.js'
@@ -78,18 +78,32 @@ export class FamilyWayBack implements WayBack {
     await run.confirmLeases()
     const { family, caller, request } = run
     const at = isoTime(family.clock.now())
-    const who = {
-      at,
-      by: new ForeignText(caller),
-      reason: storedReason(request.reason) ?? this.outage.reason,
-    }
+    const who = { at, by: new ForeignText(caller), reason: storedReason(request.reason) }
     for (const { region } of [...returning, ...remaining]) {
       await region.state.update((draft) => {
         endOutage(draft, this.outage, request.skip.regions, who)
       })
     }
     // The sync has chosen its step while the family was still failed over.
-    return findings.map((finding) => (finding.needs ? { ...finding, remedy: null } : finding))
+    const left = findings.map((finding) => (finding.needs ? { ...finding, remedy: null } : finding))
+    return [...left, ...this.#findColdAgain(remaining)]
+  }
+
+  /** A Region that was started in this outage may have made keys, which no listing shows once it's cold. */
+  #findColdAgain(regions: readonly RegionAccess[]): Finding[] {
+    const findings = new Findings(null)
+    for (const { region, clusters } of this.copiesKeys ? regions : []) {
+      const records = Object.values(region.state.document.clusters)
+      const hasRun = records.some(({ verifiedAt }) => verifiedAt && verifiedAt > this.outage.at)
+      if (clusters.length > 0 || !hasRun) continue
+      findings.add(
+        'unknown',
+        'NOT_CHECKED',
+        `${region.name} has run during the outage, but has no HSMs now, so its keys weren't compared`,
+        `If applications have made keys there, give it an HSM again, and run "repair" and "keys sync".`,
+      )
+    }
+    return findings.all
   }
 
   /** Compares the keys of all running clusters. Null with CMU or `--no-keys`. */
@@ -124,27 +138,36 @@ export class FamilyWayBack implements WayBack {
   async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySync> {
     const sync = await confirmAndSync(plan, this.request.confirmKeys)
     this.syncs.push(sync)
-    const left = sync.keys.filter(
-      (key) => regions.includes(key.region) && !hasArrived(key) && !isExcepted(key, plan.except),
-    )
+    const missing = sync.keys.filter((key) => !hasArrived(key) && !isExcepted(key, plan.except))
+    const left = missing.filter((key) => regions.includes(key.region))
     if (left.length === 0) return sync
     if (sync.error) throw sync.error
+    if (sync.outcome === 'declined') {
+      // Only the person knows which of these keys was the reason, so no step may leave any out.
+      const message = describeLeft('you declined to copy', missing)
+      const instruction = 'If a key was deleted on purpose, add --except with its label.'
+      throw new KeysLeft(message, null).withRemedy({ instruction })
+    }
 
-    const lacking = [...new Set(left.map(({ region }) => region))]
-    const reasons = distinctBy(left, ({ reason }) => String(reason)).map(
-      ({ result, reason }) =>
-        reason !== null &&
-        (result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason)),
+    const reasons = distinctBy(left, ({ reason }) => String(reason)).flatMap(
+      ({ result, reason }) => {
+        if (reason === null) return []
+        return result === 'held-back' ? `That is because ${reason}.` : new Quotation(reason)
+      },
     )
     const references = [...new Set(left.map(({ reference }) => reference))]
-    const what = sync.outcome === 'declined' ? 'you declined to copy' : "lockstep couldn't copy"
-    const headline = `${what} ${counted(left.length, 'key')} to ${formatList(lacking)}`
     throw new KeysLeft(
-      new Message(headline, new Listing('Keys', left.map(formatKey)), ...reasons),
+      describeLeft("lockstep couldn't copy", left).withDetails(...reasons),
       references,
       plan.missing.some((gap) => references.includes(gap.key.reference) && lacksOwner(plan, gap)),
     ).withRemedy(remedyFor(plan, left))
   }
+}
+
+function describeLeft(what: string, keys: readonly SyncedKey[]): Message {
+  const lacking = formatList([...new Set(keys.map(({ region }) => region))])
+  const headline = `${what} ${counted(keys.length, 'key')} to ${lacking}`
+  return new Message(headline, new Listing('Keys', keys.map(formatKey)))
 }
 
 /** Returns what a person must do before another failback could copy these keys, if anything. */

@@ -40,7 +40,7 @@ export interface RegionAnswer {
  * @throws {LockstepError} as `readRegions` does
  */
 export async function readFamily(family: OpenFamily, given: Skip): Promise<FamilyReading> {
-  const { answers, skip } = await askUnlessLost(family, given, askRegion)
+  const { answers, skip } = await askAllRegions(family, given, askRegion)
   return { allRegions: await regionsFrom(family, answers), skip }
 }
 
@@ -58,7 +58,7 @@ export async function readRegions(family: OpenFamily, skip: Skip): Promise<Regio
  * Asks all Regions at once, since only their states say which are lost. Returns the answers in the
  * family's order, without those of lost Regions that were too slow.
  */
-export async function askUnlessLost<Answer extends Pick<RegionAnswer, 'state'>>(
+export async function askAllRegions<Answer extends Pick<RegionAnswer, 'state'>>(
   family: OpenFamily,
   given: Skip,
   ask: (family: OpenFamily, name: RegionName) => Promise<Answer>,
@@ -78,7 +78,8 @@ export async function askUnlessLost<Answer extends Pick<RegionAnswer, 'state'>>(
       states.map((state) => ({ state })),
     )
     const open = requests.filter(({ name }) => !answers.has(name))
-    if (open.every(({ name }) => lost.includes(name) && aws.givenUp.has(name)))
+    const isComplete = open.every(({ name }) => lost.includes(name) && aws.givenUp.has(name))
+    if (isComplete)
       return { answers: names.flatMap((one) => answers.get(one) ?? []), skip: given.withLost(lost) }
 
     const answered = new AbortController()

@@ -22,11 +22,6 @@ export interface ChangeRequest {
   /** Whether passwords that were refused may be tried once more. */
   readonly retry?: boolean | undefined
   /**
-   * The same, but only for a stored password whose refusal would make this run stop a Region. That
-   * login may have failed for a passing reason, and in an outage the Region has all the traffic.
-   */
-  readonly retryBeforeStop?: boolean | undefined
-  /**
    * Whether to take leases from other runs, replace a damaged state, and rotate over an unfinished
    * change.
    */
@@ -103,6 +98,8 @@ export interface PlanSummary {
     /** Whether the family is failed over, so that the Regions of `stops` have all the traffic. */
     readonly hasTraffic: boolean
   } | null
+  /** The Regions that a failback brings back. */
+  readonly returning: readonly RegionName[]
   /** Whether the run also compares the keys, and offers to copy those that are missing. */
   readonly copiesKeys: boolean
   readonly bakeTimeMs: number

@@ -14,7 +14,6 @@ import { isStopped } from '../regions/condition.js'
 import { LoginGuard } from '../regions/logins/login-guard.js'
 import { requireChangeable } from '../regions/targets.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
-import { refusedInUse } from './current-passwords.js'
 import {
   confirmKeys,
   renewCredentials,
@@ -33,6 +32,7 @@ import type { RegionGoal } from './phases/goal.js'
 import { setInactiveUsers, shareKeys } from './phases/keys.js'
 import { Leases } from './phases/leases.js'
 import { Retries } from './phases/retries.js'
+import { finishWayBack } from './phases/returning-regions.js'
 import {
   beginStage,
   inPhase,
@@ -51,7 +51,6 @@ import {
 } from './phases/state-writes.js'
 import { undoOrThrow } from './phases/undo.js'
 import { awaitInFlightWrites } from './phases/waits.js'
-import { finishWayBack } from './phases/way-back.js'
 import { expectedStages, type Plan } from './plan/plan.js'
 import { bakeTimeOf, regionNames, requirePausable, stagesOf } from './plan/stages.js'
 import type { GivenPasswords } from './situation.js'
@@ -124,10 +123,8 @@ async function prepare(
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const guard = new LoginGuard(family, sessions, request.retry ?? false, [
-    ...typedCredentials(given.current),
-    ...(request.retryBeforeStop ? refusedInUse(plan) : []),
-  ])
+  const retry = request.retry || (kind.wayBack !== null && 'stored-once')
+  const guard = new LoginGuard(family, sessions, retry, typedCredentials(given.current))
   const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(plan, kind, change.goals)
   requirePausable(settings, request, stages)

@@ -28,11 +28,10 @@ import {
 import type { ActiveClusterWithState } from '../regions/targets.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
-import { desiredGeneration, generationById, hasCredential, isKnown } from '../state/history.js'
+import { desiredGeneration, generationById, hasCredential } from '../state/history.js'
 import { wasRefused } from '../state/refusals.js'
 import { stepForPasswordSetByHand } from './remedies.js'
 import {
-  conditionInChange,
   type GivenPasswords,
   type LoginSituation,
   type Situation,
@@ -53,13 +52,6 @@ export function credentialsInUse(situation: Situation, given: readonly Credentia
   const { settings } = situation.family
   const stored = credentialsOf(settings, generationInUse(situation))
   return oneForEachSlot(settings, [...given, ...publishedInSituation(situation), ...stored])
-}
-
-/** Returns the stored passwords of the Regions that count as down because they have refused one. */
-export function refusedInUse(situation: Situation): Credential[] {
-  const regions = situation.regions.filter((one) => conditionInChange(situation, one) === 'refuses')
-  const history = storedHistory(situation)
-  return publishedInSituation({ ...situation, regions }).filter((one) => isKnown(history, one))
 }
 
 /** Returns the family's users, without the inactive user of `alternate`. */

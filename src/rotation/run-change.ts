@@ -184,7 +184,7 @@ async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
     if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
     // mistyped, the users' refused passwords have had that try already.
-    const spent = typo?.code === 'ADMIN_REFUSED' && { retry: false, retryBeforeStop: false }
+    const spent = typo?.code === 'ADMIN_REFUSED' && { retry: false }
     return converge({ ...plan, request: { ...plan.request, ...spent } }, given)
   })
   return converged && resultOf(plan, converged)

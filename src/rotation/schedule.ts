@@ -56,6 +56,8 @@ export async function rotateIfDue(
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
   const status = describeFamily(family, allRegions, skip)
   const next = nextStep(family, allRegions, skip, { needs: [{ needs: 'rotation' }] })
+  // Only `status` has an outage whose Regions have left lockstep.yaml, and only `skip` one whose Region
+  // has a readable state, but another error.
   if (status.outage || skip.lost.length > 0) {
     const why = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
     return { ...resultWithoutChange(family, allRegions, 'on-hold', skip), reason: why, next }

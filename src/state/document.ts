@@ -71,7 +71,12 @@ const outageSchema = attribution.extend({
 /** The HSMs that refused a login. Left out with CloudHSM CLI, which doesn't tell which did. */
 const refusingHsms = z.array(hsmId).optional()
 
-const refusalSchema = z.strictObject({ password: secret, hsms: refusingHsms })
+const refusalSchema = z.strictObject({
+  password: secret,
+  hsms: refusingHsms,
+  /** Present once a failover or failback has tried the password again, which only one of them may. */
+  wasRetried: z.literal(true).optional(),
+})
 
 const userRecordSchema = z.strictObject({
   /** The generation that every HSM of the cluster has for the user, or null if that isn't known. */

@@ -46,9 +46,10 @@ export function addRefusal(draft: RegionState, scope: RefusalScope, credential: 
 /** Remembers that exactly these HSMs refuse a password. */
 export function setRefusal(draft: RegionState, scope: RefusalScope, credential: Credential): void {
   const { clusterId, hsmIds } = scope
+  const earlier = findRefusal(draft, scope, credential)
   forgetRefusal(draft, clusterId, credential)
   const { refused } = userRecord(draft, clusterId, credential.user)
-  const refusal = { password: credential.password, hsms: hsmIds && [...hsmIds] }
+  const refusal = { ...earlier, password: credential.password, hsms: hsmIds && [...hsmIds] }
   setUserRecord(draft, clusterId, credential.user, { refused: [...refused, refusal] })
 }
 
@@ -92,7 +93,8 @@ export function forgetAdminRefusal(
   setUserRecord(draft, clusterId, admin, { refusedAsAdmin: undefined })
 }
 
-function findRefusal(
+/** Returns what the state remembers of a cluster's refusal of this password. */
+export function findRefusal(
   state: RegionState,
   { clusterId }: RefusalScope,
   { user, password }: Credential,

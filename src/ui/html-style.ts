@@ -91,7 +91,7 @@ details[open] { margin-bottom: 1.5rem; }
   section { margin-top: 1.9rem; }
   a { text-decoration: none; }
   header, h2, h3, thead, p:has(+ pre) { break-after: avoid; }
-  header, tr, li, pre, dl, .runbook table { break-inside: avoid; }
+  header, tr, li, pre, dl, .runbook table, #failback + table { break-inside: avoid; }
   .facts { gap: .6rem 1.6rem; }
   .runbook hr { break-after: page; visibility: hidden; margin: 0; }
   .runbook { line-height: 1.35; }

@@ -1,6 +1,7 @@
 // Promise 10: a screen ends with one next step, which does no harm that its plan hasn't named.
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
+import { LockstepCommand } from '../../src/advice/command.js'
 import { stepLines } from '../../src/advice/step.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
@@ -126,6 +127,30 @@ test("the status of several families ends with a paused family's step, not with 
   await paused.change('rotate', { pauseBefore: EU })
   const families = [await paused.run(readStatus), await new World().run(readStatus)]
   expect(commandsIn(lastStep(byUrgency(families)))[0]).toBe('lockstep rotate resume payments')
+})
+
+test("a failover of all families isn't named if one of them has lost more Regions", () => {
+  const failOver = (family: string, lost: string[]) => {
+    const command = new LockstepCommand('dr failover', { all: true, lost })
+    return { family, next: { instruction: 'Fail over:', command } }
+  }
+  const screens = [[AP], [US, AP]].map((lost) =>
+    lastStep([failOver('payments', lost), failOver('cards', [AP])]),
+  )
+  expect(screens.flatMap(commandsIn)).toEqual([
+    `lockstep dr failover --all --lost ${AP}`,
+    `lockstep dr failover cards --lost ${AP}`,
+  ])
+})
+
+test("the status of several families ends with a Region that doesn't answer, not with a failback", async () => {
+  const [failedOver, unreachable] = [await rotated(), await rotated()]
+  await failedOver.run((family) => failOverOne(family, { lost: [US], confirm: failedOver.confirm }))
+  unreachable.setLost(AP)
+  const families = [await unreachable.run(readStatus), await failedOver.run(readStatus)]
+  expect(commandsIn(lastStep(byUrgency(families)))).toEqual([
+    `lockstep dr failover payments --lost ${AP}`,
+  ])
 })
 
 test('a family with only one Region is ready, with a note', async () => {

@@ -19,6 +19,7 @@ import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers, TWO_REGIONS } from '../world/each-call.js'
 import {
+  ADMIN,
   ADMIN_SECRET,
   AP,
   B,
@@ -224,12 +225,15 @@ describe('a failover', () => {
     expect([(await failOverFrom(world, [US])).outcome, world.hooks]).toEqual(['done', []])
   })
 
-  test("doesn't lock the user, however often its repair is declined", async () => {
-    const world = await rotated()
+  test('and its failback try a refused password only once more, however often they fail', async () => {
+    const world = await failedOver()
     world.hsms.setPassword(USER, BY_HAND, EU)
-    for (let run = 0; run < 6; run++)
-      await failOverFrom(world, [US], { confirm: async () => false })
-    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
+    world.calls.at({ name: 'login', user: ADMIN, region: EU }, 'drop-before', 'always')
+    for (let run = 0; run < 4; run++) {
+      await failOverFrom(world, [US])
+      await errorOf(runFailback(world))
+    }
+    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(2)
   })
 
   test.each([
@@ -301,21 +305,46 @@ describe('a failback', () => {
     expect([(await runFailback(world)).outcome, started]).toEqual(['done', [['new']]])
   })
 
-  test.each([
-    'declined',
-    'refused',
-  ])('pauses for a key that is %s, and --except gets past it', async (why) => {
+  test("pauses for a key that can't be copied, and --except gets past it", async () => {
     const { world, started } = await failedOverAndBehind()
     world.calls.at({ name: 'replicateKey' }, 'deny', 'always')
-    const { outcome, next, keys } = await runFailback(world, {
-      confirmKeys: async () => why !== 'declined',
-    })
+    const { outcome, next, keys } = await runFailback(world)
     const reference = keys[0]?.reference ?? ''
     expect([outcome, started, await lostOf(world)]).toEqual(['paused', [], [US]])
     expect(commandsIn(next)).toEqual([FAILBACK, `${FAILBACK} --except ${reference}`])
 
     await runFailback(world, { except: [reference] })
     expect([started, await lostOf(world)]).toEqual([[[]], null])
+  })
+
+  test('names every key that was declined, and lets the person choose which to leave out', async () => {
+    const { world, started } = await failedOverAndBehind()
+    world.hsms.makeKey(US, 'leaked')
+    const { outcome, error, next } = await runFailback(world, { confirmKeys: async () => false })
+    expect([outcome, started, commandsIn(next)]).toEqual(['paused', [], [FAILBACK]])
+    expect(error?.message).toContain('leaked')
+
+    await runFailback(world, { except: ['leaked'] })
+    expect([started, world.hsms.labelsIn(EU)]).toEqual([[['leaked', 'new']], ['new']])
+  })
+
+  test("isn't done if a Region that had the traffic is cold again, since keys may be there", async () => {
+    const world = await rotated({ clusters: COLD_STANDBY, keys: [{ label: 'old', owner: USER }] })
+    await failOverFrom(world, [US], { start: [EU] })
+    for (const { hsmId } of world.hsms.in(EU)) world.hsms.remove(hsmId)
+    const { outcome, findings } = await runFailback(world)
+    expect([outcome, findings[0]?.code, await lostOf(world)]).toEqual([
+      'partial',
+      'NOT_CHECKED',
+      null,
+    ])
+  })
+
+  test('names no repair if the only state that could know of the outage is damaged', async () => {
+    const world = await failedOver(TWO_REGIONS)
+    world.cloud.write(EU, STATE, 'damaged')
+    const { code, remedy } = await errorOf(runFailback(world))
+    expect([code, commandsIn(remedy)]).toEqual(['STATE_UNUSABLE', []])
   })
 
   test.each([

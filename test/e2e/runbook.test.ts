@@ -93,6 +93,7 @@ test("the runbook's two commands take three families through an outage, and no a
   ])
   await expectAllKeys(fleet)
 
+  expect(back.screen).toContain('Move the traffic back first.')
   const [resume = ''] = /lockstep rotate resume.*/.exec(back.screen) ?? []
   expect(await paste(resume, host)).toMatchObject({ exitCode: 0, questions: 1 })
   expect(hooks).toEqual([`stop payments in ${EU}`, `start payments in ${EU} with 27 keys`])

@@ -10,6 +10,8 @@ interface Refusal {
   knownAt: number
   /** The run that has made it known, and so must know of it at once. */
   recordedBy?: number
+  /** Whether it was the one more try of a failover or failback. */
+  wasRetry?: boolean
 }
 
 /** Promise 5: lockstep neither repeats a refused login, nor tries enough passwords to lock a user. */
@@ -60,7 +62,8 @@ export class Refusals {
   }
 
   #refused(call: Call, run: StartedCommand): void {
-    this.#open.push({ call, knownAt: Infinity })
+    const refusal: Refusal = { call, knownAt: Infinity }
+    this.#open.push(refusal)
     if (run.retry || wasTyped(call, run)) return
     // Exception "simultaneous-logins": runs at the same moment each cost a refused login.
     const known = this.#open
@@ -73,15 +76,12 @@ export class Refusals {
     const repeated = known.find(
       (one) => one.call.sentAt < call.sentAt && this.#isSameCredential(one.call, call),
     )
-    // A failover or failback tries a user's password once more, before it would stop applications for it.
-    const isOneMoreTry =
-      (run.command === 'failover' || run.command === 'failback') &&
-      !isAdminName(call.user) &&
-      !this.#open.some(
-        (one) =>
-          one.call !== call && one.call.pid === call.pid && this.#isSameCredential(one.call, call),
-      )
-    if (repeated && !isOneMoreTry)
+    // One failover or failback may try a user's password again, before it would stop applications for it.
+    const mayRetry =
+      (run.command === 'failover' || run.command === 'failback') && !isAdminName(call.user)
+    const isSpent = this.#open.some((one) => one.wasRetry && this.#isSameCredential(one.call, call))
+    refusal.wasRetry = repeated !== undefined && mayRetry && !isSpent
+    if (repeated && !refusal.wasRetry)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
       this.fail(`lockstep's own logins have locked ${call.user} on ${call.hsmIds}`)

@@ -8,7 +8,8 @@ import type { OpenFamily } from '../../family/family.js'
 import type { HsmSession, KeyCommands, TokenKey } from '../../hsm/hsm-client.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { locationOf, type Target } from '../../hsm/target.js'
-import { setRefusal, wasRefused } from '../../state/refusals.js'
+import { isKnown } from '../../state/history.js'
+import { findRefusal, setRefusal, wasRefused } from '../../state/refusals.js'
 import type { StoredState } from '../../state/stored-state.js'
 import { includesCredential } from '../slots.js'
 import type { ActiveCluster } from '../targets.js'
@@ -71,14 +72,14 @@ export class LoginGuard {
 
   /**
    * @param retry whether `--retry` allows one more try of all passwords that earlier runs saw
-   *   refused
-   * @param typed the passwords that get one more try without `retry`, such as those just typed
+   *   refused, or `stored-once` for the try of a failover or failback: see `#spendRetry`
+   * @param typed the passwords that a person has just typed, which get one more try without `retry`
    * @param watch is awaited before a listing of keys and each of its pages, and ends it by throwing
    */
   constructor(
     private readonly family: OpenFamily,
     private readonly sessions: SessionPool,
-    private readonly retry: boolean,
+    private readonly retry: boolean | 'stored-once',
     private readonly typed: readonly Credential[] = [],
     private readonly watch?: () => Promise<void>,
   ) {}
@@ -89,7 +90,8 @@ export class LoginGuard {
     cluster: GuardedCluster,
     targets?: readonly Target[],
   ): Promise<Credential> {
-    return logInAdmin(adminScopeOf(this.family, cluster, this.retry), session, cluster, targets)
+    const scope = adminScopeOf(this.family, cluster, this.retry === true)
+    return logInAdmin(scope, session, cluster, targets)
   }
 
   /**
@@ -103,7 +105,10 @@ export class LoginGuard {
     )
     if (earlier) return earlier.result
 
-    const isAllowed = this.retry || includesCredential(this.typed, credential)
+    const isAllowed =
+      this.retry === true ||
+      includesCredential(this.typed, credential) ||
+      (await this.#spendRetry(cluster, credential))
     const toTry = cluster.targets.filter(
       (target) =>
         isAllowed || !state || !wasRefused(state.document, locationOf(target), credential),
@@ -126,6 +131,24 @@ export class LoginGuard {
     else await narrowRefusal(cluster, credential, accepted)
     if (toTry.length > 0) this.#results.push({ clusterId, credential, result })
     return result
+  }
+
+  /**
+   * A login may have failed for a passing reason, and in an outage no Region should be stopped for
+   * that. So a stored password gets one more try unasked. The state remembers that try beforehand, or
+   * repeating the command would lock the user.
+   * @returns whether to make that try now
+   */
+  async #spendRetry(cluster: GuardedCluster, credential: Credential): Promise<boolean> {
+    const { state } = cluster
+    if (this.retry !== 'stored-once' || !state || !isKnown(state.document, credential)) return false
+    const refusal = findRefusal(state.document, cluster, credential)
+    if (refusal === undefined || refusal.wasRetried) return false
+    await state.update((draft) => {
+      const stored = findRefusal(draft, cluster, credential)
+      if (stored) stored.wasRetried = true
+    })
+    return true
   }
 
   /**

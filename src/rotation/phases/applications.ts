@@ -13,9 +13,9 @@ import type { RegionGoal } from './goal.js'
 import { shareKeysAgain } from './keys.js'
 import { publish } from './publish.js'
 import { KEEP_TRYING_MS } from './retries.js'
+import { prepareStart } from './returning-regions.js'
 import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
 import { recordRestart } from './state-writes.js'
-import { prepareStart } from './way-back.js'
 
 /** How much later than its hook lockstep may get a signal that was sent to both. */
 const SIGNAL_LAG_MS = 250

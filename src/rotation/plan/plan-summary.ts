@@ -68,6 +68,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
+    returning: kind.wayBack?.returning ?? [],
     copiesKeys:
       Boolean(kind.wayBack?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
     bakeTimeMs: bakeTimeOf(settings, kind.rules, plan.choice.history),

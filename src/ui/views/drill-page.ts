@@ -147,7 +147,7 @@ function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
         return `${to} lacked ${counted(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
       }),
       leavesOnlyResume(result)
-        ? `The ${run} left it to be finished once the traffic was back. "lockstep history" shows whether it was.`
+        ? `As planned, the ${run} left the ${change || 'password change'} to be finished after the traffic had moved back, which this record doesn't cover.`
         : !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
   })
@@ -216,17 +216,19 @@ function limitsSection(runs: readonly RunRecord[]): Content {
 
 function auditLogSection({ auditLog }: DrillRecord): Content {
   const lead =
-    "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run these with each cluster's account:"
-  const commands = auditLog.map((command) => ExternalCommand.of(command))
-  return (
-    commands.length > 0 &&
-    section('audit-log', "The HSMs' audit log", prose([lead, ...commands], NO_REPEATED_FLAGS))
-  )
+    "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run this with the cluster's account:"
+  const [first, ...others] = auditLog.map((command) => ExternalCommand.of(command))
+  if (first === undefined) return false
+  const folded = markup`<details><summary>The same for ${counted(others.length, 'other cluster')}</summary>${prose(others, NO_REPEATED_FLAGS)}</details>`
+  const content = [prose([lead, first], NO_REPEATED_FLAGS), others.length > 0 && folded]
+  return section('audit-log', "The HSMs' audit log", content)
 }
 
 /** Shows a run as one line, which unfolds to its findings and steps. */
 function runDetails(run: RunRecord, index: number): Content {
-  const { command, startedAt, outcome, families, timeline } = run
+  const { command, startedAt, families, timeline } = run
+  const isAsPlanned = families.every((one) => hasSucceeded(one.outcome) || leavesOnlyResume(one))
+  const outcome = run.outcome === 'partial' && isAsPlanned ? 'done' : run.outcome
   const findings = families.flatMap(({ family, findings }) =>
     findings.map((finding) => [family, headlineOf(finding)]),
   )
@@ -243,11 +245,13 @@ function factsOf(runs: readonly RunRecord[]): Content {
   function all(key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host'): string {
     return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
   }
+  // A command that had nothing to do must not make the outage look longer.
+  const last = runs.findLast(({ outcome }) => outcome !== 'up-to-date') ?? runs.at(-1)
   const facts: Fact[] = [
     ['Reason', all('reason') || 'none given'],
     ['Skipped', all('skipped')],
     ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
-    ['Ended (UTC)', formatSecond(runs.at(-1)?.endedAt ?? '')],
+    ['Ended (UTC)', formatSecond(last?.endedAt ?? '')],
     ['Run by', all('by') || "not known, since AWS didn't answer"],
     ['Account', all('accounts')],
     ['Host', all('host')],

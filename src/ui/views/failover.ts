@@ -157,12 +157,13 @@ function listReturned({ regions, returned }: Failback): string {
   return listWorkingRegions({ regions: regions.filter(({ region }) => returned.includes(region)) })
 }
 
-function describeKeys({ keys, regions }: Failback): string {
+function describeKeys({ keys, regions, findings }: Failback): string {
   const copied = keys.filter(({ result }) => result === 'copied')
   const sums = [...groupBy(copied, ({ region }) => region)].map(
     ([region, alike]) => `${counted(alike.length, 'key')} to ${region}`,
   )
   if (sums.length > 0) return `copied ${formatList(sums)}`
-  const wasCompared = regions.some((region) => region.keys !== null)
+  const hasLeftOut = findings.some(({ severity }) => severity !== 'note')
+  const wasCompared = !hasLeftOut && regions.some((region) => region.keys !== null)
   return wasCompared && keys.length === 0 ? 'no key was missing' : 'no key was copied'
 }

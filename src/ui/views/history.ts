@@ -49,10 +49,22 @@ export function historyRows(history: readonly HistoryEntry[], inFull: boolean): 
   return history.map((entry) => [
     formatMinute(entry.at).replace(' UTC', ''),
     describeEntry(entry, inFull),
-    entry.result,
+    describeResult(entry, history),
     inFull ? entry.by : shortName(entry.by),
     entry.reason ?? '',
   ])
+}
+
+/** A change that has ended only after a failover must not look as if it had come before that. */
+function describeResult(
+  { at, endedAt, result, regions }: HistoryEntry,
+  history: readonly HistoryEntry[],
+): string {
+  if (regions || endedAt === null) return result
+  const wasInterrupted = history.some(
+    (other) => other.regions && at < other.at && other.at < endedAt,
+  )
+  return wasInterrupted ? `done ${formatMinute(endedAt).replace(' UTC', '')}` : result
 }
 
 function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {

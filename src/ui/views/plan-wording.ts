@@ -138,14 +138,16 @@ function failoverWording(plan: PlanSummary, parts: Parts): Wording {
 }
 
 function failbackWording(plan: PlanSummary, { users, where }: Parts): Wording {
+  const lead =
+    plan.returning.length > 0 ? `Fail back to ${formatList(plan.returning)}` : 'Fail back'
   if (plan.stages.length === 0)
-    return setting(plan, 'Fail back, and change no password unless a login fails')
+    return setting(plan, `${lead}, and change no password unless a login fails`)
   if (plan.stages.flat().every(({ clusters }) => clusters.length === 0)) {
     const cold = formatList(plan.stages.flat().map(({ region }) => region))
-    const headline = `Fail back, and give the ${passwordOf(plan)} to the cold standby in ${cold}`
+    const headline = `${lead}, and give the ${passwordOf(plan)} to the cold standby in ${cold}`
     return { headline, question: 'Fail back?' }
   }
-  return setting(plan, `Fail back, and set the ${passwordOf(plan)} of ${users} in ${where}`)
+  return setting(plan, `${lead}, and set the ${passwordOf(plan)} of ${users} in ${where}`)
 }
 
 function passwordOf({ password }: PlanSummary): string {

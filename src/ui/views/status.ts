@@ -58,7 +58,9 @@ export function renderOutage({ family, outage }: Pick<Status, 'family' | 'outage
 /** Sorts families so that the one whose step is the most urgent comes last. */
 export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
   const order = ['current', ...WORST_FIRST.toReversed()]
-  const rankOf = ({ state, outage }: Status) => order.indexOf(state) + (outage ? order.length : 0)
+  // A failback can wait, but not a Region that may have just been lost.
+  const rankOf = ({ state, outage }: Status) =>
+    order.indexOf(state) + (outage || state === 'unknown' ? order.length : 0)
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 

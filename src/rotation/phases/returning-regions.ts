@@ -31,7 +31,11 @@ function fail({ progress }: Run, error: unknown): never {
   throw error
 }
 
-/** @param starting the goal whose applications are about to start */
+/**
+ * Returns each Region with the passwords that work there now. Those are the new ones once its stage has
+ * set them, and none while a write may have replaced the published ones.
+ * @param starting the goal whose applications are about to start
+ */
 function accessTo(run: Run, starting?: RegionGoal): RunAccess {
   const regions = run.regions.map((listed): RegionAccess => {
     const { region } = listed
