@@ -38,7 +38,7 @@ export function stepAfterFailback(
   if (!(command instanceof LockstepCommand)) return next
   if (command.name === 'dr failback' && error instanceof KeysLeft)
     return {
-      ...(rotateForOwner(inputs, error) ?? followedBy(error.remedy, next)),
+      ...(rotateForOwner(inputs, error) ?? next),
       alternative: error.references ? leaveKeys(inputs, command, error.references) : undefined,
     }
   if (error?.code === 'USAGE' && command.flags['except']) {

@@ -80,13 +80,6 @@ async function planFailback(
   if (outage === null) {
     // A Region that couldn't be read may be the only one that knows of an outage.
     const { error } = describeFamily(family, allRegions).regions.find((one) => one.error) ?? {}
-    // Rebuilding that state would forget the outage, and a repair would then stop the Region.
-    if (error && regions.some(({ state }) => state.damage))
-      throw new LockstepError(
-        error.code,
-        error.text,
-        'A damaged state may be the only one that knows of the outage. Restore its previous version, and fail back again.',
-      )
     if (error) throw error
     if (skip.regions.length === 0) return null
     const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`
@@ -103,9 +96,10 @@ async function planFailback(
   const flags = { skip: skip.names, except: request.except, 'no-keys': request.keys === false }
   // The usual remedy is a repair, which would leave a lost Region out.
   const [damage] = regions.flatMap(({ state }) => damageError(family, state) ?? [])
-  if (damage?.remedy && !request.takeOver) {
+  if (damage && !request.takeOver) {
     const command = family.command('dr failback', { ...flags, 'take-over': true })
-    throw new LockstepError(damage.code, damage.text, { ...damage.remedy, command })
+    const instruction = "Rebuild it from the other Regions' states:"
+    throw new LockstepError(damage.code, damage.text, { instruction, command })
   }
   const wayBack = new FamilyWayBack(outage, returning, request)
   const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, wayBack, flags })

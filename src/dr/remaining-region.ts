@@ -26,7 +26,7 @@ import { fetchState } from '../regions/region.js'
 import { startedClusters } from '../regions/targets.js'
 import type { Outage } from '../state/document.js'
 import { isPending } from '../state/history.js'
-import { beginOutage, openOutage } from '../state/outages.js'
+import { beginOutage, outagesSinceFailback } from '../state/outages.js'
 import type { RecoveredRegion } from './recovery.js'
 import { createClusterSteps } from './start-plan.js'
 
@@ -139,12 +139,9 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
  * failback. With two Regions there is none, since only the one that is lost now knew of that.
  */
 export function describeNotFailedBack(checked: readonly RegionHealth[]): string[] {
-  const lost = [...regionsOf(checked).values()].flatMap(({ state: { document } }) => {
-    const lastFailback = document.outages.findLastIndex(({ ended }) => ended?.kind === 'failback')
-    return openOutage(document)
-      ? document.outages.slice(lastFailback + 1).flatMap((one) => one.lost)
-      : []
-  })
+  const lost = [...regionsOf(checked).values()]
+    .flatMap(({ state }) => outagesSinceFailback(state.document))
+    .flatMap((outage) => outage.lost)
   return checked
     .filter(({ name }) => lost.includes(name))
     .map(({ name }) => `${name} wasn't failed back, so it may lack keys and the newest password`)

@@ -27,7 +27,7 @@ import { emptySlots } from '../regions/slots.js'
 import type { RegionAccess, RunAccess, WayBack } from '../rotation/change-kind.js'
 import { regionNames } from '../rotation/plan/stages.js'
 import { type Outage, storedReason } from '../state/document.js'
-import { endOutage } from '../state/outages.js'
+import { endOutage, outagesSinceFailback } from '../state/outages.js'
 
 /** What a failback was told about keys. */
 export interface FailbackKeyOptions extends Pick<Route, 'yes' | 'except'> {
@@ -73,6 +73,7 @@ export class FamilyWayBack implements WayBack {
     const plan = await this.#plan(run)
     const { findings = [], error } = plan ? await this.#sync(plan, plan.to) : {}
     if (error) throw error
+    const coldAgain = this.#findColdAgain(remaining)
 
     // A returning Region may have an open outage from before, which would hold if this run were killed.
     await run.confirmLeases()
@@ -86,15 +87,17 @@ export class FamilyWayBack implements WayBack {
     }
     // The sync has chosen its step while the family was still failed over.
     const left = findings.map((finding) => (finding.needs ? { ...finding, remedy: null } : finding))
-    return [...left, ...this.#findColdAgain(remaining)]
+    return [...left, ...coldAgain]
   }
 
   /** A Region that was started in this outage may have made keys, which no listing shows once it's cold. */
   #findColdAgain(regions: readonly RegionAccess[]): Finding[] {
     const findings = new Findings(null)
     for (const { region, clusters } of this.copiesKeys ? regions : []) {
-      const records = Object.values(region.state.document.clusters)
-      const hasRun = records.some(({ verifiedAt }) => verifiedAt && verifiedAt > this.outage.at)
+      const { document } = region.state
+      const [{ at } = this.outage] = outagesSinceFailback(document)
+      const records = Object.values(document.clusters)
+      const hasRun = records.some(({ verifiedAt }) => verifiedAt && verifiedAt > at)
       if (clusters.length > 0 || !hasRun) continue
       findings.add(
         'unknown',

@@ -147,7 +147,8 @@ export function damageError(
     'STATE_UNUSABLE',
     new Message(`the ${family.settings.stateName} in ${region} is damaged`, damage),
     {
-      instruction: "Rebuild it from the other Regions' states:",
+      instruction:
+        "If you have failed over, restore its previous version, since it may be the only one that knows of that. Otherwise rebuild it from the other Regions' states:",
       command: family.command(family.settings.repairedBy, { 'take-over': true }),
     },
   )

@@ -25,6 +25,12 @@ export function currentOutage(states: readonly RegionState[]): Outage | null {
   return open.sort((a, b) => declaredAt(a) - declaredAt(b)).at(-1) ?? null
 }
 
+/** Returns a Region's open outage, after those that it has replaced. Empty if none is open. */
+export function outagesSinceFailback(state: RegionState): Outage[] {
+  const lastFailback = state.outages.findLastIndex(({ ended }) => ended?.kind === 'failback')
+  return openOutage(state) ? state.outages.slice(lastFailback + 1) : []
+}
+
 /** Tells whether no failover or failback has come between two readings of an open outage. */
 export function isSameOutage(a: Outage | null, b: Outage | null): boolean {
   return (a && declaredAt(a)) === (b && declaredAt(b))

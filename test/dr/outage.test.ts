@@ -329,8 +329,10 @@ describe('a failback', () => {
   })
 
   test("isn't done if a Region that had the traffic is cold again, since keys may be there", async () => {
-    const world = await rotated({ clusters: COLD_STANDBY, keys: [{ label: 'old', owner: USER }] })
+    const clusters = [...COLD_STANDBY, { region: AP, hsms: 1 }]
+    const world = await rotated({ clusters, keys: [{ label: 'old', owner: USER }] })
     await failOverFrom(world, [US], { start: [EU] })
+    await failOverFrom(world, [US, AP])
     for (const { hsmId } of world.hsms.in(EU)) world.hsms.remove(hsmId)
     const { outcome, findings } = await runFailback(world)
     expect([outcome, findings[0]?.code, await lostOf(world)]).toEqual([
@@ -340,11 +342,14 @@ describe('a failback', () => {
     ])
   })
 
-  test('names no repair if the only state that could know of the outage is damaged', async () => {
+  test('advises restoring a damaged state that may be the only one to know of the outage', async () => {
     const world = await failedOver(TWO_REGIONS)
     world.cloud.write(EU, STATE, 'damaged')
     const { code, remedy } = await errorOf(runFailback(world))
-    expect([code, commandsIn(remedy)]).toEqual(['STATE_UNUSABLE', []])
+    expect([code, remedy?.instruction]).toEqual([
+      'STATE_UNUSABLE',
+      expect.stringContaining('restore'),
+    ])
   })
 
   test.each([
@@ -361,8 +366,8 @@ describe('a failback', () => {
   test("says what a key's owner must do, if another failback alone wouldn't help", async () => {
     const world = await failedOver()
     world.hsms.makeKey(US, 'new', { seed: 'another key' })
-    const { outcome, next } = await runFailback(world)
-    expect([outcome, next?.instruction.startsWith(COPY_BY_HAND)]).toEqual(['paused', true])
+    const { outcome, error } = await runFailback(world)
+    expect([outcome, error?.remedy?.instruction]).toEqual(['paused', COPY_BY_HAND])
   })
 
   test('lists the keys of a family that had published no password', async () => {

@@ -1,5 +1,5 @@
 import { Failure } from '../../src/advice/ending.js'
-import type { Step } from '../../src/advice/step.js'
+import { followedBy, type Step } from '../../src/advice/step.js'
 import { checkFamily, type FamilyCheck } from '../../src/check/check-family.js'
 import type { LockstepError } from '../../src/common/errors.js'
 import type { ClusterId, RegionName } from '../../src/common/ids.js'
@@ -156,11 +156,13 @@ export async function runCommand(
       // It says nothing new of a Region that it has left alone, beyond what its check has found.
       const staged = stagedRegions(family.clock as Process)
       const repaired = claims.repaired.filter((region) => staged.includes(region))
+      // What a key's owner must do first stands just above the step.
+      const forKeys = result.error?.code === 'KEYS_MISSING' ? result.error.remedy : null
       return {
         ...claims,
         summary: result.outcome,
         missingKeys: result.keys,
-        next: result.next,
+        next: result.next && followedBy(forKeys, result.next),
         shown: result,
         repaired,
         withKeys: claims.withKeys.filter((one) => repaired.includes(one)),

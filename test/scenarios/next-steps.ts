@@ -15,8 +15,8 @@ import type { Scenario } from './scenario.js'
 /** A refused admin, another run's lease and a paused rotation together take this many. */
 const MAX_STEPS = 6
 
-/** A failback may need the current password, then a takeover, and then help with a key. */
-const MAX_FAILBACKS = 4
+/** A failback may need the current password, two takeovers, and two tries to get past a key. */
+const MAX_FAILBACKS = 6
 
 /** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
 const MAX_EXTRA_STEPS = 3

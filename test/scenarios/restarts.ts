@@ -147,7 +147,12 @@ export class Restarts {
     // Exception "keys-missing": a key was declined, or couldn't be copied.
     if (left?.length && (run.declinesKeys || hasCopyFailed || isHeldBack)) return 'keys-missing'
     // Exception "keys-unknown": the comparison needs every running cluster, and the lease of its Region.
-    const isUnlisted = calls.some((call) => !isHook(call) && hasFailed(call))
+    const lastOfEachKind = [
+      ...groupBy(calls, (call) =>
+        [call.name, call.region, call.clusterId, call.secret].join(),
+      ).values(),
+    ].flatMap((alike) => alike.at(-1) ?? [])
+    const isUnlisted = lastOfEachKind.some((call) => !isHook(call) && hasFailed(call))
     return isUnlisted ? 'keys-unknown' : null
   }
 

@@ -70,7 +70,7 @@ function isLeftAlone(
 ): boolean {
   const { family } = situation
   const { region, clusters } = listed
-  // A family that was never rotated needs no adoption to fail back, unless a person asks for one.
+  // If a family was never rotated, its secrets' password needs no adoption, unless a person asks for one.
   const history = currentPasswords.length > 0 ? choice.history : storedHistory(situation)
   if (hasNoLogin(situation, listed)) return false
   const { needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
