@@ -222,7 +222,7 @@ export function describeCommand(line: CommandLine, log: Log): string {
 function claimsOf(
   change: ChangeResult | null,
   check: FamilyCheck | null,
-  left = ['skipped'],
+  left = ['skipped', 'lost'],
 ): Claims {
   const hasEnded = change?.outcome === 'done' || change?.outcome === 'partial'
   const changed = hasEnded ? change.status.regions : []

@@ -79,7 +79,8 @@ function isStoppedOrTakenOver(world: World, pid: number, result: Ending): boolea
   // Exception "just-ended": for a few seconds after a run, a job may still read its lease.
   const since = (calls[0]?.sentAt ?? 0) - MAX_READ_LAG_MS
   const hasJustEnded = world.calls.all.some((call) => call.pid !== pid && call.sentAt >= since)
-  if (result.error?.code === 'IN_USE' && hasJustEnded) return false
+  const mayHaveSeenLease = result.error?.code === 'IN_USE' || result.outcome === 'on-hold'
+  if (mayHaveSeenLease && hasJustEnded) return false
   // A family that is in use doesn't count, and neither does a Region that the job hasn't called.
   const leftStopped = stoppedRegions(world).filter(
     (region) => !world.state(region)?.lease && calls.some((call) => call.region === region),

@@ -126,6 +126,8 @@ function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boo
   // The screen says to create a cluster first, which the world can't do.
   const { backupRegions } = scenario.world.settings
   if (backupRegions.some(({ region }) => last.start?.includes(region))) return true
+  // Exception "stranded-hsm": the next HSM would lack the admin's password too.
+  if (line.start?.length && scenario.checker.admins.hasHadStray) return true
   // Exception "hidden-refusal": only a repair fixes that.
   return isRefusalHidden(scenario)
 }

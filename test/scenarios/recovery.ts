@@ -21,6 +21,8 @@ export async function recover(scenario: Scenario): Promise<void> {
   if (layout.secondAdmin && adminsFirst) await finishAdmins(scenario)
 
   let repair = await insist(scenario, { command: 'repair', skip: [] })
+  // A killed failover's write may have arrived only now.
+  if (!repair && checker.failovers.isOpen && checker.violation === null) return recover(scenario)
   // Exception "hidden-owner": a key can't be shared on an HSM whose refusal of its owner is hidden.
   if (!repair?.repaired.length && isRefusalHidden(scenario) && hasFailedToShare(scenario)) {
     await insist(scenario, { command: 'rollback', skip: [] })
@@ -39,14 +41,27 @@ export async function recover(scenario: Scenario): Promise<void> {
 }
 
 async function failBack(scenario: Scenario): Promise<void> {
-  const line = { command: 'failback', skip: [] } as const
+  const { world, checker } = scenario
+  // A step has no --yes, which during an outage wouldn't be enough for a rotation.
+  const line = { command: 'failback', skip: [], answersAfterMs: 0 } as const
   await insist(scenario, line)
+  // Exception "unknown-password": a rotation needs a running Region that isn't lost.
+  if (lastErrorCode(scenario) === 'CLUSTER_UNUSABLE') {
+    const cold = world.settings.regions.filter((region) => world.hsms.in(region).length === 0)
+    await attempt(scenario, { command: 'failover', skip: cold })
+    await insist(scenario, line)
+  }
+  if (scenario.runs.at(-1)?.command === 'rotate') await insist(scenario, line)
   // This promise is about passwords. Whether the steps get past every key is promise 10.
-  const end = scenario.runs.at(-1)?.process.end
-  const error = end && 'value' in end && !(end.value instanceof Error) ? end.value.error : null
-  if (error?.code === 'KEYS_MISSING') await insist(scenario, { ...line, noKeys: true })
-  if (scenario.checker.failovers.isOpen)
-    scenario.checker.fail(4, "the last failback doesn't end the outage")
+  if (lastErrorCode(scenario) === 'KEYS_MISSING') await insist(scenario, { ...line, noKeys: true })
+  if (checker.failovers.isOpen) checker.fail(4, "the last failback doesn't end the outage")
+}
+
+function lastErrorCode({ runs }: Scenario): string | undefined {
+  const end = runs.at(-1)?.process.end
+  const result = end && 'value' in end ? end.value : undefined
+  if (result instanceof LockstepError) return result.code
+  return result instanceof Error ? undefined : result?.error?.code
 }
 
 async function requireReady(scenario: Scenario): Promise<void> {

@@ -49,7 +49,13 @@ export class UserSwitches {
   ended(run: StartedCommand, { withKeys, summary }: Claims): void {
     if (summary === 'not done') return
     const own = this.#finished.filter(({ by, region }) => by === run && withKeys.includes(region))
-    for (const { region, next, keys, run: first } of own) {
+    // Exception "inactive-keys": if a rotation had no password to adopt, a run that finishes it can't
+    // log in as the former user.
+    const sharable = own.filter(({ region, run: first }) => {
+      const last = this.world.state(region)?.decisions.at(-1)
+      return first === run || last?.kind !== 'rotate' || last.previous !== undefined
+    })
+    for (const { region, next, keys, run: first } of sharable) {
       for (const [hsm, seen] of this.#seenBy(next, region)) {
         const wasUnshared = (this.unsharedAt.get(hsm.clusterId) ?? 0) >= first.startedAt
         const lost = keys.get(hsm)?.find((one) => !seen.includes(one) && hsm.hsm.keys.has(one))
