@@ -84,7 +84,7 @@ export function noteCost(
   findings: Findings,
 ): void {
   for (const { region, hsms } of startedClusters(settings, clusters)) {
-    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region}, so make it cold again after the failback`
+    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region} for as long as that cluster runs`
     findings.note('STARTED', message, 'After the failback, delete its HSMs as the runbook shows.')
   }
 }

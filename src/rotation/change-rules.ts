@@ -29,6 +29,8 @@ export interface ChangeRules {
   readonly setsInactiveUser: boolean
   /** Whether it leaves the lost Regions out by itself, if the family turns out to be failed over. */
   readonly skipsLost: boolean
+  /** Whether a stored password that was refused gets one more try unasked. A failover makes that in its check. */
+  readonly retriesStoredOnce: boolean
   /** Whether it takes another run's leases without `--take-over` or a question. */
   readonly takesLeases: boolean
   /** Whether `--take-over` lets it replace a damaged state. */

@@ -123,7 +123,7 @@ async function prepare(
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const retry = request.retry || (kind.wayBack !== null && 'stored-once')
+  const retry = request.retry || (rules.retriesStoredOnce && 'stored-once')
   const guard = new LoginGuard(family, sessions, retry, typedCredentials(given.current))
   const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(plan, kind, change.goals)

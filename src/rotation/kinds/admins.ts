@@ -43,6 +43,7 @@ const ADMINS_KIND: ChangeKind = {
     onlyRestoresService: false,
     setsInactiveUser: false,
     skipsLost: false,
+    retriesStoredOnce: false,
     takesLeases: false,
     replacesDamagedState: true,
     // Running it again finishes it.

@@ -40,6 +40,7 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
       onlyRestoresService: true,
       setsInactiveUser: true,
       skipsLost: false,
+      retriesStoredOnce: false,
       takesLeases: true,
       // It stores passwords only in the Regions where it sets them, so the state would stay empty.
       replacesDamagedState: false,

@@ -53,6 +53,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
       onlyRestoresService: false,
       setsInactiveUser: true,
       skipsLost: true,
+      retriesStoredOnce: false,
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,

@@ -39,6 +39,7 @@ export function rollbackKind(): ChangeKind {
       onlyRestoresService: false,
       setsInactiveUser: false,
       skipsLost: true,
+      retriesStoredOnce: false,
       takesLeases: false,
       replacesDamagedState: true,
       refusesUnfinished: false,

@@ -49,6 +49,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
       onlyRestoresService: false,
       setsInactiveUser: false,
       skipsLost: true,
+      retriesStoredOnce: false,
       takesLeases: false,
       replacesDamagedState: true,
       // Otherwise, retrying a failed `rotate start` would generate yet another password.
