@@ -1,12 +1,13 @@
 // The next step after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../common/errors.js'
+import { uncapitalized } from '../common/text.js'
 import type { Status } from '../regions/status.js'
 import { canRotate, rotate } from './changes.js'
 import { LockstepCommand } from './command.js'
 import type { Ending } from './ending.js'
 import type { StepInputs } from './facts.js'
-import { followedBy, type Step } from './step.js'
+import type { Step } from './step.js'
 
 /** A step names at most this many keys in `--except`. */
 const MAX_EXCEPTED = 10
@@ -55,7 +56,7 @@ export function stepAfterFailback(
   const lacksKeys = findings.some(({ region }) => region !== null)
   const mayStop = command.name === 'repair' || command.name.startsWith('rotate')
   if (status.outage || lacksKeys || !mayStop) return step
-  return followedBy({ instruction: 'Move the traffic back first.' }, step)
+  return { ...step, instruction: `When the traffic is back, ${uncapitalized(step.instruction)}` }
 }
 
 /** A rotation gives the inactive user a password, which the next failback brings to the other Regions. */

@@ -84,7 +84,7 @@ export function finishChange(inputs: StepInputs): ChangeStep | null {
   if (!last || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
   const resume = changeStep(inputs, FINISH[last.kind], 'rotate resume')
   if (rollbackToSuggest(history) === undefined) return resume
-  const back = 'If you want to keep the previous password, roll back:'
+  const back = 'Go back to the previous password:'
   return { ...resume, alternative: changeStep(inputs, back, 'rotate rollback') }
 }
 
@@ -225,7 +225,7 @@ function changeStep<Name extends ChangeCommandName>(
 
 /** Returns a change for a family whose leases another run has. */
 export function waitOrTakeOver(step: ChangeStep): Step {
-  const instruction = `${WAIT_FOR_OTHER_RUN} If it was killed, take over from it.`
+  const instruction = 'Wait for the other run, or take over if it was killed.'
   return followedBy({ instruction }, withTakeOver(step))
 }
 

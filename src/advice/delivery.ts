@@ -28,7 +28,7 @@ export function deliveryStep(family: OpenFamily, status: Status): Step | undefin
     to: `file:${status.family}-password`,
   }
   return {
-    instruction: `Applications of ${status.family} in ${formatList(changed)} must use this password, or they lock their user. If they don't have it yet, write it to a file:`,
+    instruction: `Give the applications in ${formatList(changed)} this password, or they lock their user:`,
     command: family.command('password get', flags),
   }
 }

@@ -7,9 +7,6 @@ import { failbackStep, finishChange, keepPasswordSetByHand, waitOrTakeOver } fro
 import type { ChangeStep, StepInputs } from './facts.js'
 import { joinSteps, type Step } from './step.js'
 
-/** A failover asks nothing unless it must change an HSM, so its step says what it does. */
-export const FAILOVER_COST = 'That holds scheduled rotations, and asks before it changes an HSM:'
-
 /** Returns the failback if a lost Region answers again. */
 export function stepForReturnedRegion(inputs: StepInputs): Step | null {
   const { family, regions, answering } = inputs
@@ -35,7 +32,8 @@ export function failBackWhenBack(inputs: StepInputs): ChangeStep {
   if (toRepeat?.kind === 'failback') return failbackStep(inputs, 'Fail back again:')
   const names = answering.length > 0 ? answering.map(({ name }) => name) : skip.lost
   if (names.length === 0) return failbackStep(inputs, 'Fail back, which ends the outage:')
-  const instruction = `When you have ${formatList(names)} back, fail back before applications start there:`
+  const state = `${names.length > 1 ? 'are' : 'is'} ${answering.length > 0 ? 'stable' : 'back'}`
+  const instruction = `When ${formatList(names)} ${state}, fail back before applications start there:`
   return failbackStep(inputs, instruction)
 }
 

@@ -21,12 +21,7 @@ import {
   waitOrTakeOver,
 } from './changes.js'
 import { LockstepCommand } from './command.js'
-import {
-  FAILOVER_COST,
-  failBackWhenBack,
-  stepDuringOutage,
-  stepForReturnedRegion,
-} from './during-outage.js'
+import { failBackWhenBack, stepDuringOutage, stepForReturnedRegion } from './during-outage.js'
 import { type ChangeStep, type RunFacts, type StepInputs, stepInputs } from './facts.js'
 import { followedBy, type Need, type Step } from './step.js'
 
@@ -104,7 +99,8 @@ function stepForLostRegion(inputs: StepInputs): Step | null {
     return followedBy({ instruction }, later ?? lookAgain(inputs))
   }
   return {
-    instruction: `If you have lost ${formatList(lost)}, fail over. ${FAILOVER_COST}`,
+    // A failover asks nothing unless it must change an HSM, so its step says what it does.
+    instruction: `If you have lost ${formatList(lost)}, fail over, which holds scheduled rotations:`,
     command: family.command('dr failover', { lost }),
     alternative: later,
   }
@@ -220,5 +216,5 @@ function lookAgain({ family, skip }: StepInputs): Step {
 }
 
 function checkStep({ family }: StepInputs): Step {
-  return { instruction: 'To see whether every Region works:', command: family.command('check') }
+  return { instruction: 'See whether every Region works:', command: family.command('check') }
 }

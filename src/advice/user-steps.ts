@@ -38,7 +38,7 @@ type SomeListings = readonly [UserListing, ...UserListing[]]
 
 const NONE_ACCEPTS: Step = {
   instruction:
-    "No HSM accepts this password, so it's mistyped or outdated. Each try counts toward a lock.",
+    'Look the password up, since it is mistyped or outdated. Each try counts toward a lock.',
 }
 
 const KEEP_ADMINS_PASSWORD =
@@ -103,11 +103,11 @@ function stepForPassword(
   if (refusing.length === 0)
     return setPasswordStep(scope, user, to, `To unlock ${user.name}, set its usual password again`)
 
-  const keep = 'To keep the password that you typed, and lose the other'
+  const keep = 'To keep the password that you typed, and lose the other, set it'
   // AWS doesn't say that a sync unlocks a user.
   const canSync =
     capabilitiesOf(scope.utility).copyReplacesPassword && refusing.length === to.length
-  const copy = 'To copy the user from an HSM that accepts it'
+  const copy = 'Copy the user from an HSM that accepts it'
   const alternative = accepting && canSync ? syncStep(scope, user, accepting, to, copy) : undefined
   return { ...setPasswordStep(scope, user, to, keep), alternative }
 }
@@ -141,7 +141,7 @@ export function stepAfterFailedWrite(
 /** Returns the step that tries a user's password. It says the cost, since that command asks nothing. */
 export function verifyStep(scope: CommandScope, user: HsmUserRef, purpose: string): Step {
   return {
-    instruction: `${purpose}, at one failed login on each HSM that refuses:`,
+    instruction: `${purpose} (a refusal counts as one failed login):`,
     command: scope.command('users verify', { user: userFlagOf(user), skip: scope.skip.names }),
   }
 }
@@ -162,7 +162,7 @@ export function stepForOutdatedAdmin(
 export function stepForRefusedAdmin(scope: CommandScope, admin: HsmUserRef, target: Target): Step {
   return (
     stepForOtherAdmin(scope, admin, target) ??
-    verifyStep(scope, admin, 'To see whether other HSMs accept it')
+    verifyStep(scope, admin, 'See whether other HSMs accept it')
   )
 }
 

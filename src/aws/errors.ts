@@ -126,7 +126,7 @@ export function describeOrigin({ profile, profileFile }: Identity): string {
 export function signInRemedy({ profile }: Identity): Step {
   const flag = profile === undefined ? '' : ` --profile ${shellWord(profile)}`
   return {
-    instruction: 'To test your credentials:',
+    instruction: 'Test your credentials:',
     command: ExternalCommand.of(`aws sts get-caller-identity${flag}`),
   }
 }

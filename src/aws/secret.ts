@@ -62,7 +62,7 @@ export class AwsSecret {
     )
     if (found === null) {
       const remedy = this.init && {
-        instruction: 'To create the missing secrets:',
+        instruction: 'Create the missing secrets:',
         command: this.init,
       }
       throw new MissingSecret(
@@ -73,7 +73,7 @@ export class AwsSecret {
     }
     if (found.DeletedDate) {
       throw new LockstepError('SECRET_UNUSABLE', `${this.label} is scheduled for deletion`, {
-        instruction: 'To restore the secret:',
+        instruction: 'Restore the secret:',
         command: this.awsCommand('restore-secret'),
       })
     }
@@ -166,7 +166,7 @@ export class AwsSecret {
   requireNoAwsRotation({ rotationEnabled }: SecretDescription): void {
     if (!rotationEnabled) return
     throw new LockstepError('SECRET_UNUSABLE', `${this.label} has AWS's rotation turned on`, {
-      instruction: 'To turn it off:',
+      instruction: 'Turn it off:',
       command: this.awsCommand('cancel-rotate-secret'),
     })
   }
@@ -182,7 +182,7 @@ export class AwsSecret {
     throw new LockstepError(
       'SECRET_UNUSABLE',
       `AWS can't replicate ${this.name} to ${formatList(failed)}`,
-      { instruction: "For AWS's reason:", command: this.awsCommand('describe-secret') },
+      { instruction: "See AWS's reason:", command: this.awsCommand('describe-secret') },
     )
   }
 

@@ -188,7 +188,7 @@ export class SignIn {
         describeOrigin(scope),
       )
       throw new LockstepError('AWS_SIGN_IN_FAILED', message, {
-        instruction: [...guesses, 'To see your profiles:'].join(' '),
+        instruction: [...guesses, 'See your profiles:'].join(' '),
         command: ExternalCommand.of('aws configure list-profiles'),
       })
     }

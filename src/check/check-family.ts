@@ -14,6 +14,8 @@ import {
 import { nextStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
 import { followedBy } from '../advice/step.js'
+import { accountOf } from '../aws/arn.js'
+import { findCaller, findCallerBehindRole } from '../aws/aws.js'
 import { requireClones } from '../clusters/clones.js'
 import { formatCluster, requireDistinctAddresses } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
@@ -34,6 +36,7 @@ import { formatDay, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
 import { isLocked, lacksUser, rowsByUser } from '../hsm/listed-users.js'
+import type { TargetId } from '../hsm/target.js'
 import { compareKeys, countKeys } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
 import { CONDITIONS, isStopped } from '../regions/condition.js'
@@ -89,6 +92,17 @@ export interface FamilyCheck {
   /** What the check didn't cover, as phrases for the report, such as `keys`. */
   readonly notChecked: readonly string[]
   readonly simulated: boolean
+  /** The HSMs of the Regions that work or, with CloudHSM CLI, their clusters. Each has accepted a login. */
+  readonly accepted: readonly TargetId[]
+  /** The ARN of who made the check, and the accounts. Empty without `identifiesCaller`. */
+  readonly by: readonly string[]
+  readonly accounts: readonly string[]
+}
+
+/** What `check` was asked to do. */
+interface CheckOptions extends RegionCheckOptions {
+  /** Whether to ask STS who makes the check. A private network may have no route to it. */
+  readonly identifiesCaller?: boolean
 }
 
 /**
@@ -122,7 +136,7 @@ export interface RegionCheck {
  */
 export async function checkFamilies(
   families: Families,
-  options: Omit<RegionCheckOptions, 'skip'> = {},
+  options: Omit<CheckOptions, 'skip'> = {},
 ): Promise<FamilyCheck[]> {
   function check(family: OpenFamily, skip: Skip): Promise<FamilyCheck> {
     return checkFamily(family, { ...options, skip })
@@ -143,9 +157,21 @@ export async function checkFamilies(
  */
 export async function checkFamily(
   family: OpenFamily,
-  options: RegionCheckOptions = {},
+  options: CheckOptions = {},
 ): Promise<FamilyCheck> {
-  return conclude(family, await runChecks(family, options), options)
+  const results = await runChecks(family, options)
+  const scopes = results.checked
+    .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
+    .map(({ name }) => family.scopeOf(name))
+  const [by, arns] = await Promise.all([
+    Promise.all(scopes.map((scope) => findCallerBehindRole(family.aws, scope))),
+    Promise.all(scopes.map((scope) => findCaller(family.aws, scope))),
+  ])
+  return {
+    ...conclude(family, results, options),
+    by,
+    accounts: arns.flatMap((arn) => accountOf(arn) ?? []),
+  }
 }
 
 /** What the checks of a family have found. */
@@ -222,7 +248,7 @@ function conclude(
   family: OpenFamily,
   results: CheckResults,
   options: RegionCheckOptions,
-): FamilyCheck {
+): Omit<FamilyCheck, 'by' | 'accounts'> {
   const { settings } = family
   const { checked, shared, status, simulated } = results
   const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
@@ -254,6 +280,9 @@ function conclude(
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],
     simulated,
+    accepted: checked
+      .filter((health) => checkedCondition(health) === 'works')
+      .flatMap((health) => health.listings.map(({ target }) => target.id)),
   }
 }
 
@@ -390,7 +419,7 @@ function compareOtherUsers(
       new Listing('They are', differing.map(formatUser)),
     ),
     {
-      instruction: 'To see where:',
+      instruction: 'See where:',
       command: family.command('users list'),
     },
   )
@@ -411,7 +440,7 @@ function checkCoverage(
       'no login was tried, because only cold Regions are left',
       skip.names.length > 0
         ? {
-            instruction: 'To check the other Regions too:',
+            instruction: 'Check the other Regions too:',
             command: family.command('check'),
           }
         : { instruction: 'Start a cluster.' },
@@ -452,5 +481,8 @@ function uncheckedFamily(family: string, { code, text, remedy }: LockstepError):
     history: [],
     notChecked: [],
     simulated: false,
+    accepted: [],
+    by: [],
+    accounts: [],
   }
 }

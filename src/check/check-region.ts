@@ -2,7 +2,6 @@ import { Findings } from '../advice/findings.js'
 import { describeSingleHsm } from '../clusters/active.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
-import { formatUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import { Skip } from '../common/skip.js'
@@ -84,14 +83,13 @@ export function noteCost(
   findings: Findings,
 ): void {
   for (const { region, hsms } of startedClusters(settings, clusters)) {
-    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region} for as long as that cluster runs`
+    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region} until you delete them`
     findings.note('STARTED', message, 'After the failback, delete its HSMs as the runbook shows.')
   }
 }
 
 function reportUnfinished({ name, findings }: RegionHealth, isStopped: boolean): void {
-  const detail = isStopped && 'Its applications may be stopped, or have the wrong password.'
-  const message = new Message(`a password change is unfinished in ${name}`, detail)
+  const message = `a password change is unfinished in ${name}${isStopped ? ', which may be down' : ''}`
   findings.add('error', 'UNFINISHED_CHANGE', message, { needs: 'repair' })
 }
 
@@ -157,7 +155,7 @@ function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheck
   const listings = health.keys.length > 0 ? health.keys : created
   for (const { user, cluster, keys } of listings) {
     if (cluster.region !== health.name || cluster.role !== 'cold' || !keys.every(isPublic)) continue
-    const { code, text } = noKeysError(formatUser(user), cluster)
+    const { code, text } = noKeysError(user.name, cluster)
     const message = text.withDetails("Its backup is probably older than that user's keys.")
     health.findings.add('error', code, message, { needs: 'failback' })
     health.lacksKeys = true
@@ -197,10 +195,7 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
   const inFlight =
     document.changing &&
     (unlessExpired(document.lease, now) ?? unlessExpired(document.inFlight, now))
-  return (
-    inFlight &&
-    `A command of an interrupted run may still reach the HSMs until ${formatMinute(inFlight.until)}.`
-  )
+  return inFlight && `An earlier command may arrive until ${formatMinute(inFlight.until)}.`
 }
 
 /**
@@ -212,7 +207,7 @@ function reportMissingPasswords(health: RegionHealth, published: readonly Creden
   const { name, findings } = health
   const { settings } = health.family
   for (const [first] of emptySlots(settings, published)) {
-    const user = formatUser(first)
+    const user = first.name
     if (settings.secret === undefined)
       findings.add(
         'unknown',

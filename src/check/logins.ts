@@ -102,7 +102,7 @@ async function clustersToTry({ health, sessions }: LoginContext): Promise<Active
   if (skipped) {
     const message = `you have skipped every HSM of ${formatCluster(skipped)}`
     throw new LockstepError('USAGE', message, {
-      instruction: 'To check its HSMs too:',
+      instruction: 'Check its HSMs too:',
       command: health.family.command('check', { skip: skip.named }),
     })
   }
@@ -159,7 +159,7 @@ function withSkipRemedy(
     health.contact = 'unreachable'
     return error
   }
-  const purpose = "To see whether the cluster's other HSMs work"
+  const purpose = "See whether the cluster's other HSMs work"
   return error.withRemedy(rerunStep(health.family.operator, purpose, { skip: hsmIds }))
 }
 

@@ -98,7 +98,7 @@ async function checkAdminSecret(
   const remedy = region
     ? { instruction: "Put the admin's password into it. A repair needs that." }
     : {
-        instruction: "To store the admin's password, which a repair needs:",
+        instruction: "Store the admin's password, which a repair needs:",
         command: family.command('init'),
       }
   findings.add('error', 'SECRET_UNUSABLE', `${secret.label} is empty`, remedy)

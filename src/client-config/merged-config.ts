@@ -118,7 +118,7 @@ export function stepsToTry(
       return [
         { instruction: 'Try it with CMU:', command: ExternalCommand.of(program, shellWord(path)) },
         {
-          instruction: 'To use its server IDs in "users sync":',
+          instruction: 'Use its server IDs in "users sync":',
           command: ExternalCommand.of(`export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`),
         },
       ]

@@ -65,8 +65,8 @@ function describeState(name: string, { state, stateMessage }: Cluster | Hsm): Me
 export function describeSingleHsm(cluster: Cluster): Message | null {
   if (activeHsms(cluster).length !== 1) return null
   return new Message(
-    `${formatCluster(cluster)} has only one HSM`,
-    `By default, applications can log in to such a cluster, but can't use its keys. Add a second HSM, or set disable_key_availability_check in the applications' client config.`,
+    `${formatCluster(cluster)} has one HSM, so by default applications can't use its keys`,
+    `Add a second HSM, or set disable_key_availability_check in the applications' client config.`,
   )
 }
 

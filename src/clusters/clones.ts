@@ -21,7 +21,7 @@ export function requireClones(clusters: readonly Cluster[]): void {
         `They have ${difference}.`,
       ),
       {
-        instruction: 'To see which clusters are clones:',
+        instruction: 'See which clusters are clones:',
         command: new LockstepCommand('clusters list'),
       },
     )

@@ -163,7 +163,7 @@ export function requireCluster(
     'CLUSTER_NOT_FOUND',
     `AWS doesn't list ${formatClusterRef(ref)} for these credentials`,
     {
-      instruction: [...guesses, 'To see your clusters:'].join(' '),
+      instruction: [...guesses, 'See your clusters:'].join(' '),
       command: new LockstepCommand('clusters list'),
     },
   )

@@ -3,7 +3,7 @@ import { LockstepError } from '../common/errors.js'
 import { approveRequests } from '../hsm/approvals/approve.js'
 import type { SigningRequest } from '../hsm/approvals/folder.js'
 import { BaseCommand } from '../ui/base-command.js'
-import { marked } from '../ui/lines.js'
+import { Headline } from '../ui/blocks.js'
 import { hasTerminal } from '../ui/prompts.js'
 import { renderRequest } from '../ui/views/request.js'
 
@@ -27,7 +27,7 @@ export default class Approve extends BaseCommand {
     const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
     const written = await approveRequests(args.folder, approver, this.operator)
     if (written.length === 0) this.cancel()
-    for (const path of written) this.print(marked('ok', `Wrote ${path}`))
+    for (const path of written) this.print(new Headline('ok', `Wrote ${path}`))
   }
 
   #confirm(request: SigningRequest): Promise<boolean> {

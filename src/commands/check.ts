@@ -4,6 +4,7 @@ import { readinessOf } from '../advice/findings.js'
 import { checkFamilies } from '../check/check-family.js'
 import { EXIT } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
+import { formatMinute } from '../common/text.js'
 import { BaseCommand } from '../ui/base-command.js'
 import {
   familiesArg,
@@ -28,7 +29,7 @@ const EXIT_CODES = {
 }
 
 export default class Check extends BaseCommand {
-  static override summary = 'Check that each Region works, and is ready for the loss of the others.'
+  static override summary = 'Check that each Region works, and would work alone.'
   static override description =
     "It logs in with the password that each Region's applications get, and compares the clusters' keys. It changes no HSM, and needs no admin's password. It exits with 0 if every Region is ready, with 6 if one isn't, and with 3 if it couldn't tell."
   static override examples = [
@@ -66,6 +67,7 @@ export default class Check extends BaseCommand {
       retry: flags.retry,
       keys: flags.keys,
       adminLogin: flags['admin-login'],
+      identifiesCaller: this.format === 'html',
     })
     const report = { checkedAt: new Date().toISOString(), families }
     const chosenFormat = FORMATS.find((one) => one === this.format)
@@ -73,7 +75,7 @@ export default class Check extends BaseCommand {
     const table = renderCheck(report, flags.verbose)
     const { repeated } = this.operator
     const documents = {
-      table: () => formatFor({}, table, repeated),
+      table: () => formatFor({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], repeated),
       json: () => formatJson(report, commandsAsText(repeated)),
       html: () => renderCheckPage(report, repeated),
       prometheus: () => renderPrometheus(report),
@@ -81,8 +83,8 @@ export default class Check extends BaseCommand {
     }
     // If the report goes to a file, a person still gets the table.
     const hasFile = flags.out !== undefined
-    if (format === 'table' || hasFile) this.print(...table)
     if (format !== 'table' || hasFile) await this.writeDocument(documents[format]())
+    if (format === 'table' || hasFile) this.print(...table)
     process.exitCode = EXIT_CODES[readinessOf(families.flatMap(({ findings }) => findings))]
     return report
   }

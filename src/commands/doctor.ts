@@ -2,16 +2,16 @@ import { EXIT } from '../common/errors.js'
 import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
 import { hasSettingsFile } from '../family/yaml/settings-file.js'
 import { BaseCommand } from '../ui/base-command.js'
-import { familiesArg, settingsFlags, transcriptFlag } from '../ui/flags.js'
+import { familiesArg, settingsFlags, transcriptFlag, verboseFlag } from '../ui/flags.js'
 import { renderDiagnosis } from '../ui/views/doctor.js'
 
 export default class Doctor extends BaseCommand {
-  static override summary = "Check this host's utility, certificates, routes and AWS access."
+  static override summary = "Check this host's utility, routes and AWS access."
   static override description =
     'It also finds missing secrets. It logs in to no HSM, and changes nothing.'
   static override examples = ['lockstep doctor', 'lockstep doctor payments']
   static override args = { family: familiesArg }
-  static override flags = { ...settingsFlags, transcript: transcriptFlag }
+  static override flags = { ...settingsFlags, verbose: verboseFlag, transcript: transcriptFlag }
 
   async run(): Promise<Diagnosis> {
     const { args, flags } = await this.parse(Doctor)
@@ -19,7 +19,7 @@ export default class Doctor extends BaseCommand {
       args.family?.length || hasSettingsFile(flags.file)
         ? await diagnoseFamilies(await this.openFamilies(args.family))
         : await diagnoseHost(this.aws, this.operator, flags.profile)
-    this.print(...renderDiagnosis(diagnosis))
+    this.print(...renderDiagnosis(diagnosis, flags.verbose))
     if (diagnosis.checks.some(({ code }) => code !== null)) process.exitCode = EXIT.doneWithIssues
     return diagnosis
   }

@@ -1,5 +1,4 @@
 import { Args, Flags } from '@oclif/core'
-import { stepLines } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { EXIT } from '../common/errors.js'
 import { openFamily } from '../family/family.js'
@@ -16,10 +15,10 @@ import {
   renderMissingSecrets,
   renderPreparedSecrets,
 } from '../ui/views/init.js'
+import { renderSteps } from '../ui/views/step.js'
 
 export default class Init extends BaseCommand {
-  static override summary =
-    'Write a cluster and its clones to lockstep.yaml, and create their secrets.'
+  static override summary = 'Write a family to lockstep.yaml, and create its secrets.'
   static override description =
     `A cluster and its clones are a family. If lockstep.yaml exists, the new family is added to it. If you have several groups of clones, choose one with --cluster.
 
@@ -89,7 +88,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     if (added) this.print(...renderAddedFamily(added), '')
     if (added && users.length === 0) {
       const next = stepForUsers(added)
-      this.print(...stepLines(next))
+      this.print(...renderSteps(next))
       return { added: written, next }
     }
 

@@ -5,8 +5,7 @@ import { ChangeCommand } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
 export default class Repair extends ChangeCommand {
-  static override summary =
-    'Set the current password on every HSM again, and give it to the applications.'
+  static override summary = 'Set the current password on every HSM again.'
   static override description =
     'Use it for a Region that was skipped, a cluster that was restored, or a user who is locked. If you have changed the password by hand, give it with --current-password. With --restart, it rehearses your hooks.'
   static override examples = [
@@ -16,11 +15,11 @@ export default class Repair extends ChangeCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...changeFlags,
     'current-password': currentPasswordFlag,
     restart: Flags.boolean({
       summary: 'Run the hooks in each stage, even if the password already works',
     }),
+    ...changeFlags,
   }
 
   async run(): Promise<ChangeResult> {

@@ -4,12 +4,10 @@ import { EXIT, exitCodeOf } from '../common/errors.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { renderError } from '../ui/errors.js'
 import { familiesArg, settingsFlags, skipFlag, verboseFlag } from '../ui/flags.js'
-import { paragraphs } from '../ui/lines.js'
-import { byUrgency, renderStatus } from '../ui/views/status.js'
-import { lastStep } from '../ui/views/step.js'
+import { renderStatus } from '../ui/views/status.js'
 
 export default class ShowStatus extends BaseCommand {
-  static override summary = 'Show which password each cluster last accepted, and what to do next.'
+  static override summary = 'Show which password each Region has, and what to do next.'
   static override description = 'It shows what lockstep has recorded, without logging in to an HSM.'
   static override examples = ['lockstep status', 'lockstep status payments --json']
   static override args = { family: familiesArg }
@@ -20,12 +18,11 @@ export default class ShowStatus extends BaseCommand {
   }
 
   async run(): Promise<StatusReport> {
-    const { args } = await this.parse(ShowStatus)
+    const { args, flags } = await this.parse(ShowStatus)
     const report = await readStatusReport(await this.openFamilies(args.family))
     const { families, errors } = report
     this.operator.note(...errors.flatMap((error) => [...renderError(error), '']))
-    const screens = families.map((one) => renderStatus(one))
-    this.print(...paragraphs([...screens, lastStep(byUrgency(families))]))
+    this.print(...renderStatus(families, flags.verbose))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged
     if (errors.length > 0) process.exitCode = exitCodeOf(errors[0])

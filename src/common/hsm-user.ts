@@ -34,7 +34,7 @@ export interface HsmUser extends HsmUserRef {
 /** Added to `HsmUser.inconsistent` if an attribute has a value that lockstep doesn't know. */
 export const UNREADABLE = 'unreadable'
 
-/** Formats a user for output, as in `CU:app_crypto`. */
+/** Formats a user as `CU:app_crypto`, for JSON, and for a sentence in which its role matters. */
 export function formatUser(user: HsmUserRef): string {
   return `${user.type}:${user.name}`
 }
@@ -65,7 +65,7 @@ export function normalizeUserType(type: HsmUserType): HsmUserType {
 
 /** Formats up to two users by name, and more as a count, such as `3 users`. */
 export function summarizeUsers(users: readonly string[]): string {
-  return users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
+  return users.length > 2 ? counted(users.length, 'user') : users.map(userName).join(' and ')
 }
 
 /**

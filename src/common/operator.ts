@@ -28,7 +28,7 @@ export interface Operator {
    */
   askYesNo?(question: string): Promise<boolean>
   /**
-   * Shows what `before-change` or `after-change` prints, unchanged. If this method is missing, that
+   * Shows what `before-change` or `after-change` prints, as it arrives. If this method is missing, that
    * output is dropped.
    */
   showHookOutput?(text: Uint8Array | string): void
@@ -54,13 +54,13 @@ export interface SecretQuestion {
 /**
  * Returns the step that repeats this run with some flags added, or null if the command doesn't accept
  * them. If the command must not be shown, the step names only those flags.
- * @param purpose the start of the sentence, for example `To go on without hsm-343golkf4hq`
+ * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
  */
 export function rerunStep(operator: Operator, purpose: string, added?: FlagValues): Step | null {
   const command = operator.rerun?.(added)
   if (command) return { instruction: `${purpose}:`, command }
   if (command === null || added === undefined) return null
-  return { instruction: `${purpose}, add ${formatFlags(added).join(' ')}.` }
+  return { instruction: `${purpose}: add ${formatFlags(added).join(' ')}.` }
 }
 
 /** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */
@@ -122,14 +122,17 @@ export type RunEvent =
       readonly type: 'stage-started'
       readonly stage: number
       readonly regions: readonly RegionName[]
+      /** Those of `regions` that weren't stopped or refusing before, so that any downtime begins here. */
+      readonly working: readonly RegionName[]
       readonly later: readonly (readonly RegionName[])[]
     }
   /** The stage has failed with this error. The phases that follow bring the old password back. */
   | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: Message }
   /** Not reported for a stage that fails, unless the stage was undone. */
   | { readonly type: 'stage-ended'; readonly undone: boolean }
-  /** A phase that fails has no `phase-ended`. */
-  | ({ readonly type: 'phase-started' | 'phase-ended' } & PhaseScope)
+  /** The change has ended or paused, and has given up its leases. */
+  | { readonly type: 'change-ended' }
+  | ({ readonly type: 'phase-started' | 'phase-ended' | 'phase-failed' } & PhaseScope)
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
   /**

@@ -47,6 +47,23 @@ export function formatList(items: readonly string[], word: 'and' | 'or' = 'and')
   return new Intl.ListFormat('en-GB', { type }).format(items)
 }
 
+/** Begins a phrase with a capital letter. */
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
+}
+
+/** Writes a time as `2 days ago` or `in 78 days`. `now` is in milliseconds since 1970. */
+export function formatRelative(at: string, now: number): string {
+  const ms = now - Date.parse(at)
+  if (Math.abs(ms) < 60_000) return 'just now'
+  const days = Math.abs(ms) / (24 * 3_600_000)
+  const span =
+    days >= 1
+      ? counted(Math.round(days), 'day')
+      : prettyMs(Math.abs(ms), { unitCount: 1, verbose: true })
+  return ms > 0 ? `${span} ago` : `in ${span}`
+}
+
 export function firstLine(text: string): string {
   return text.split('\n')[0] as string
 }
@@ -76,4 +93,11 @@ export function linesOf(text: string): string[] {
     .split(/\n+/)
     .map((line) => line.trim())
     .filter((line) => line !== '')
+}
+
+/** Lets a sentence continue another, unless it begins with a name such as "AWS" or "Secrets Manager". */
+export function uncapitalized(sentence: string): string {
+  return sentence.replace(/^(?!Secrets M|Region|Node)[A-Z](?=[a-z']*\b)/, (letter) =>
+    letter.toLowerCase(),
+  )
 }

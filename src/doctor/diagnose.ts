@@ -56,7 +56,7 @@ export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   // admin's secret, and every session reports a faulty file again.
   const checks = distinctBy(all, ({ region, message }) => `${region} ${message.headline}`)
   const next = stepForProblems(checks, new LockstepCommand('doctor', {}, families.names)) ?? {
-    instruction: 'No login was tried. To try the password in each Region:',
+    instruction: 'Try the password in each Region:',
     command: new LockstepCommand('check', {}, families.names),
   }
   return { checks, next }

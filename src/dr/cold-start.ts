@@ -107,7 +107,7 @@ async function awaitHsms(
   const hasEnded =
     (created === undefined && (await look())) ||
     (await waitFor(family, {
-      what: `${created ?? 'AWS to finish its work'} in ${formatCluster(member)}`,
+      what: `${created ?? 'AWS to finish its work'} in ${member.region}`,
       limitMs: LONGEST_MS,
       usualMs: USUAL_HSM_MS,
       pollMs: POLL_MS,

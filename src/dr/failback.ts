@@ -17,14 +17,14 @@ import type { SyncedKey } from '../keys/sync-keys.js'
 import { CONDITIONS } from '../regions/condition.js'
 import { readRegions } from '../regions/read-family.js'
 import { damageError, lostRegions, outageOf, readableRegions } from '../regions/region.js'
-import { describeFamily, type Status } from '../regions/status.js'
+import { describeFamily, interruptedIn, type Status } from '../regions/status.js'
 import type { ChangeRequest, ChangeResult } from '../rotation/change.js'
 import { applyInTurn, confirmJointly, planJointly } from '../rotation/joint-plan.js'
 import { failbackKind } from '../rotation/kinds/failback.js'
 import type { RepairOptions } from '../rotation/kinds/repair.js'
 import { inputsOf } from '../rotation/remedies.js'
 import { type PlannedChange, planChange } from '../rotation/run-change.js'
-import { interruptedIn, noteUnseenCopy, type Recovery } from './recovery.js'
+import { noteUnseenCopy, type Recovery } from './recovery.js'
 import { type FailbackKeyOptions, FamilyWayBack } from './way-back.js'
 
 /** What `dr failback` was asked to do. */
@@ -170,7 +170,7 @@ function findingsAfter(
     if (state === 'behind')
       findings.add('error', 'BEHIND', `${region} needs a repair`, { needs: 'repair' })
     if (state === 'pending' || state === 'changing')
-      findings.note('UNFINISHED_CHANGE', `a password change is unfinished in ${region}`)
+      findings.note('UNFINISHED_CHANGE', `A password change is unfinished in ${region}`)
     if (state === 'skipped')
       findings.add(
         'error',
@@ -182,7 +182,7 @@ function findingsAfter(
   if (syncs.length === 0)
     findings.note(
       'NOT_CHECKED',
-      "keys weren't compared, so those that were made during the outage may be missing",
+      "Keys weren't compared, so any that were made during the outage may be missing",
     )
   noteCost(
     family.settings,

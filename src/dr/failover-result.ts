@@ -14,7 +14,7 @@ import { nextStep } from '../advice/next-step.js'
 import { joinSteps } from '../advice/step.js'
 import { checkedCondition, evidenceOfChecks, regionsOf } from '../check/region-health.js'
 import type { RegionName } from '../common/ids.js'
-import { counted, formatList, formatMinute } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import { outageOf } from '../regions/region.js'
 import type { FailoverFacts } from './family-failover.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
@@ -28,6 +28,9 @@ export interface Failover extends Recovery {
   readonly regions: readonly RemainingRegion[]
   /** Whether a person has to create a cluster, with the commands in a Region's `create`. */
   readonly needsCluster: boolean
+  /** Whether the family has a schedule, which the recorded outage now holds. */
+  readonly holdsJobs: boolean
+  readonly isDryRun: boolean
 }
 
 /**
@@ -58,6 +61,8 @@ export function concludeFailover(facts: FailoverFacts, suggested: readonly Regio
     interrupted,
     regions,
     needsCluster,
+    holdsJobs: isRecorded(facts) && family.settings.everyMs !== undefined,
+    isDryRun: facts.request.dryRun === true,
     findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notesOn(facts)],
     change,
     delivery: change?.delivery,
@@ -90,28 +95,26 @@ function notesOn({ family, skip, request, checked, regions }: FailoverFacts): Fi
   if (regions.some(({ works }) => works)) {
     // A login says nothing about keys, and the lost Region can't be asked which keys it had.
     const lost = formatList(skip.lost, 'or')
-    const why = lost && `, so any that only ${lost} has are missing`
-    notes.note('NOT_CHECKED', `keys weren't compared${why}`)
+    if (lost)
+      notes.note('NOT_CHECKED', `Keys made in ${lost} since the last sync or backup may be missing`)
     noteUnseenCopy(settings, notes)
   }
   for (const message of describeNotFailedBack(checked)) notes.note('NOT_CHECKED', message)
-  for (const { region, started, keys, backupAt, findings } of regions) {
-    if (!findings.some(({ code }) => code === 'STARTED')) continue
-    // Once a cluster has started, its newest backup is no longer the one that it has started from.
-    const backup = started && backupAt ? `its backup of ${formatMinute(backupAt)}` : 'a backup'
-    const count = keys === null ? '' : `, and has ${counted(keys, 'key')}`
-    const others = "Its other users and admins have that backup's passwords."
-    notes.note('NOT_CHECKED', `${region} was restored from ${backup}${count}. ${others}`)
+  for (const { region, findings } of regions) {
+    if (findings.some(({ code }) => code === 'STARTED'))
+      notes.note('NOT_CHECKED', `Other users and admins in ${region} have the backup's passwords`)
   }
   if (skip.lost.length === 0 || request.dryRun) return notes.all
-  if (outageOf([...regionsOf(checked).values()]) === null)
+  if (!isRecorded({ checked }))
     notes.note(
       'FAILED_OVER',
       "lockstep couldn't record the failover, so scheduled jobs aren't held",
     )
-  else if (settings.everyMs !== undefined)
-    notes.note('FAILED_OVER', 'scheduled rotations are on hold until you fail back')
   return notes.all
+}
+
+function isRecorded({ checked }: Pick<FailoverFacts, 'checked'>): boolean {
+  return outageOf([...regionsOf(checked).values()]) !== null
 }
 
 /** Collects what the choice of the next step goes by. */

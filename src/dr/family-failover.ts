@@ -16,6 +16,7 @@ import type { Member } from '../family/settings.js'
 import { includedRegions } from '../family/skip.js'
 import { lacksUser } from '../hsm/listed-users.js'
 import type { KeyListing } from '../regions/compare-keys.js'
+import { interruptedIn } from '../regions/status.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
 import type { JointPlan } from '../rotation/joint-plan.js'
 import { applyInTurn } from '../rotation/joint-plan.js'
@@ -24,7 +25,6 @@ import type { PlannedChange } from '../rotation/run-change.js'
 import { askAndApply, planChange } from '../rotation/run-change.js'
 import { type ChangingKind, storedReason } from '../state/document.js'
 import type { ClusterStart } from './cold-start.js'
-import { interruptedIn } from './recovery.js'
 import {
   checkRemainingRegion,
   describeNotFailedBack,

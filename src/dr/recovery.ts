@@ -2,10 +2,8 @@ import type { Ending } from '../advice/ending.js'
 import type { Findings } from '../advice/findings.js'
 import type { RegionName } from '../common/ids.js'
 import type { FamilySettings } from '../family/settings.js'
-import type { Region } from '../regions/region.js'
 import type { ChangeResult } from '../rotation/change.js'
 import type { ChangingKind } from '../state/document.js'
-import { unfinishedKind } from '../state/history.js'
 
 /** How a failover or a failback has ended. It's `partial` if a Region doesn't work or isn't ready. */
 export interface Recovery extends Ending {
@@ -44,12 +42,6 @@ export interface RecoveredRegion {
 
 /** Without a secret, a login shows only that lockstep's own copy of the password works. */
 export function noteUnseenCopy({ secret }: FamilySettings, notes: Findings): void {
-  const message =
-    "lockstep tried its own copy of the password, and can't see your applications' copy"
+  const message = "lockstep tried its own copy of the password, and not your applications' copy"
   if (secret === undefined) notes.note('NOT_CHECKED', message)
-}
-
-/** Returns the kind of the change that is unfinished in any of these Regions. */
-export function interruptedIn(regions: Iterable<Region>): ChangingKind | null {
-  return [...regions].flatMap(({ state }) => unfinishedKind(state.document) ?? [])[0] ?? null
 }

@@ -10,7 +10,6 @@ import { isoTime } from '../common/clock.js'
 import {
   hasCode,
   LockstepError,
-  Message,
   orError,
   throwIfInterrupted,
   withoutErrors,
@@ -118,19 +117,16 @@ export function summarizeRegion(
   }
 }
 
-/** Adds a note if an unfinished change hasn't reached a Region that works. */
+/** Without a secret, a person must know that an unfinished change hasn't reached a Region that works. */
 function notePending({ family, name, region, findings }: RegionHealth): void {
-  if (region === null || !isPending(region.state.document)) return
-  const hasSecret = family.settings.secret !== undefined
-  const message = new Message(
-    `${name} still has the password from before the unfinished change`,
-    !hasSecret && 'Applications there need that password, or they lock their user.',
-  )
-  const command = family.command('password get', { region: name, to: 'file:app-password' })
+  if (region === null || !isPending(region.state.document) || family.settings.secret) return
   findings.note(
     'BEHIND',
-    message,
-    hasSecret ? null : { instruction: 'To write it to a file:', command },
+    `Applications in ${name} need the password from before the unfinished change, or they lock their user`,
+    {
+      instruction: 'Write it to a file:',
+      command: family.command('password get', { region: name, to: 'file:app-password' }),
+    },
   )
 }
 

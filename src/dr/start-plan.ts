@@ -99,7 +99,7 @@ export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
   const account = roleArn ? ` Use credentials for the account of ${roleArn}.` : ''
   return [
     {
-      instruction: `${region} has only backups, so you must create its cluster.${account} Run this once, with your subnets in two zones:`,
+      instruction: `Create a cluster in ${region}, which has only backups.${account} Run this once, with your subnets in two zones:`,
       command: ExternalCommand.of(
         'aws cloudhsmv2 create-cluster',
         awsFlags(scope),
@@ -108,8 +108,7 @@ export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
       ),
     },
     {
-      instruction:
-        "It prints the cluster's ID and its security group. Let this host and the applications in:",
+      instruction: 'Let this host and the applications into the security group that it prints:',
       command: ExternalCommand.of(
         'aws ec2 authorize-security-group-ingress',
         awsFlags(scope),

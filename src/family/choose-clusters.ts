@@ -86,7 +86,7 @@ export async function chooseClusters(
   const [source, ...others] = clones.filter((cluster) => !isCold(cluster))
   if (source === undefined) {
     throw new LockstepError('CLUSTER_UNUSABLE', 'all of the clusters are skipped or have no HSMs', {
-      instruction: 'To see your clusters:',
+      instruction: 'See your clusters:',
       command: new LockstepCommand('clusters list'),
     })
   }

@@ -68,8 +68,7 @@ export class HookFailure extends LockstepError {
     readonly tookMs: number,
     readonly hasTimedOut: boolean,
   ) {
-    const remedy =
-      'Look at its own output, and fix the cause before you go on, since it will run again.'
+    const remedy = 'Its output may say why. Fix that first, since the hook will run again.'
     super('HOOK_FAILED', headline, remedy)
   }
 }

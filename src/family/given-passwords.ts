@@ -1,6 +1,6 @@
 // The users' passwords that a person supplies with `--current-password` or `--new-password`.
 import { LockstepError } from '../common/errors.js'
-import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
+import { type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from './family.js'
@@ -81,7 +81,7 @@ export async function readCredentials(
 ): Promise<GivenCredential[]> {
   const credentials: GivenCredential[] = []
   for (const { user, source, mayBeEmpty = false } of sources) {
-    const label = `the ${which} password of ${formatUser(user)}`
+    const label = `the ${which} password of ${user.name}`
     const isNew = which === 'new'
     const password = await family.readPassword(source, { label, user, isNew, mayBeEmpty }, region)
     if (password.reveal() !== '')

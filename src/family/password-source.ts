@@ -251,7 +251,7 @@ async function readFromSecretsManager(
   if (version === null) {
     const remedy =
       options.init && parseArn(id) === null
-        ? { instruction: "To store the admin's password there:", command: options.init }
+        ? { instruction: "Store the admin's password there:", command: options.init }
         : 'Create or replicate the secret there, so that the Region needs no other.'
     throw unreadable(options, `${id} is missing or empty in ${region}`, remedy)
   }

@@ -1,6 +1,6 @@
 // The rules for when `syncUser` and `user replicate` can copy a user.
 import { LockstepError, Message } from '../common/errors.js'
-import { findUser, formatUser, type HsmUser } from '../common/hsm-user.js'
+import { findUser, type HsmUser } from '../common/hsm-user.js'
 import type { UtilityName } from '../common/utility.js'
 import { capabilitiesOf } from './capabilities.js'
 import type { UserListing } from './hsm-client.js'
@@ -49,18 +49,18 @@ function requireSyncable({ target, users }: UserListing, row: HsmUser): void {
   if (row.mfa || row.mofnPubKey) {
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${formatUser(row)} has MFA or a quorum key`,
+      `${row.name} has MFA or a quorum key`,
       "AWS doesn't say whether syncUser copies those. Use CMU yourself, and check the result.",
     )
   }
   if (canSyncUser(row, users)) return
   const other = users.find(({ userId }) => userId === row.userId)
   const reason = other
-    ? `Its ID ${row.userId} belongs to ${formatUser(other)} there, which could be overwritten.`
+    ? `Its ID ${row.userId} belongs to ${other.name} there, which could be overwritten.`
     : `Its ID is ${findUser(users, row)?.userId} there, and ${row.userId} at the source.`
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
-    new Message(`syncUser can't copy ${formatUser(row)} to ${formatTarget(target)}`, reason),
+    new Message(`syncUser can't copy ${row.name} to ${formatTarget(target)}`, reason),
     'Name other HSMs with --to. Where the user exists, "users set-password" works by name. Where it is missing, create it with CMU.',
   )
 }

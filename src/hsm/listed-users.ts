@@ -30,7 +30,7 @@ const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
  * The number of failed logins that locks a user. CMU shows only the count, and not the lock.
  * Source: AWS CloudHSM User Guide, `loginLogout`.
  */
-const LOCKING_FAILURES = 5
+export const LOCKING_FAILURES = 5
 
 /** Tells whether a user is locked on any of the HSMs that its row stands for. */
 export function isLocked(row: HsmUser | undefined): boolean {
@@ -60,7 +60,7 @@ export function mayTryLogin(listing: UserListing, user: HsmUserRef): boolean {
 export function lockedAdminError(target: Target, admin: HsmUserRef): LockstepError {
   return new LockstepError(
     'ADMIN_REFUSED',
-    `${formatUser(admin)} is locked on ${formatTarget(target)}`,
+    `${admin.name} is locked on ${formatTarget(target)}`,
     'Only another admin can unlock this one. "users list" shows whether there is one, and what to run.',
   )
 }
@@ -171,7 +171,7 @@ export function describeMissingOrLocked(
     ([fault, alike]) =>
       `${fault} on ${formatList(alike.map(({ target }) => formatTarget(target)))}`,
   )
-  return faults.length === 0 ? null : `${formatUser(user)} is ${faults.join(', and ')}`
+  return faults.length === 0 ? null : `${user.name} is ${faults.join(', and ')}`
 }
 
 /** Tells whether a user is locked on all of these targets, so that no password can be tested. */

@@ -1,6 +1,8 @@
 import { activeHsms, type Cluster, type HsmEndpoint, hsmIdsOf } from '../clusters/cluster.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import { isHsmId } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
+import { counted } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { capabilitiesOf } from './capabilities.js'
 
@@ -84,4 +86,9 @@ export function formatLocation({ region, clusterId, hsmIds }: HsmLocation): stri
 /** Names a target as `formatLocation` does. */
 export function formatTarget(target: Target): string {
   return formatLocation(locationOf(target))
+}
+
+/** Writes `5 HSMs` or `2 clusters`, so that a verdict claims no more than its logins have reached. */
+export function countTargets(ids: readonly string[]): string {
+  return counted(ids.length, ids.some(isHsmId) ? 'HSM' : 'cluster')
 }

@@ -5,7 +5,7 @@ import type { Remedy } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, orError, waitForAll } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
-import { formatUser, sameName } from '../common/hsm-user.js'
+import { sameName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
@@ -156,7 +156,10 @@ async function listKeys(
   unlisted: Findings,
 ): Promise<KeyListing[]> {
   function addUnlisted(users: readonly HsmUserRef[], remedy: Remedy): void {
-    const message = `lockstep has no working password of ${formatList(users.map(formatUser), 'or')} on ${formatCluster(cluster)}, so it couldn't compare those keys`
+    const message = `lockstep has no working password of ${formatList(
+      users.map(({ name }) => name),
+      'or',
+    )} on ${formatCluster(cluster)}, so it couldn't compare those keys`
     unlisted.add('unknown', 'NOT_CHECKED', message, remedy)
   }
 

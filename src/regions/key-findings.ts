@@ -3,7 +3,6 @@
 import type { Findings } from '../advice/findings.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { Listing, Message } from '../common/errors.js'
-import { formatUser } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import { counted } from '../common/text.js'
 import type { TokenKey } from '../hsm/hsm-client.js'
@@ -26,8 +25,7 @@ export function reportGaps(findings: Findings, gaps: readonly KeyGap[]): void {
     if (gap.kind === 'missing') reportMissing(findings, gap, keys)
     else if (gap.kind === 'unshared') reportUnshared(findings, gap, keys)
     else if (gap.kind === 'partial') reportPartial(findings, gap, keys)
-    else if (gap.kind === 'keyless')
-      findings.addError(noKeysError(formatUser(gap.user), gap.to), 'error')
+    else if (gap.kind === 'keyless') findings.addError(noKeysError(gap.user.name, gap.to), 'error')
     else reportDifferent(findings, gap, keys)
   }
 }
@@ -64,7 +62,7 @@ function reportMissing(findings: Findings, gap: MissingKey, keys: readonly Token
 function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly TokenKey[]): void {
   const { to, user, sharedBy } = gap
   const message = new Message(
-    `${formatUser(user)} can't use ${counted(keys.length, 'key')} on ${formatCluster(to)}`,
+    `${user.name} can't use ${counted(keys.length, 'key')} on ${formatCluster(to)}`,
     keysDetail(keys),
   )
   if (sharedBy === 'rotation')

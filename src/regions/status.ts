@@ -8,6 +8,7 @@ import { formatList, formatMinute } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { FamilySettings, Member } from '../family/settings.js'
 import type { PasswordName } from '../state/decisions.js'
+import type { ChangingKind } from '../state/document.js'
 import {
   countsAsStopped,
   type Generation,
@@ -20,6 +21,7 @@ import {
   generationWith,
   type History,
   isPending,
+  unfinishedKind,
   wasVerified,
 } from '../state/history.js'
 import { killedLease, liveLease } from '../state/lease.js'
@@ -47,6 +49,8 @@ export interface Status {
   readonly family: string
   /** The state of the worst Region that is neither skipped nor lost. */
   readonly state: Exclude<RegionStatus['state'], 'skipped' | 'lost'>
+  /** The kind of the change that a Region has yet to finish, if any. */
+  readonly unfinished: ChangingKind | null
   /** Null unless the family is failed over. */
   readonly outage: OutageStatus | null
   /**
@@ -200,6 +204,7 @@ export function describeFamily(
   return {
     family: settings.name,
     state,
+    unfinished: interruptedIn(readable),
     outage: outageStatus(readableRegions(allRegions)),
     desired: desired
       ? { ...generationStatus(settings, desired), name: nameOfDesired(readable) }
@@ -364,4 +369,9 @@ function generationStatus(settings: FamilySettings, generation: Generation): Gen
     createdAt,
     users: credentialsOf(settings, generation).map(({ user }) => formatUser(user)),
   }
+}
+
+/** Returns the kind of the change that is unfinished in any of these Regions. */
+export function interruptedIn(regions: Iterable<Region>): ChangingKind | null {
+  return [...regions].flatMap(({ state }) => unfinishedKind(state.document) ?? [])[0] ?? null
 }

@@ -6,6 +6,7 @@ import type { LockstepError } from '../common/errors.js'
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import type { UtilityName } from '../common/utility.js'
+import type { HookName } from '../family/settings.js'
 import type { Status } from '../regions/status.js'
 import type { PasswordName } from '../state/decisions.js'
 import type { ChangingKind } from '../state/document.js'
@@ -62,6 +63,10 @@ export interface PlanSummary {
   /** Where the passwords are stored, as lockstep.yaml writes it. */
   readonly storedIn: string
   readonly simulated: boolean
+  /** Who would make the change, as the history records it. */
+  readonly by: string
+  /** The hooks that the family has. */
+  readonly hooks: readonly HookName[]
   readonly utility: UtilityName
   /** The users to be set, such as `CU:app_crypto`. */
   readonly users: readonly string[]
@@ -155,7 +160,7 @@ export interface StageRegion {
  * findings: one for each cluster on which an alternating user may lack keys.
  */
 export interface ChangeResult extends Ending {
-  /** The plan of a dry run. Missing for any other outcome. */
+  /** The plan that was carried out, or that of a dry run. Missing if nothing was to be changed. */
   readonly plan?: PlanSummary | undefined
   /** The Regions whose condition is `works` at the end of the run. */
   readonly working: readonly RegionName[]
@@ -163,6 +168,10 @@ export interface ChangeResult extends Ending {
    * The Regions whose applications are stopped, or must stay stopped, until the change ends there.
    */
   readonly stopped: readonly RegionName[]
+  /** The Regions in which `after-change` has succeeded. */
+  readonly restarted: readonly RegionName[]
+  /** The Regions whose stages have ended. */
+  readonly converged: readonly RegionName[]
   /** The Regions that have their old password again, because their stage failed. */
   readonly undone: readonly RegionName[]
   readonly status: Status

@@ -29,6 +29,7 @@ import {
   requireStillWorking,
 } from './phases/contact.js'
 import type { RegionGoal } from './phases/goal.js'
+import { wasStopped } from './phases/goal.js'
 import { setInactiveUsers, shareKeys } from './phases/keys.js'
 import { Leases } from './phases/leases.js'
 import { Retries } from './phases/retries.js'
@@ -58,7 +59,10 @@ import { conditionInChange, mustStop } from './situation.js'
 
 /** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
 export interface ConvergeResult
-  extends Pick<ChangeResult, 'error' | 'findings' | 'stopped' | 'undone'> {
+  extends Pick<
+    ChangeResult,
+    'error' | 'findings' | 'stopped' | 'restarted' | 'converged' | 'undone'
+  > {
   readonly seen: EvidenceByRegion
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
@@ -87,12 +91,15 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
       ),
+      restarted: run.progress.restarted,
+      converged: regionNames(run.progress.ended),
       undone: run.progress.undone,
       unreleased,
     }
   } finally {
     // The leases are still held only if `prepare` has failed, or after a bug.
     await leases.release()
+    plan.family.operator.report({ type: 'change-ended' })
   }
 }
 
@@ -163,7 +170,10 @@ async function carryOut(run: Run): Promise<void> {
     const regions = regionNames(goals)
     if (index > 0) requireNoPause(run, goals)
     const later = stages.slice(index + 1).map(regionNames)
-    family.operator.report({ type: 'stage-started', stage: index + 1, regions, later })
+    const working = regionNames(
+      goals.filter((goal) => goal.clusters.length > 0 && !goal.wasRefusing && !wasStopped(goal)),
+    )
+    family.operator.report({ type: 'stage-started', stage: index + 1, regions, working, later })
     const stage = beginStage(run, goals)
     if (index > 0) await prepareLaterStage(stage)
 

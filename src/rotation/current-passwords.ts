@@ -4,7 +4,7 @@
 import type { Step } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
-import { formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
 import { MistypedPassword } from '../common/second-try.js'
@@ -122,7 +122,7 @@ export function requireNotSetByHand(
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       new Message(
-        `${region.name} has a password of ${formatUser(credential.user)} that lockstep didn't set`,
+        `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
       stepForPasswordSetByHand(situation),
@@ -176,8 +176,8 @@ export function currentRefusedError(
   }
   const isTyped = wasTyped(given, credential)
   const again = isTyped
-    ? rerunStep(family.operator, 'To type the password again')
-    : rerunStep(family.operator, 'To try the same password once more', { retry: true })
+    ? rerunStep(family.operator, 'Type the password again')
+    : rerunStep(family.operator, 'Try the same password once more', { retry: true })
   const Refusal = isTyped ? MistypedPassword : LockstepError
   const warning = 'No password has changed, but about five failed logins lock a user.'
   // A person has had a second try by then, so a command that needs no further one is better.

@@ -2,7 +2,6 @@
 // are taken, so that a person who walks away from a prompt blocks no other run.
 
 import { LockstepError, Message } from '../common/errors.js'
-import { formatUser } from '../common/hsm-user.js'
 import type { MistypedPassword } from '../common/second-try.js'
 import type { Secret } from '../common/secret.js'
 import { readCredentials } from '../family/given-passwords.js'
@@ -72,7 +71,7 @@ function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
   throw new LockstepError(
     'PASSWORD_UNUSABLE',
     new Message(
-      `the new password of ${formatUser(reused.user)} isn't new`,
+      `the new password of ${reused.user.name} isn't new`,
       `A user of ${plan.family.settings.name} has it now, or has had it before.`,
     ),
     'Give another one, or leave out --new-password to get a generated one.',

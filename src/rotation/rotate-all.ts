@@ -15,12 +15,11 @@ import type { ChangeRequest, ChangeResult } from './change.js'
 import { applyInTurn, confirmJointly, planJointly } from './joint-plan.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import { planChange, runChange } from './run-change.js'
+import { planChange } from './run-change.js'
 import { rotateIfDue } from './schedule.js'
 
 /** What `rotate start --all` was asked to do. */
-export interface AllRequest
-  extends Pick<ChangeRequest, 'reason' | 'dryRun' | 'asksForCurrent' | 'confirm'> {
+export interface AllRequest extends ChangeRequest {
   /** Whether to rotate only the families that are due, as with `--due`. */
   readonly due?: boolean | undefined
   /** Called with each family's result as soon as that family's run has ended. */
@@ -41,13 +40,16 @@ const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', '
  * and a takeover may be a failover. So no further rotation begins then, and those under way pause.
  * After a signal, no further family starts either.
  */
-export function rotateAll(
+export async function rotateAll(
   families: Families,
   { onEnd, due, ...request }: AllRequest,
 ): Promise<(Ending | ChangeResult)[]> {
+  if (!due)
+    return changeJointly(families, request, onEnd, (family, skip) =>
+      planChange(family, rotationKind(), { ...request, skip }),
+    )
   return changeAll(families, onEnd, async (family, own) => {
     const { name, everyMs } = family.settings
-    if (!due) return runChange(family, rotationKind(), { ...request, ...own })
     if (everyMs) return rotateIfDue(family, { ...request, ...own })
     return { ...unchanged(name, 'unscheduled'), reason: 'its settings have no "every"' }
   })
@@ -61,11 +63,21 @@ export async function resumeAll(
   families: Families,
   { onEnd, ...request }: ChangeRequest & Pick<AllRequest, 'onEnd'>,
 ): Promise<(Ending | ChangeResult)[]> {
-  const joint = await planJointly(families, async (family, skip) => {
+  return changeJointly(families, request, onEnd, async (family, skip) => {
     const { regions } = await readOwnStatus(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
     return planChange(family, repairKind(), { ...request, skip })
   })
+}
+
+/** Plans every family's change, asks one question, and then applies the plans. */
+async function changeJointly(
+  families: Families,
+  request: ChangeRequest,
+  onEnd: AllRequest['onEnd'],
+  planOne: Parameters<typeof planJointly>[1],
+): Promise<(Ending | ChangeResult)[]> {
+  const joint = await planJointly(families, planOne)
   const isConfirmed = await confirmJointly(joint, request)
   return changeAll(families, onEnd, async (family, own) => {
     const result = await applyInTurn(joint, family, isConfirmed, own)

@@ -162,7 +162,15 @@ export function resultWithoutChange(
   skip?: Skip,
 ): ChangeResult {
   const status = describeFamily(family, allRegions, skip)
-  return { ...unchanged(status.family, outcome), working: [], stopped: [], undone: [], status }
+  return {
+    ...unchanged(status.family, outcome),
+    working: [],
+    stopped: [],
+    restarted: [],
+    converged: [],
+    undone: [],
+    status,
+  }
 }
 
 /**
@@ -170,7 +178,7 @@ export function resultWithoutChange(
  * @returns null if, with `alternate`, a person left the prompt for the current password empty. The
  * rotation is then for the other user, so the caller must plan again.
  */
-async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
+async function applyPlan(plan: PlannedChange): Promise<ChangeResult | null> {
   const { family } = plan
   // Testing that a secret is writable sends a real put, and some deployments react to every put.
   // So the test comes only after the plan was confirmed.
@@ -190,16 +198,19 @@ async function applyPlan(plan: Plan): Promise<ChangeResult | null> {
   return converged && resultOf(plan, converged)
 }
 
-function resultOf(plan: Plan, converged: ConvergeResult): ChangeResult {
+function resultOf(
+  plan: PlannedChange,
+  { unreleased, seen, ...ended }: ConvergeResult,
+): ChangeResult {
   const { family, request, allRegions } = plan
-  const { error, findings, stopped, undone, unreleased, seen } = converged
+  const { error, findings, stopped } = ended
   // If another run has taken over, this run's copy of the state is outdated, and its operator
   // shouldn't be told to resume. But a stage that has failed and is still stopped matters more.
   const errors = stopped.length > 0 ? [error] : [error, ...unreleased.values()]
   const takeover = errors.find((one) => one?.code === 'IN_USE')
   if (takeover)
     throw takeover.withRemedy({
-      instruction: 'To see how far it is:',
+      instruction: 'See how far it is:',
       command: family.command('status'),
     })
 
@@ -220,12 +231,10 @@ function resultOf(plan: Plan, converged: ConvergeResult): ChangeResult {
   return {
     family: status.family,
     outcome: error ? 'paused' : outcome,
-    error,
     changed: true,
-    findings,
+    ...ended,
+    plan: plan.summary,
     working: regionsWhere(status, (condition) => condition === 'works'),
-    stopped,
-    undone,
     status,
     next,
     delivery: plan.kind.rules.hasApplications ? deliveryStep(family, status) : undefined,

@@ -142,12 +142,12 @@ function firstErrorOf(secrets: readonly FoundSecret[]): LockstepError[] {
 function stepAfterInit(family: OpenFamily, [error]: readonly LockstepError[]): Step {
   if (error === undefined)
     return {
-      instruction: 'To check this host, your AWS access and every HSM:',
+      instruction: 'Check this host, your AWS access and every HSM:',
       command: family.command('doctor'),
     }
   if (error.remedy?.command) return error.remedy
   const wasStopped = hasCode(error, 'INTERRUPTED', 'SECRET_UNUSABLE')
-  const when = wasStopped ? 'To finish' : 'Once you have fixed that, finish'
+  const when = wasStopped ? 'Finish' : 'Once you have fixed that, finish'
   return {
     instruction: `${when} setting up the secrets:`,
     command: family.command('init'),

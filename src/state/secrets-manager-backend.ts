@@ -74,7 +74,7 @@ export async function describeStateSecret(secret: AwsSecret): Promise<string> {
   const copies = primaryRegion === null ? replicas : [secret.scope]
   if (copies.length > 0) {
     throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {
-      instruction: 'Each Region needs a state of its own:',
+      instruction: 'Give each Region a state of its own:',
       command: secret.promoteReplicasCommand(copies.map(({ region }) => region)),
     })
   }

@@ -18,8 +18,10 @@ import { type OpenFamily, type OpenOptions, openFamily } from '../family/family.
 import { localSettingsOf } from '../family/settings.js'
 import { readSettingsFile, type SettingsFile } from '../family/yaml/settings-file.js'
 import { Transcript } from '../hsm/transcript.js'
+import type { Block } from './blocks.js'
+import { problem } from './blocks.js'
 import { renderError, reportOf, usageError } from './errors.js'
-import { formatFor, type Line, marked } from './lines.js'
+import { formatFor } from './lines.js'
 import { Outbox } from './outbox.js'
 import {
   type Format,
@@ -91,10 +93,8 @@ export abstract class BaseCommand extends Command {
   /** Where the command acts, and with which role. */
   protected scopes: readonly Pick<AwsScope, 'region' | 'roleArn'>[] = []
   /** What the operator reads after Ctrl-C, once a change has begun. */
-  protected readonly ctrlCTexts: Record<'canceling' | 'canceled' | 'exited', Line[]> = {
-    canceling: [
-      'Canceling. If this run has stopped applications, lockstep first tries to start them.',
-    ],
+  protected readonly ctrlCTexts: Record<'canceling' | 'canceled' | 'exited', Block[]> = {
+    canceling: ['Canceling. lockstep first tries to start any applications that it has stopped.'],
     // The run may have taken over from another run, so it can't claim that nothing has changed.
     canceled: [
       'Canceled before any password was set. To see the state of each Region:',
@@ -223,7 +223,7 @@ export abstract class BaseCommand extends Command {
    * Shows a plan, and returns whether to carry it out. In a dry run, the plan is the result.
    * @param question null if the plan has a blocker
    */
-  protected async confirm(plan: readonly Line[], question: string | null): Promise<boolean> {
+  protected async confirm(plan: readonly Block[], question: string | null): Promise<boolean> {
     this.operator.endParagraph()
     if (this.#flags['dry-run']) {
       this.print(...plan, ...this.#warnOfRoleName(), '')
@@ -233,28 +233,29 @@ export abstract class BaseCommand extends Command {
     return question !== null && (this.#flags.yes || this.operator.askYesNo(question))
   }
 
-  #warnOfRoleName(): Line[] {
+  #warnOfRoleName(): Block[] {
     const regions = new Set(this.scopes.flatMap(({ region, roleArn }) => (roleArn ? [] : region)))
     if (!this.operator.repeated['role-name'] || regions.size === 0) return []
     const text = `--role-name has no effect in ${formatList([...regions])}. Without a role-arn, lockstep uses your own credentials.`
-    return [marked('warning', text)]
+    return [problem('warning', text)]
   }
 
   /** Shows the last screen of a change, and sets the exit code by the worst of its endings. */
   protected async showEnd(
     endings: readonly EndingSummary[],
-    screen: readonly Line[],
+    screen: readonly Block[],
   ): Promise<void> {
     await this.operator.endProgress()
     const whole = overall(endings)
     if (!whole.changed && endings.some(({ outcome }) => outcome === 'declined')) this.cancel()
-    process.exitCode = exitCodeFor(whole)
+    // A record that couldn't be written has set the exit code already.
+    process.exitCode = exitCodeFor(whole) || process.exitCode
+    if (this.#flags['dry-run'] && !process.exitCode)
+      this.operator.note('This was a dry run. No HSM has changed.')
     if (screen.length > 0) this.operator.endParagraph()
     // If there is nothing but errors, the screen goes where errors go, also with `--json`.
     if (endings.every(({ error }) => error !== null)) this.operator.note(...screen)
     else this.print(...screen)
-    if (this.#flags['dry-run'] && !process.exitCode)
-      this.operator.note('This was a dry run. No HSM has changed.')
   }
 
   /**
@@ -262,14 +263,15 @@ export abstract class BaseCommand extends Command {
    * isn't 0, so that a script doesn't assume that the work is done.
    */
   protected cancel(): void {
-    if (this.operator.progress.hasBegun) this.operator.note(...this.ctrlCTexts.canceled)
+    if (this.operator.hasBegun) this.operator.note(...this.ctrlCTexts.canceled)
     else this.operator.note(`Canceled. ${this.unchangedText}`)
     process.exitCode = EXIT.nothingChanged
   }
 
   /** Prints the result for people, unless stdout is for JSON. */
-  protected print(...lines: Line[]): void {
+  protected print(...lines: Block[]): void {
     if (this.jsonEnabled()) return
+    if (lines.length > 0 && process.stdout.isTTY) this.operator.endParagraph()
     this.operator.write(process.stdout, formatFor(process.stdout, lines, this.operator.repeated))
   }
 
@@ -297,7 +299,12 @@ export abstract class BaseCommand extends Command {
     // `INTERRUPTED` is only thrown before any password has changed. After that, a signal pauses the
     // change, and the command returns a result.
     else if (hasCode(error, 'INTERRUPTED')) this.cancel()
-    else this.operator.note(...renderError(error))
+    else {
+      // Only a command that has a plan could have changed an HSM.
+      const isUnchanged = 'dry-run' in this.ctor.flags && process.exitCode === EXIT.nothingChanged
+      this.operator.endParagraph()
+      this.operator.note(...renderError(error, isUnchanged ? 'This run has changed no HSM.' : ''))
+    }
   }
 
   protected override async finally(): Promise<void> {
@@ -327,6 +334,7 @@ export abstract class BaseCommand extends Command {
     if (transcript !== undefined) {
       this.#transcriptFile = await openLogFile(transcript, this.operator)
       this.transcript = new Transcript()
+      this.operator.note(`The transcript goes to ${transcript}. Read it before you share it.`)
     }
   }
 
@@ -334,9 +342,6 @@ export abstract class BaseCommand extends Command {
     if (this.transcript === undefined) return
     const title = `${this.commandName}, exit code ${process.exitCode ?? EXIT.done}`
     this.#transcriptFile?.append(this.transcript.format(title))
-    this.operator.note(
-      `Wrote the transcript to ${this.#flags.transcript}. Read it before you share it.`,
-    )
   }
 
   /**
@@ -344,7 +349,7 @@ export abstract class BaseCommand extends Command {
    * don't count, because a single `systemctl stop` or a closed terminal sends several of them.
    */
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
-    const { hasBegun } = this.operator.progress
+    const { hasBegun } = this.operator
     if (hasBegun && !this.#stop.signal.aborted) {
       const { canceling } = this.ctrlCTexts
       // The terminal has just printed "^C", without a line break.

@@ -1,7 +1,6 @@
 import type { Interfaces } from '@oclif/core'
 import type { Ending, Failure } from '../advice/ending.js'
-import { byOutcome } from '../advice/ending.js'
-import { stepLines } from '../advice/step.js'
+import { formatCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { rerunStep } from '../common/operator.js'
@@ -16,16 +15,13 @@ import type { ChangeKind } from '../rotation/change-kind.js'
 import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
 import type { changeFlags } from './flags.js'
-import type { Line } from './lines.js'
-import { paragraphs } from './lines.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedCommand, Recorder } from './recorder.js'
 import type { EndingView } from './views/ending.js'
-import { failureNotice, noticeOf, renderEndings, wasCarriedOut } from './views/ending.js'
-import { renderPlans, renderStartPlan } from './views/plan.js'
-import { planHeadline, questionAbout, startHeadline } from './views/plan-wording.js'
+import { failureNotice, noticeOf, renderEndings } from './views/ending.js'
+import { renderPlans } from './views/plan.js'
+import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 import { changeView } from './views/results.js'
-import { lastStep } from './views/step.js'
 
 /** The shared flags of a change, and those that only some commands have. */
 export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
@@ -133,14 +129,11 @@ export abstract class ChangeCommand extends BaseCommand {
     endings: readonly (Result | Failure)[],
     view: EndingView<Result>,
   ): Promise<DrillRecord | undefined> {
-    const screen = paragraphs([
-      renderEndings(endings, view),
-      ...endings.map(({ delivery }: Ending) => stepLines(delivery ?? null)),
-      this.#renderNextStep(endings),
-    ])
-    await this.showEnd(endings, screen)
+    // The record comes first, so that nothing is printed after the next step.
+    const record = await this.#recorder?.finish(endings)
+    await this.showEnd(endings, renderEndings(endings, view))
     for (const ending of endings) this.notify(ending, view)
-    return this.#recorder?.finish(endings)
+    return record
   }
 
   /** Sends a family's notification, only once. Call it if that shouldn't wait for the other families. */
@@ -152,42 +145,34 @@ export abstract class ChangeCommand extends BaseCommand {
     this.#notified.add(ending.family)
   }
 
-  /** Renders the step of the family that has fared worst. After a mere plan, there is none. */
-  #renderNextStep(endings: readonly Ending[]): Line[] {
-    if (!endings.some(wasCarriedOut)) return []
-    const steps = byOutcome(endings).map(({ family, outcome, next }) => ({
-      family,
-      next: outcome === 'planned' ? null : next,
-    }))
-    return lastStep(steps)
-  }
-
   protected override async catch(error: Error): Promise<void> {
-    await super.catch(error)
-    const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.progress.hasBegun
-    if (!isCanceled) this.outbox.send(failureNotice(error))
     if (error instanceof LockstepError) await this.#recorder?.fail(error)
+    await super.catch(error)
+    const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.hasBegun
+    if (!isCanceled) this.outbox.send(failureNotice(error))
   }
 
   async #confirmPlans(
     plans: readonly PlanSummary[],
     starts: readonly StartPlan[],
-    { all, verbose }: ChangeFlags,
+    { verbose }: ChangeFlags,
   ): Promise<boolean> {
-    const file = await this.readSettings()
-    const screen = paragraphs([
-      ...renderPlans(plans, (family) => file.family(family), verbose),
-      ...starts.map((start) => renderStartPlan(start, file.family(start.family))),
-    ])
-    if (!all && plans[0]) this.operator.progress.setPlan(plans[0])
-    const isConfirmed = await this.confirm(screen, questionAbout(plans, starts, all))
+    const isConfirmed = await this.confirm(
+      renderPlans(plans, starts, verbose),
+      questionAbout(plans, starts),
+    )
     for (const plan of plans) {
       const { family, blocker } = plan
+      if (isConfirmed && !blocker) this.operator.expectChange(plan)
       const takesOver = [...plan.takesOver, ...plan.killedRuns]
       this.#recorder?.addPlan(family, planHeadline(plan), isConfirmed && !blocker, takesOver)
     }
     for (const start of starts)
-      this.#recorder?.addPlan(start.family, startHeadline(start), isConfirmed)
+      this.#recorder?.addPlan(
+        start.family,
+        `Start ${formatCluster(start.cluster)}: ${startAction(start)}`,
+        isConfirmed,
+      )
     return isConfirmed
   }
 }

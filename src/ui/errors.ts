@@ -7,8 +7,26 @@ import type { Step } from '../advice/step.js'
 import { stepLines } from '../advice/step.js'
 import { LockstepError, Message } from '../common/errors.js'
 import { formatList, nearest } from '../common/text.js'
-import { type Line, labeled, paragraphs } from './lines.js'
-import { paint } from './style.js'
+import type { Block } from './blocks.js'
+import { Headline, Marked, paragraphs } from './blocks.js'
+import { joinText, paint } from './style.js'
+import { renderSteps } from './views/step.js'
+
+/** Words that people type for a command, in lower case. Most are AWS's own commands. */
+const SYNONYMS = new Map([
+  ['syncuser', 'users sync --help'],
+  ['replicate', 'users sync --help'],
+  ['listusers', 'users list'],
+  ['changepswd', 'users set-password --help'],
+  ['change-password', 'users set-password --help'],
+  ['loginhsm', 'users verify --help'],
+  ['login', 'users verify --help'],
+  ['synckey', 'keys sync'],
+  ['key', 'keys sync'],
+  ['keys', 'keys sync'],
+  ['describe-clusters', 'clusters list'],
+  ['rotate', 'rotate start'],
+])
 
 /** An error as `--json` prints it. */
 interface ErrorReport {
@@ -36,21 +54,25 @@ export function reportOf(error: unknown): ErrorReport {
   }
 }
 
-/** Renders an error for people, so that it ends with what to do. */
-export function renderError(error: unknown): Line[] {
-  return paragraphs([renderErrorMessage(error), stepLines(reportOf(error).remedy)])
+/**
+ * Renders an error for people, so that it ends with what to do.
+ * @param effect a sentence about what the command has changed, if a person would wonder
+ */
+export function renderError(error: unknown, effect = ''): Block[] {
+  const { code, message, remedy } = reportOf(error)
+  const lastLine = paint('detail', effect ? `${effect} (${code})` : `Code: ${code}`)
+  // A remedy without a command often only explains, so it isn't called a step.
+  const advice = remedy?.command ? renderSteps(remedy) : stepLines(remedy)
+  return paragraphs(
+    [new Headline('failed', message.headline), ...message.details, lastLine],
+    advice,
+  )
 }
 
-/**
- * Renders what is wrong and the error's code, without the remedy.
- * @param prefix words before the headline, such as the family's name
- */
-export function renderErrorMessage(error: unknown, prefix = ''): Line[] {
-  const { code, message } = reportOf(error)
-  return [
-    ...labeled(paint('failed', 'Error:'), message.withPrefix(prefix)),
-    paint('detail', `Code: ${code}`),
-  ]
+/** Returns an error as one of a screen's problems, with its code. */
+export function errorProblem({ code, text }: LockstepError, remedy: Step | null = null): Marked {
+  const headline = joinText([text.headline, paint('detail', `(${code})`)])
+  return new Marked('failed', headline, [...text.details, ...stepLines(remedy)])
 }
 
 /**
@@ -59,12 +81,12 @@ export function renderErrorMessage(error: unknown, prefix = ''): Line[] {
  */
 export function usageError(error: Error, command: Command.Class): LockstepError {
   const message = describeMistake(error, command)
-  const help = helpStep('For the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
+  const help = helpStep('See the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
   if (error instanceof LockstepError)
     return new LockstepError('USAGE', message, error.remedy ?? help)
   if (!/^Missing|Missing required flag/.test(error.message))
     return new LockstepError('USAGE', message, help)
-  const example = helpStep('For example:', exampleOf(command))
+  const example = helpStep('Follow this example:', exampleOf(command))
   return new LockstepError('USAGE', message, { ...example, alternative: help })
 }
 
@@ -123,35 +145,38 @@ function describeUnknownFlag(message: string, known: readonly string[]): string 
 /**
  * Returns the error for an unknown command, with a suggestion. oclif's plugin-not-found isn't used,
  * because it quotes whatever was typed, even a misplaced password.
+ * @param families the names in lockstep.yaml, which are safe to repeat
  */
-export function unknownCommand([first = '', second = '']: string[], config: Config): LockstepError {
+export function unknownCommand(
+  [first = '', second = '']: string[],
+  config: Config,
+  families: readonly string[] = [],
+): LockstepError {
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
-  const inTopic = names.filter((name) => name.startsWith(`${first} `))
+  const inTopic = names.flatMap((name) =>
+    name.startsWith(`${first} `) ? name.slice(first.length + 1) : [],
+  )
   const typed = inTopic.length > 0 && /^\w/.test(second) ? [first, second] : [first]
   const last = typed.at(-1) ?? ''
-  const words = names.flatMap((name) => name.split(' '))
-  const shown = isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
-  const inOwnTopic = mostSimilar(
-    last,
-    inTopic.map((name) => name.slice(first.length + 1)),
-  )
-  if (inTopic.length > 0 && inOwnTopic === undefined) {
-    const summaries = inTopic.map(
-      (name) => `${name}: ${config.findCommand(name.replace(' ', ':'))?.summary}`,
-    )
-    const message = new Message(`"${first}" must be followed by one of its commands`, ...summaries)
-    return new LockstepError('USAGE', message)
-  }
+  const words = [...names.flatMap((name) => name.split(' ')), ...SYNONYMS.keys()]
+  const family = families.includes(second) ? ` ${second}` : ''
+  const shown = families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
+
+  const synonym = [first, second].map((word) => SYNONYMS.get(word.toLowerCase())).find(Boolean)
+  // In `rotate status`, the second word is a command of its own, and no misspelled `start`.
+  const inOwnTopic = family || names.includes(second) ? undefined : mostSimilar(last, inTopic)
+  const anywhere =
+    inTopic.length > 1
+      ? `${first} --help`
+      : (nearest(`${first} ${second}`, names)[0] ?? mostSimilar(first, names))
   const similar = inOwnTopic
     ? `${first} ${inOwnTopic}`
-    : (nearest(`${first} ${second}`, names)[0] ?? mostSimilar(first, names))
-  return new LockstepError(
-    'USAGE',
-    `unknown command${shown}`,
-    similar === undefined
-      ? helpStep('To list the commands:', '--help')
-      : helpStep('The nearest command is:', similar),
+    : (names.find((name) => name === last) ?? synonym ?? anywhere ?? '--help')
+  const step = helpStep(
+    'Try this instead:',
+    similar.endsWith('--help') ? similar : similar + family,
   )
+  return new LockstepError('USAGE', `unknown command${shown}`, step)
 }
 
 /** Finds the name with the closest spelling, or else the one with the most words in `typed`. */

@@ -147,11 +147,11 @@ export const changeFlags = {
   yes: yesFlag,
   'dry-run': dryRunFlag,
   skip: skipFlag,
+  'admin-password': adminPasswordFlag,
   retry: retryFlag,
   'take-over': Flags.boolean({
     summary: 'Stop another run, replace an unfinished rotation, or rebuild a damaged state',
   }),
-  'admin-password': adminPasswordFlag,
   events: Flags.string({
     summary: 'Append a line of JSON to this file for each step, login and write',
     helpValue: 'FILE',
@@ -172,11 +172,11 @@ export const exceptFlag = Flags.string({
 
 /** The flags that `dr failover` and `dr failback` share. */
 export const drillFlags = {
-  ...changeFlags,
   all: allFlag,
   reason: reasonFlag,
   out: Flags.string({
     summary: 'Add this run to a record for auditors, in a .html or .json file',
     helpValue: 'FILE',
   }),
+  ...changeFlags,
 }

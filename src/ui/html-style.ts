@@ -27,20 +27,18 @@ h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
 .warning { color: var(--warning); }
 .failed { color: var(--failed); }
 .unknown { color: var(--unknown); }
-.summary { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
-.facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
-h1 + .facts { margin-top: 1.5rem; }
-header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }
+dl { display: flex; flex-wrap: wrap; gap: .6rem 2rem; margin: 1rem 0; }
+h1 + dl { padding-top: .8rem; border-top: 1px solid var(--line); }
 dt { color: var(--soft); font-size: .8rem; }
 
 section { margin-top: 2.5rem; }
-article + article { margin-top: 4rem; break-before: page; }
-section + p { margin-top: 1.25rem; }
+section > p, .problem { margin: .4rem 0; }
+.problem { display: flex; align-items: baseline; }
+.problem > .sign { align-self: start; margin-top: .2rem; }
+.word { display: inline-block; }
 h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
-.note { margin-top: .5rem; }
-.note, .legend { color: var(--soft); font-size: .8667rem; }
 
-table { width: 100%; border-collapse: collapse; text-align: left; }
+table { width: 100%; margin: .7rem 0; border-collapse: collapse; text-align: left; }
 th, td { padding: .45rem .9rem .45rem 0; vertical-align: top; border-bottom: 1px solid var(--line); font-weight: 400; }
 th:last-child, td:last-child { padding-right: 0; }
 thead th { color: var(--soft); font-size: .8rem; vertical-align: bottom; }
@@ -54,31 +52,22 @@ svg { overflow: visible; }
 .cut { stroke: var(--paper); }
 .sign .cut, .sign .line { stroke-width: 3.2; }
 
-.legend div { display: grid; grid-template-columns: 9.5rem 1fr; gap: 1rem; margin-top: .15rem; }
-.legend dt { color: var(--ink); font-size: inherit; }
+.short { white-space: nowrap; }
+th { overflow-wrap: normal; }
+footer { color: var(--soft); font-size: .8667rem; }
+footer dl { display: block; margin: 0; }
+footer dl div { display: grid; grid-template-columns: 8rem 1fr; gap: 1rem; margin-top: .15rem; }
+footer dt { color: var(--ink); font-size: inherit; }
 
 a { color: inherit; text-underline-offset: .15em; }
-.glance { overflow-wrap: normal; }
-.glance tbody th { overflow-wrap: anywhere; min-width: 9.5rem; }
-.glance code { display: block; }
-.glance b:has(.sign), .glance time { white-space: nowrap; }
-.findings li { display: grid; grid-template-columns: 9.5rem minmax(0, 1fr); gap: 1rem; padding: .7rem 0; }
-.findings li + li { border-top: 1px solid var(--line); }
-.findings pre { margin-bottom: .4rem; }
-.findings .note { margin-top: .1rem; }
-
-.glance tr:has(th time) > * { padding-block: .15rem; }
-.glance th:has(time) { width: 11rem; }
 h3 { margin: 1rem 0 .3rem; font-size: 1rem; }
-.facts + table, table + table { margin-top: .9rem; }
-h2 + ul li, summary { padding: .2rem 0; }
-summary { cursor: pointer; }
+summary { padding: .2rem 0; cursor: pointer; }
 summary b { margin-left: .5rem; }
 details[open] { margin-bottom: 1.5rem; }
 
 .runbook h2 { margin-top: 2.5rem; }
 .runbook :is(p, ul, ol, table) { margin: .7rem 0; }
-.runbook :is(p, li) code { display: inline-block; }
+.runbook :is(p, li, td) > code { display: inline-block; }
 .runbook hr { margin: 2.5rem 0 0; }
 .runbook ul { padding-left: 1.5rem; list-style: disc; }
 
@@ -88,11 +77,12 @@ details[open] { margin-bottom: 1.5rem; }
   body { font-size: 9pt; }
   main { max-width: none; padding: 0; }
   h1 { font-size: 16pt; }
-  section { margin-top: 1.9rem; }
+  section { margin-top: 1.5rem; }
+  h2 { margin-bottom: .4rem; }
   a { text-decoration: none; }
-  header, h2, h3, thead, p:has(+ pre) { break-after: avoid; }
-  header, tr, li, pre, dl, .runbook table, #failback + table { break-inside: avoid; }
-  .facts { gap: .6rem 1.6rem; }
+  h2, h2 + p, h3, thead, p:has(+ pre) { break-after: avoid; }
+  tr, li, pre, dl, .problem, .runbook table { break-inside: avoid; }
+  th, td { padding-block: .25rem; }
   .runbook hr { break-after: page; visibility: hidden; margin: 0; }
   .runbook { line-height: 1.35; }
   .runbook h2 { margin-top: 1.4rem; }

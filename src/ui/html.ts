@@ -1,15 +1,20 @@
 // The building blocks of the HTML pages. `markup` escapes every value that goes into a page.
 
-import type { AnyCommand } from '../advice/command.js'
 import { formatCommand, isCommand } from '../advice/command.js'
-import type { Detail } from '../common/errors.js'
 import { printable } from '../common/printable.js'
 import type { RepeatedFlags } from '../common/repeated-flags.js'
+import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import { sha256 } from '../common/sha256.js'
 import { formatDay } from '../common/text.js'
 import { VERSION } from '../common/version.js'
+import type { Block } from './blocks.js'
+import { Facts, Hanging, Headline, Marked, Table } from './blocks.js'
 import { STYLE } from './html-style.js'
-import type { Tone, Verdict } from './style.js'
+import type { Text, Tone } from './style.js'
+import { Styled, spansOf } from './style.js'
+
+/** A cell up to this length, such as a Region or a time, isn't wrapped. */
+const SHORT_CELL = 20
 
 /** Text that is already HTML, and that `markup` therefore doesn't escape. */
 export class Markup {
@@ -19,35 +24,25 @@ export class Markup {
 /** A value for a `markup` template. `false` adds nothing, so `condition && content` works. */
 export type Content = Markup | string | number | false | readonly Content[]
 
-/** A name and its value, as one entry of a `factList`. */
-export type Fact = readonly [string, Content]
-
 /**
  * Renders a page for auditors, with a title, lockstep's version, and a banner if the HSMs were
  * simulated.
  * @param about.kind what the page is, such as `readiness check`
  * @param about.names the families that the page covers, as text for the title
+ * @param terms the words that the page explains at its end
  */
 export function renderReport(
   { kind, names, at, simulated }: { kind: string; names: string; at: string; simulated: boolean },
   content: Content,
+  terms: Facts,
 ): string {
   return renderPage(`${simulated ? 'SIMULATOR ' : ''}${formatDay(at)}: ${kind} of ${names}`, [
     simulated &&
       markup`<p class="simulator">SIMULATOR: this ran on simulated HSMs, and not on AWS.</p>`,
     markup`<p class="over">AWS CloudHSM ${kind}, written by lockstep ${VERSION}</p>\n`,
     content,
+    markup`<footer>${section('How to read this page', [terms])}</footer>`,
   ])
-}
-
-/** Makes the section that explains a page's terms. */
-export function legend(terms: readonly Fact[]): Markup {
-  return section('terms', 'How to read this page', factList(terms, 'legend'))
-}
-
-/** Makes a top-level heading with the icon of its tone. */
-export function heading(tone: Tone, text: string): Markup {
-  return markup`<h1>${icon(tone)}<span>${text}</span></h1>`
 }
 
 /** Renders a self-contained HTML file. Its security policy forbids scripts and external files. */
@@ -90,34 +85,77 @@ function escaped(content: Content): string {
   return printable(String(content)).replace(/[&<>"']/g, (found) => `&#${found.charCodeAt(0)};`)
 }
 
-/** Makes a section with a heading. `id` must be unique on the page. */
-export function section(id: string, title: string, content: Content): Markup {
-  return markup`<section aria-labelledby="${id}"><h2 id="${id}">${title}</h2>\n${content}</section>\n`
+/** Makes a section with a heading. A section without content is left out. */
+export function section(
+  title: Block,
+  content: readonly (Block | Markup)[],
+  repeated = NO_REPEATED_FLAGS,
+): Content {
+  const heading = title instanceof Headline ? [icon(title.tone), title.text] : String(title)
+  const body = markup`${toHtml(content, repeated)}`
+  return body.text !== '' && markup`<section><h2>${heading}</h2>\n${body}</section>\n`
 }
 
-/** Lists facts side by side or, in the style `legend`, one below the other. */
-export function factList(facts: readonly Fact[], style: 'facts' | 'legend' = 'facts'): Markup {
-  const items = facts.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`)
-  return markup`<dl class="${style}">${items}</dl>`
+/** Draws the blocks of a screen for a page. */
+export function toHtml(blocks: readonly (Block | Markup)[], repeated = NO_REPEATED_FLAGS): Content {
+  return blocks.map((block) => drawBlock(block, repeated))
 }
 
-/** Makes a table whose first column names the rows. */
-export function table(head: readonly string[], rows: readonly (readonly Content[])[]): Markup {
-  const titles = head.map((title) => markup`<th scope="col">${title}</th>`)
-  const body = rows.map(([name = '', ...values]) => {
-    const cells = values.map((value) => markup`<td>${value}</td>`)
-    return markup`<tr><th scope="row">${name}</th>${cells}</tr>\n`
+function drawBlock(block: Block | Markup, repeated: RepeatedFlags): Content {
+  if (block instanceof Markup) return block
+  if (isCommand(block)) return codeBlock(formatCommand(block, repeated))
+  if (block instanceof Headline)
+    return markup`<h1>${icon(block.tone)}<span>${block.text}</span></h1>\n`
+  if (block instanceof Table) return block.rows.length > 0 && drawTable(block)
+  if (block instanceof Hanging) return toHtml([block.rest], repeated)
+  if (block instanceof Facts) {
+    const items = block.rows.map(
+      ([name, value]) => markup`<div><dt>${name}</dt><dd>${inline(value)}</dd></div>`,
+    )
+    return markup`<dl>${items}</dl>\n`
+  }
+  if (block instanceof Marked)
+    return markup`<div class="problem">${icon(block.tone)}<div>${toHtml([block.text, ...block.details], repeated)}</div></div>\n`
+  return block !== '' && markup`<p>${inline(block instanceof Styled ? block : String(block))}</p>\n`
+}
+
+/** Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color. */
+export function inline(text: Text): Content {
+  return spansOf(text).map(({ text, style }) => {
+    const words = unbroken(text, /(--[\w-]+)/)
+    if (style === undefined) return words
+    return markup`<b class="${style}">${style in ICONS && icon(style as Tone)}${words}</b>`
   })
-  return markup`<table class="glance"><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>`
 }
 
-/** Renders sentences and quotations as paragraphs, and commands as code blocks. */
-export function prose(lines: readonly (Detail | AnyCommand)[], repeated: RepeatedFlags): Content {
-  return lines.map((line) =>
-    isCommand(line)
-      ? markup`<pre><code>${formatCommand(line, repeated)}</code></pre>`
-      : markup`<p>${String(line)}</p>`,
-  )
+/** Draws commands, which wrap only at spaces. */
+export function codeBlock(text: string): Markup {
+  const lines = text.split('\n').map((line) => markup`${unbroken(line, /(\S+)/)}`.text)
+  return markup`<pre><code>${new Markup(lines.join('\n'))}</code></pre>\n`
+}
+
+/**
+ * Keeps a browser from breaking words at a hyphen, which no CSS property can forbid.
+ * @param words a pattern with one group around all of it
+ */
+function unbroken(text: string, words: RegExp): Content {
+  return text
+    .split(words)
+    .map((part, at) =>
+      at % 2 === 1 && part.includes('-') ? markup`<span class="word">${part}</span>` : part,
+    )
+}
+
+function drawTable({ head, rows }: Table): Markup {
+  const titles = head.map((title) => markup`<th scope="col">${title}</th>`)
+  const body = rows.map((row) => {
+    const cells = row.map(
+      (cell) =>
+        markup`<td${String(cell).length <= SHORT_CELL && markup` class="short"`}>${inline(cell)}</td>`,
+    )
+    return markup`<tr>${cells}</tr>\n`
+  })
+  return markup`<table><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>\n`
 }
 
 /**
@@ -128,20 +166,13 @@ const ICONS = {
   ok: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
   warning: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
   failed: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M10 10l12 12m0-12L10 22" class="cut"/>`,
-  cold: markup`<circle cx="16" cy="16" r="14" class="line"/><path d="M10 16h12" class="line"/>`,
   unknown: markup`<circle cx="16" cy="16" r="14" class="line"/><path d="M11.5 12.5a4.5 4.5 0 116 4.2c-1 .4-1.5 1.1-1.5 2.1m0 4.6v.2" class="line"/>`,
 } as const
 
 /** Draws an icon. Screen readers skip it, so the text next to it must say the same. */
-function icon(name: Tone | 'cold'): Markup {
-  return markup`<svg class="sign ${name}" viewBox="0 0 32 32" aria-hidden="true">${ICONS[name]}</svg>`
-}
-
-/** Makes bold, colored text with an icon in front. */
-export function label(name: Tone | 'cold', text: string): Markup {
-  return markup`<b class="${name}">${icon(name)}${text}</b>`
-}
-
-export function verdictLabel({ tone, text }: Verdict): Markup {
-  return label(tone, text)
+function icon(name: Tone | null): Content {
+  return (
+    name !== null &&
+    markup`<svg class="sign ${name}" viewBox="0 0 32 32" aria-hidden="true">${ICONS[name]}</svg>`
+  )
 }

@@ -28,7 +28,12 @@ export async function main(argv: string[]): Promise<never> {
   } catch (thrown) {
     // Commands report their own errors, so an error from oclif means an unknown command. Its
     // message is replaced, because it quotes what was typed, which may be a password.
-    reportError(thrown instanceof Errors.CLIError ? unknownCommand(words, config) : thrown, argv)
+    reportError(
+      thrown instanceof Errors.CLIError
+        ? unknownCommand(words, config, await readFamilyNames())
+        : thrown,
+      argv,
+    )
   }
   for (const stream of [process.stdout, process.stderr]) {
     if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
@@ -36,6 +41,15 @@ export async function main(argv: string[]): Promise<never> {
   // A failed write emits its error a moment later. Wait for it, since it affects the exit code.
   await setImmediate()
   return process.exit()
+}
+
+async function readFamilyNames(): Promise<readonly string[]> {
+  // Loaded here, so that the help starts without it.
+  const { readSettingsFile } = await import('../family/yaml/settings-file.js')
+  return readSettingsFile(undefined).then(
+    ({ names }) => names,
+    () => [],
+  )
 }
 
 function reportError(error: unknown, argv: readonly string[]): void {

@@ -1,12 +1,12 @@
 import type { RegionName } from '../common/ids.js'
 import type { OpenFamily } from '../family/family.js'
 import { type Notice, notify } from '../notify/notify.js'
-import type { Line } from './lines.js'
+import type { Block } from './blocks.js'
 import { drawLines } from './lines.js'
 import type { TerminalOperator } from './terminal-operator.js'
 
 /** A `Notice` whose lines haven't been drawn yet. */
-export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Line[] }
+export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Block[] }
 
 /**
  * Sends a command's notifications in the background. The command passes its results to `send`. When

@@ -1,265 +1,333 @@
-import { type Message, Quotation } from '../common/errors.js'
+// Turns the events of one family's run into text. What has ended is printed for good, in the order in
+// which it happened. Only what runs or waits is animated, by task-list.ts.
+
+import { Quotation } from '../common/errors.js'
+import { userName } from '../common/hsm-user.js'
+import { groupBy } from '../common/maps.js'
 import type { KeyEvent, Phase, PhaseScope, RunEvent, UserOnHsms } from '../common/operator.js'
-import { counted, formatDuration, formatList } from '../common/text.js'
+import { formatDuration, formatList, shortenList } from '../common/text.js'
+import { countTargets, formatLocation } from '../hsm/target.js'
 import type { PlanSummary } from '../rotation/change.js'
-import { indented, type Line, marked } from './lines.js'
-import type { Tone } from './style.js'
+import type { Block } from './blocks.js'
+import { Hanging, indented, Marked } from './blocks.js'
+import type { Tone, Verdict } from './style.js'
+import { paint } from './style.js'
 
 const TITLES: Record<Phase, string> = {
-  prepare: 'Try the passwords before any change',
-  'before-change': 'Stop applications (before-change)',
+  prepare: 'Check the current passwords',
+  'before-change': 'Stop applications',
   set: 'Set the password',
-  publish: 'Put the password into the secret',
-  'after-change': 'Start applications (after-change)',
-  'login-again': "Log in again, to see that the user isn't locked",
-  bake: 'Wait for the bake time, and log in every minute',
+  publish: 'Publish the password',
+  'after-change': 'Start applications',
+  'login-again': 'Log in again',
+  bake: 'Test logins during the bake time',
 }
 
-const RESULTS = {
-  write: 'sent',
-  verified: 'login succeeded',
-  accepted: 'the command failed, but the password already works',
-  'logged-in': 'login succeeded',
-  refused: 'login failed',
+/** What the last event about a user on an HSM or a cluster means. */
+const RESULTS: Record<HsmEvent['type'], Verdict> = {
+  write: { tone: 'unknown', text: 'not confirmed' },
+  verified: { tone: 'ok', text: 'login succeeded' },
+  accepted: { tone: 'ok', text: 'the command failed, but the password already works' },
+  'logged-in': { tone: 'ok', text: 'login succeeded' },
+  refused: { tone: 'failed', text: 'login failed' },
 }
 
-const TONES: Record<keyof typeof RESULTS, Tone> = {
-  write: 'unknown',
-  verified: 'ok',
-  accepted: 'ok',
-  'logged-in': 'ok',
-  refused: 'failed',
-}
-
-/** The most detail lines that the running task shows, so that the list fits on a screen. */
-const LIVE_LINES = 10
 const BAR_WIDTH = 20
 
 type HsmEvent = Extract<RunEvent, UserOnHsms>
 type WaitEvent = Extract<RunEvent, { type: 'wait-started' }>
 type StageEvent = Extract<RunEvent, { type: 'stage-started' }>
 
-/**
- * Tracks a run's events, and turns them into text: the task list in a terminal, or lines of a log.
- * It prints nothing itself.
- */
+/** What the animated list shows. */
+export interface LiveTasks {
+  /** Each task that is running: its title, and then its details. */
+  readonly running: readonly (readonly string[])[]
+  readonly waiting: readonly string[]
+  /** Set if those tasks are the phases of a stage: the titles of the stages after it. */
+  readonly laterStages?: readonly string[] | undefined
+}
+
+/** Follows one family's run. It prints nothing itself. */
 export class Progress {
   /** Whether the run may have changed something. */
   hasBegun = false
-  /** Whether lines name the user. They don't if the plan has only one user. */
-  #namesUser = true
-  /** The titles of the stages that haven't started. */
-  #upcoming: readonly string[] = []
-  /** The stage that is running, with the lines of its phases so far. */
-  #stage: { title: string; hasOneRegion: boolean; lines: Line[] } | null = null
-  #phase: Phase | null = null
-  /** The title of the phase that is running, or has run last. */
-  #title = ''
-  /** The current phase's last event for each user on each HSM or cluster, keyed by `#subjectOf`. */
-  readonly #latest = new Map<string, HsmEvent>()
-  /** The utility's last command in the current phase, such as `syncUser 6 1`, by the same keys. */
-  readonly #commands = new Map<string, string>()
-  #published: string[] = []
-  /** Each running wait with its start, in milliseconds since 1970, keyed by what is waited for. */
+  /** The confirmed plan, until its change has ended. */
+  plan: PlanSummary | null = null
+  #stage: StageEvent | null = null
+  #isUndoing = false
+  /** The phase that is running or has run last, which `#isInPhase` tells apart. */
+  #scope: PhaseScope = { phase: 'prepare' }
+  #isInPhase = false
+  /** That phase's last event for each user on each HSM or cluster, with the utility's last command. */
+  readonly #targets = new Map<string, HsmEvent & { command?: string }>()
+  readonly #published = new Set<string>()
+  /** When this stage's hooks began to stop a Region, and had started it again, by `Date.now()`. */
+  readonly #downtimes = new Map<string, { from: number; to?: number }>()
+  /** Each running wait with its start, keyed by what is waited for. */
   readonly #waits = new Map<string, WaitEvent & { since: number }>()
   /** The last event of each cluster whose keys are being copied or shared. */
   readonly #keys = new Map<string, KeyEvent>()
 
-  /**
-   * Whether there is something to animate. False while a hook runs, because the hook prints its own
-   * output to the terminal.
-   */
-  get isBusy(): boolean {
-    if (this.#phase !== null) return !isHook(this.#phase)
-    return this.#stage !== null || this.#waits.size > 0 || this.#keys.size > 0
+  /** @param prefix such as `payments: ` for one of several families, which prints fewer lines */
+  constructor(readonly prefix = '') {}
+
+  /** Nothing may be animated while a hook runs, or that would erase its prompt for a password. */
+  get isInHook(): boolean {
+    return this.#isInPhase && this.#scope.region !== undefined
   }
 
-  /** Learns from the plan which stages are coming, and whether lines must name the user. */
-  setPlan({ stages, users }: PlanSummary): void {
-    this.#upcoming = titlesOf(stages.map((stage) => stage.map(({ region }) => region)))
-    this.#namesUser = users.length > 1
-  }
-
-  /**
-   * Records an event. Call this before `logLine` for the same event.
-   * @returns the lines to print permanently in a terminal, above the task list
-   */
-  apply(event: RunEvent): Line[] {
-    if ('hsmIds' in event && event.type !== 'logged-in')
-      this.#latest.set(this.#subjectOf(event), event)
+  /** Records an event. Call this before asking for its lines. */
+  apply(event: RunEvent): void {
+    this.hasBegun ||= ['phase-started', 'write', 'key', 'hsm-created'].includes(event.type)
+    if ('hsmIds' in event && (event.type !== 'logged-in' || this.#scope.phase === 'login-again')) {
+      const subject = this.#subjectOf(event)
+      this.#targets.set(subject, { ...this.#targets.get(subject), ...event })
+    }
     switch (event.type) {
       case 'stage-started':
-        this.#startStage(event)
+        this.#stage = event
+        this.#scope = { phase: 'prepare' }
+        this.#isUndoing = false
+        this.#downtimes.clear()
         break
       case 'undo-started':
-        this.#endPhase('failed')
-        this.#stage?.lines.push(marked('warning', describeUndo(event.message)))
+        this.#isUndoing = true
         break
       case 'stage-ended':
-        return this.#endStage(event.undone ? 'warning' : 'ok')
-      case 'phase-started':
-        return this.#startPhase(event)
-      case 'phase-ended':
-        return this.#endPhase('ok')
-      case 'write':
-        this.hasBegun = true
-        this.#commands.set(this.#subjectOf(event), event.command)
+        this.#stage = null
         break
+      case 'change-ended':
+        this.stop()
+        break
+      case 'phase-started':
+        this.#startPhase(event)
+        break
+      case 'phase-ended':
+      case 'phase-failed': {
+        this.#isInPhase = false
+        const downtime = event.phase === 'after-change' && this.#downtimes.get(event.region ?? '')
+        if (downtime && event.type === 'phase-ended') downtime.to = Date.now()
+        break
+      }
       case 'published':
-        this.#published.push(`${event.region} ${event.secret}: secret updated`)
+        this.#published.add(event.secret)
         break
       case 'wait-started':
         this.#waits.set(event.what, { ...event, since: Date.now() })
         break
-      case 'key':
-        return this.#countKey(event)
-      case 'hsm-created':
-        this.hasBegun = true
-        return [marked('ok', describeCreation(event))]
       case 'wait-ended':
         this.#waits.delete(event.what)
+        break
+      case 'key':
+        if (event.position < event.total) this.#keys.set(event.clusterId, event)
+        else this.#keys.delete(event.clusterId)
     }
-    return []
   }
 
-  /** Returns an event's line in a log, or null if it gets none. */
+  /** Forgets all that runs or waits. */
+  stop(): void {
+    this.plan = null
+    this.#stage = null
+    this.#isInPhase = false
+    this.#waits.clear()
+    this.#keys.clear()
+  }
+
+  /** Returns what a terminal prints for good about an event, above the animated list. */
+  lastingLines(event: RunEvent): Block[] {
+    if (event.type === 'stage-started')
+      return this.prefix ? [] : [this.#begun(stageTitles(event)[0] ?? '')]
+    const lines = this.#linesWithinStage(event)
+    return this.#stage && !this.prefix ? indented(lines) : lines
+  }
+
+  /** Returns what a log says about an event, without the prefix, or null if it says nothing. */
   logLine(event: RunEvent, verbose: boolean): string | null {
-    const text = this.describeEvent(event, verbose)
-    const isDetail = 'hsmIds' in event || event.type === 'published'
-    return text !== null && isDetail ? `- ${text}` : text
-  }
-
-  /** Returns what a log says about an event, or null if it says nothing. */
-  describeEvent(event: RunEvent, verbose: boolean): string | null {
     switch (event.type) {
       case 'stage-started':
-        return this.#stage?.title ?? null
+        return stageTitles(event)[0] ?? null
       case 'undo-started':
-        return describeUndo(event.message)
+        return `Undoing this stage: ${event.message.headline}`
       case 'phase-started':
         // Most repairs and failovers have nothing to publish.
-        return event.phase === 'publish' ? null : this.#title
+        return event.phase === 'publish' ? null : this.#title()
       case 'phase-ended':
-        return verbose && event.phase !== 'publish' ? `${this.#title}: done` : null
+        return event.phase === 'login-again' ? this.#describeSuccess() : null
+      case 'phase-failed':
+        return `${this.#title()}: failed`
       case 'wait-started':
-        return describeWait(event)
+        return describeWait({ ...event, since: Date.now() })
       case 'key':
         return describeKey(event, verbose)
       case 'hsm-created':
-        return describeCreation(event)
+        return `AWS is creating ${event.hsmId} in ${event.zone} (CreateHsm)`
       case 'published':
-        return this.#published.at(-1) ?? null
+        return `Published the password to ${event.secret} in ${event.region}`
     }
     if (!('hsmIds' in event)) return null
     if (event.type === 'logged-in')
-      return verbose ? `${targetOf(event)}: logged in as ${event.user}` : null
-    const isNews = this.#phase !== null && event.type !== 'write'
-    return isNews || verbose ? this.#describe(event) : null
+      return verbose ? `${formatLocation(event)}: logged in as ${userName(event.user)}` : null
+    if (event.type === 'write') return verbose ? this.#describe(event, 'sent') : null
+    return this.#isInPhase || verbose ? this.#describe(event) : null
   }
 
-  /** Returns the title of what is running, and then its latest details. */
-  runningLines(): Line[] {
-    const waits = this.waitLines()
-    const bars = [...this.#keys.values()].map(drawBar)
-    // The title of `publish` is left out, because not every family has a secret.
-    const phase = this.#phase === null || this.#phase === 'publish' ? [] : [this.#title]
-    const targets = [...this.#latest.values()].map((event) => this.#describe(event))
-    const lines = [...(this.#stage?.lines ?? []), ...phase, ...targets, ...bars, ...waits]
-    const [title, ...details] = this.#stage ? [this.#stage.title, ...lines] : lines
-    return title === undefined ? [] : [title, ...details.slice(-LIVE_LINES)]
+  /** Returns what is running, and what comes after it. */
+  tasks(): LiveTasks {
+    const writes = [...this.#targets.values()].filter(({ type }) => type === 'write')
+    const phase = this.#isInPhase ? [this.#title() + this.#downFor()] : []
+    const sent =
+      this.#isInPhase && !this.prefix ? writes.map((one) => this.#describe(one, 'sent')) : []
+    const lines = [...phase, ...sent, ...[...this.#keys.values()].map(drawBar), ...this.waitLines()]
+    if (lines.length === 0 && this.plan && this.hasBegun) lines.push(`Working${this.#downFor()}`)
+    if (lines.length === 0)
+      return { running: [], waiting: this.prefix && this.plan ? [this.plan.family] : [] }
+    if (this.prefix) return { running: [[this.prefix + lines.join('. ')]], waiting: [] }
+    if (this.#stage === null) return { running: [lines], waiting: [] }
+    const laterStages = this.#isUndoing ? [] : stageTitles(this.#stage).slice(1)
+    return { running: [lines], waiting: this.#laterPhases(this.#stage), laterStages }
   }
 
   /** Returns a line for each wait that hasn't ended. */
   waitLines(): string[] {
-    return [...this.#waits.values()].map((wait) => describeWait(wait, wait.since))
+    return [...this.#waits.values()].map(describeWait)
   }
 
-  upcomingTitles(): readonly string[] {
-    return this.#upcoming
+  #startPhase(scope: PhaseScope): void {
+    this.#scope = scope
+    this.#isInPhase = true
+    this.#targets.clear()
+    this.#published.clear()
+    // If a Region didn't work before its stage, this run can't know for how long it has been down.
+    const { phase, region } = scope
+    if (phase === 'before-change' && region && this.#stage?.working.includes(region))
+      this.#downtimes.set(region, { from: Date.now() })
   }
 
-  /**
-   * Ends the tracking, and returns the lines of any unfinished phase and stage, marked as failed.
-   */
-  stop(): Line[] {
-    this.#upcoming = []
-    this.#waits.clear()
-    this.#keys.clear()
-    return [...this.#endPhase('failed'), ...this.#endStage('failed')]
+  #linesWithinStage(event: RunEvent): Block[] {
+    const { phase } = this.#scope
+    switch (event.type) {
+      case 'phase-started':
+        return this.isInHook ? [this.#begun(this.#title() + this.#downFor())] : []
+      case 'phase-failed':
+        // Nothing else happens before the error of `prepare` is shown.
+        if (phase === 'prepare') return []
+        return [...this.#linesOfTargets(), ...this.#marked('failed', this.logLine(event, false))]
+      case 'phase-ended':
+        return this.#linesOfSuccess()
+      case 'undo-started':
+        return this.#marked('warning', this.logLine(event, false))
+      case 'hsm-created':
+        return this.#marked('ok', this.logLine(event, false))
+      case 'key': {
+        // Keys that were copied are counted on the last screen, but those that a stage shares aren't.
+        const isShared =
+          this.#stage && event.command === 'key share' && event.position === event.total
+        return isShared
+          ? this.#marked(event.succeeded ? 'ok' : 'failed', describeKey(event, false))
+          : []
+      }
+      default:
+        return []
+    }
   }
 
-  /** A rotation keeps a line about the keys that it has shared. A sync has a result of its own. */
-  #countKey(event: KeyEvent): Line[] {
-    this.hasBegun = true
-    this.#keys.set(event.clusterId, event)
-    if (event.position < event.total) return []
-    this.#keys.delete(event.clusterId)
-    const { region, clusterId, command, total } = event
-    this.#stage?.lines.push(
-      marked('ok', `${region} ${clusterId}: ${command}, for ${counted(total, 'key')}`),
+  #linesOfSuccess(): Block[] {
+    const isUnusual = [...this.#targets.values()].some(
+      ({ type }) => type === 'refused' || type === 'accepted',
     )
-    return []
+    if (isUnusual) return this.#linesOfTargets('warning')
+    const isMinor = ['prepare', 'publish'].includes(this.#scope.phase)
+    return this.prefix && isMinor ? [] : this.#marked('ok', this.#describeSuccess())
   }
 
-  #startStage({ stage, regions, later }: StageEvent): void {
-    const [title = '', ...upcoming] = titlesOf([regions, ...later], stage)
-    this.#stage = { title, hasOneRegion: regions.length === 1, lines: [] }
-    this.#upcoming = upcoming
+  /** Says what the phase has done. A hook has its line already, and a cold Region has no HSM to set. */
+  #describeSuccess(): string | null {
+    const targets = [...this.#targets.values()]
+    switch (this.#scope.phase) {
+      case 'before-change':
+      case 'after-change':
+        return null
+      case 'set':
+        if (targets.length === 0) return null
+        return this.prefix ? this.#title() : `${this.#title()}: ${describeCommands(targets)}`
+      case 'publish':
+        return this.#published.size > 0
+          ? `Publish the password to ${shortenList([...this.#published])}`
+          : null
+      case 'login-again': {
+        const regions = [...new Set(targets.map(({ region }) => region))].map((region) => {
+          const { from = 0, to } = this.#downtimes.get(region) ?? {}
+          return to ? `${region} after ${formatDowntime(to - from)} of downtime` : region
+        })
+        return regions.length > 0 ? `Logins work in ${formatList(regions)}` : null
+      }
+      default:
+        return this.#title()
+    }
   }
 
-  #endStage(tone: Tone): Line[] {
-    if (this.#stage === null) return []
-    const { title, lines } = this.#stage
-    this.#stage = null
-    return [marked(tone, title), ...indented(lines)]
+  /** Returns the phases that the plan expects in the rest of a stage. */
+  #laterPhases({ regions }: StageEvent): string[] {
+    if (this.plan === null || this.#isUndoing) return []
+    const planned = this.plan.stages.flat().filter(({ region }) => regions.includes(region))
+    const publishes = planned.some((one) => one.publishes.length > 0)
+    const restarts = publishes || planned.some(({ stops }) => stops)
+    const expected: Partial<Record<Phase, boolean>> = {
+      set: true,
+      publish: publishes,
+      'after-change': restarts && this.plan.hooks.includes('after-change'),
+    }
+    const phases = Object.keys(TITLES) as Phase[]
+    return phases
+      .slice(phases.indexOf(this.#scope.phase) + 1)
+      .flatMap((phase) => (expected[phase] ? TITLES[phase] : []))
   }
 
-  #startPhase({ phase, region }: PhaseScope): string[] {
-    // A failed phase sends no `phase-ended`, so a phase that is still open here has failed.
-    this.#endPhase('failed')
-    this.hasBegun = true
-    this.#phase = phase
-    const isPlain = region === undefined || this.#stage?.hasOneRegion
-    this.#title = isPlain ? TITLES[phase] : `${region}: ${TITLES[phase]}`
-    return isHook(phase) ? [`Running ${phase} for ${region}`] : []
+  #title(): string {
+    const { phase, region } = this.#scope
+    // The undo of a rollback goes forward again.
+    const restored = this.plan?.kind === 'rollback' ? 'new' : 'previous'
+    const title =
+      phase === 'set' && this.#isUndoing ? `Restore the ${restored} password` : TITLES[phase]
+    const regions = this.#stage?.regions ?? []
+    const namesRegion = this.prefix ? regions.length > 0 : region && regions.length > 1
+    return namesRegion ? `${title} in ${region ?? formatList(regions)}` : title
   }
 
-  /**
-   * Ends the current phase. Within a stage, the phase's lines are kept until the stage ends. Outside
-   * a stage, they're returned for printing.
-   */
-  #endPhase(tone: Tone): Line[] {
-    const phase = this.#phase
-    const details = this.#details()
-    this.#phase = null
-    this.#latest.clear()
-    this.#commands.clear()
-    this.#published = []
-    if (phase === null) return []
-    if (this.#stage === null) return [marked(tone, this.#title), ...indented(details)]
-
-    // If `set` or `publish` succeeded, the lines for its HSMs or secrets make its title needless.
-    const isImplied = (phase === 'set' || phase === 'publish') && tone === 'ok'
-    this.#stage.lines.push(...details, ...(isImplied ? [] : [marked(tone, this.#title)]))
-    return []
+  #downFor(): string {
+    const { phase, region } = this.#scope
+    const [, downtime] =
+      [...this.#downtimes].find(([name, { to }]) => !to && name === (region ?? name)) ?? []
+    if (downtime === undefined || (this.isInHook && phase === 'before-change')) return ''
+    return `, down for ${formatDowntime(Date.now() - downtime.from)}`
   }
 
-  #details(): Line[] {
-    const targets = [...this.#latest.values()].flatMap((event) => {
-      const result = event.type === 'write' ? 'not confirmed' : RESULTS[event.type]
-      return [marked(TONES[event.type], this.#describe(event, result)), ...quotedIn(event)]
+  /** @param refusal the tone of a refused login, which is no failure if the run goes on to cure it */
+  #linesOfTargets(refusal: Tone = 'failed'): Block[] {
+    return [...this.#targets.values()].map((event) => {
+      const tone = event.type === 'refused' ? refusal : RESULTS[event.type].tone
+      return new Marked(tone, this.prefix + this.#describe(event), quotedIn(event))
     })
-    return [...targets, ...this.#published.toSorted().map((secret) => marked('ok', secret))]
   }
 
-  #describe(event: HsmEvent, result = RESULTS[event.type]): string {
+  #describe(event: HsmEvent, result = RESULTS[event.type].text): string {
     const subject = this.#subjectOf(event)
-    const command = this.#commands.get(subject)
+    const command = this.#targets.get(subject)?.command
     return `${subject}: ${command === undefined ? result : `${command}, ${result}`}`
   }
 
+  /** Names the user too, unless it's the only one that the plan changes. */
   #subjectOf(event: UserOnHsms): string {
-    return this.#namesUser ? `${targetOf(event)} ${event.user}` : targetOf(event)
+    const where = formatLocation(event)
+    return this.plan?.users.join() === event.user ? where : `${userName(event.user)} on ${where}`
+  }
+
+  #begun(title: string): Block {
+    return new Hanging(paint('detail', '❯ '), this.prefix + title)
+  }
+
+  #marked(tone: Tone, text: string | null): Block[] {
+    return text === null ? [] : [new Marked(tone, this.prefix + text)]
   }
 }
 
@@ -268,51 +336,51 @@ export function quotedIn(event: RunEvent): Quotation[] {
   return event.type === 'refused' ? [new Quotation(event.words)] : []
 }
 
-function targetOf({ region, clusterId, hsmIds }: UserOnHsms): string {
-  return `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
-}
-
-/**
- * Returns titles such as "Stage 2 of 3: eu-west-1".
- * @param stages the Regions of each remaining stage, up to the last stage of the run
- * @param first the number of the first of these stages, counted from 1
- */
-function titlesOf(stages: readonly (readonly string[])[], first = 1): string[] {
-  const count = first - 1 + stages.length
-  return stages.map(
-    (regions, index) => `Stage ${first + index} of ${count}: ${formatList(regions)}`,
+/** Returns titles such as "Stage 2 of 3: eu-west-1", for this stage and each later one. */
+function stageTitles({ stage, regions, later }: StageEvent): string[] {
+  return [regions, ...later].map(
+    (names, index) => `Stage ${stage + index} of ${stage + later.length}: ${formatList(names)}`,
   )
 }
 
-function describeUndo(reason: Message): string {
-  return `Undoing this stage: ${reason.headline}`
+/** Writes `changePswd on hsm-a, syncUser on 2 HSMs`. */
+function describeCommands(targets: readonly (UserOnHsms & { command?: string })[]): string {
+  const byCommand = groupBy(targets, ({ command = 'not needed' }) => command.replace(/ \d.*/, ''))
+  const phrases = [...byCommand].map(([command, alike]) => {
+    // CloudHSM CLI's commands begin with "user", and reach a whole cluster.
+    const isForClusters = command.startsWith('user ')
+    const ids = [
+      ...new Set(
+        alike.flatMap((one): readonly string[] => (isForClusters ? [one.clusterId] : one.hsmIds)),
+      ),
+    ]
+    return `${command} on ${ids.length === 1 ? ids[0] : countTargets(ids)}`
+  })
+  return phrases.join(', ')
 }
 
-/** @param since when the wait began, for a line that is redrawn */
-function describeWait({ what, until, usualMs }: WaitEvent, since?: number): string {
-  if (usualMs === undefined)
-    return `Waiting for ${what} (${formatDuration(Date.parse(until) - Date.now())} left)`
-  const spent = since === undefined ? '' : `${formatDuration(Date.now() - since)} so far, `
-  return `Waiting for ${what} (${spent}usually about ${formatDuration(usualMs)})`
+/** Rounds up, since "0s" would say that there was no downtime. */
+function formatDowntime(ms: number): string {
+  return formatDuration(Math.max(ms, 1000))
 }
 
-function describeCreation(event: Extract<RunEvent, { type: 'hsm-created' }>): string {
-  return `${event.region} ${event.clusterId}: CreateHsm, AWS is creating ${event.hsmId} in ${event.zone}`
+function describeWait({ what, until, usualMs, since }: WaitEvent & { since: number }): string {
+  const time =
+    usualMs === undefined
+      ? `${formatDuration(Date.parse(until) - Date.now())} left`
+      : `${formatDuration(Date.now() - since)} of about ${formatDuration(usualMs)}`
+  return `Waiting for ${what} (${time})`
 }
 
 /** Without `verbose`, a log has a line for each failure, and for each tenth of the keys. */
 function describeKey(event: KeyEvent, verbose: boolean): string | null {
   const { region, clusterId, command, key, succeeded, position, total } = event
-  const count = `${region} ${clusterId}: ${command}, ${position} of ${total}`
+  const count = `${clusterId} (${region}): ${command}, ${position} of ${total}`
   if (verbose || !succeeded) return `${count}: ${key}${succeeded ? '' : ' failed'}`
   return position === total || position % Math.max(10, Math.ceil(total / 10)) === 0 ? count : null
 }
 
-function drawBar({ region, clusterId, command, position, total }: KeyEvent): string {
+function drawBar({ region, command, position, total }: KeyEvent): string {
   const bar = '█'.repeat(Math.floor((BAR_WIDTH * position) / total)).padEnd(BAR_WIDTH, '░')
-  return `${region} ${clusterId}: ${command} ${bar} ${position}/${total}`
-}
-
-function isHook(phase: Phase): boolean {
-  return phase === 'before-change' || phase === 'after-change'
+  return `${command} in ${region} ${bar} ${position}/${total}`
 }

@@ -129,7 +129,6 @@ export class Recorder {
 
   /**
    * Returns the record with this run, and writes it to `--out`, even if some families have failed.
-   * Call it once the command has set its exit code.
    */
   async finish(endings: readonly Ending[]): Promise<DrillRecord> {
     this.#hasEnded = true
@@ -221,11 +220,10 @@ export class Recorder {
       const family = event.family ?? onlyFamily ?? null
       const progress = cached(progresses, family, () => new Progress())
       progress.apply(event)
-      // These events would add nothing: the start of the next phase shows that a phase has ended, and
-      // the login behind each `verified` has an event of its own.
-      if (type === 'phase-ended' || type === 'verified') return
+      // The login behind each `verified` has an event of its own.
+      if (type === 'verified') return
       const message = 'message' in event ? String(Message.from(event.message)) : null
-      const text = progress.describeEvent(event, true) ?? message
+      const text = progress.logLine(event, true) ?? message
       if (text !== null) this.addToTimeline({ family, type, text })
     })
   }

@@ -1,5 +1,7 @@
 // Colors and marks for terminal output, and what a terminal is able to show.
 
+import { formatMinute } from '../common/text.js'
+
 /** The properties of stdout or stderr that formatting depends on. */
 export interface Stream {
   readonly isTTY?: boolean
@@ -16,19 +18,22 @@ export interface Verdict {
 }
 
 /** The ANSI style of each kind of text. The words must be clear without their color. */
-const STYLES = {
+export const STYLES = {
   ok: 'green',
   warning: 'yellow',
   failed: 'red',
   unknown: 'magenta',
   heading: 'bold',
   detail: 'dim',
+  command: 'cyan',
 } as const
 
 /** A piece of a line with one style, or with none. */
 interface Span {
   readonly text: string
-  readonly style?: (typeof STYLES)[keyof typeof STYLES]
+  readonly style?: keyof typeof STYLES
+  /** The time that the text stands for, if it's one. UTC, ISO 8601. */
+  readonly at?: string
 }
 
 /**
@@ -47,11 +52,28 @@ export class Styled {
 export type Text = string | Styled
 
 /** The narrowest width, in columns, into which text is wrapped. */
-export const MIN_WRAP_WIDTH = 24
+const MIN_WRAP_WIDTH = 24
 
 /** Colors a text, on streams that show colors. */
 export function paint(style: keyof typeof STYLES, text: string): Styled {
-  return new Styled([{ text, style: STYLES[style] }])
+  return new Styled([{ text, style }])
+}
+
+/** Returns a verdict as a table's cell, which has a color only if it needs attention. */
+export function cellOf({ tone, text }: Verdict): Text {
+  return tone === 'ok' ? text : paint(tone, text)
+}
+
+/** Returns a time that a terminal shows as "2 days ago", and a log or a page as a date. */
+export function timeText(at: string): Styled {
+  return new Styled([{ text: formatMinute(at), at }])
+}
+
+/** Sorts the worst news first. */
+export function sortByTone<One extends { readonly tone: Tone }>(all: readonly One[]): One[] {
+  return ['failed', 'unknown', 'warning', 'ok'].flatMap((worst) =>
+    all.filter(({ tone }) => tone === worst),
+  )
 }
 
 /** Works like `Array.join`, but keeps the colors. */

@@ -1,62 +1,70 @@
-import { columnsOf, Hanging, indented, type Line } from './lines.js'
-import { joinText, MIN_WRAP_WIDTH, paint, type Text, widthOf } from './style.js'
+// Fits a table to a terminal. The package cli-table3 isn't used, because it would cut or break IDs.
 
-/** The cells of a table's row. */
-export type Row = readonly Text[]
+import stringWidth from 'fast-string-width'
+import { wrapAnsi } from 'fast-wrap-ansi'
 
 const GAP = '  '
 
+/** A column isn't wrapped to less than this, which keeps a short phrase or a date in one piece. */
+const MIN_COLUMN_WIDTH = 12
+
 /**
- * Renders a table for stdout. Columns that don't fit the terminal move to a second, indented line,
- * so that IDs stay whole. The package cli-table3 isn't used, because it would cut or break the IDs.
+ * Aligns rows of equal length, whose cells are drawn already. If they don't fit, the widest columns
+ * wrap between words. If that isn't enough, the last columns move to a second, indented line.
  */
-export function renderTable(head: readonly string[], rows: readonly Row[]): Line[] {
-  const all = [head.map((title) => paint('heading', title)), ...rows]
-  const widths = widthsOf(all)
-  const fitting = countFitting(widths, widthOf(process.stdout))
-  return all.flatMap((row) => [
-    ...renderRow(row.slice(0, fitting), widths),
-    ...indented(renderRow(row.slice(fitting), widths.slice(fitting))),
+export function alignColumns(rows: readonly (readonly string[])[], width: number): string[] {
+  return layOut(rows, width).flat()
+}
+
+/** Wraps a text between its words. */
+export function wrap(text: string, width: number): string[] {
+  return stringWidth(text) <= width ? [text] : wrapAnsi(text, width).split('\n')
+}
+
+/** Returns the lines of each row. */
+function layOut(rows: readonly (readonly string[])[], width: number): string[][] {
+  const widths = fitColumns(rows, width)
+  const rest = rows.map((row) => row.slice(widths.length))
+  const below = rest[0]?.length ? layOut(rest, width - GAP.length) : []
+  return rows.map((row, at) => [
+    ...drawRow(row, widths),
+    ...(below[at] ?? []).map((line) => GAP + line),
   ])
 }
 
-/** Returns indented lines whose columns are aligned. A `Line` among the rows is only indented. */
-export function columns(rows: readonly (Row | Line)[]): Line[] {
-  const widths = widthsOf(rows.filter(isRow))
-  return indented(rows.flatMap((row) => (isRow(row) ? renderRow(row, widths) : [row])))
+/** Returns the width of each column that fits on a row's first line. */
+function fitColumns(rows: readonly (readonly string[])[], width: number): number[] {
+  const columns = (rows[0] ?? []).map((_, at) => {
+    const cells = rows.map((row) => row[at] ?? '')
+    const words = cells.flatMap((cell) => cell.split(' '))
+    return { whole: widestOf(cells), word: widestOf(words) }
+  })
+  const widthsAt = (limit: number) =>
+    columns.map(({ whole, word }) => Math.min(whole, Math.max(word, limit)))
+  const fits = (limit: number) =>
+    widthsAt(limit).reduce((sum, one) => sum + GAP.length + one, -GAP.length) <= width
+
+  while (columns.length > 1 && !fits(MIN_COLUMN_WIDTH)) columns.pop()
+  let limit = width
+  while (limit > MIN_COLUMN_WIDTH && !fits(limit)) limit -= 1
+  return widthsAt(limit)
 }
 
-function isRow(row: Row | Line): row is Row {
-  return Array.isArray(row)
+function widestOf(texts: readonly string[]): number {
+  return texts.reduce((widest, text) => Math.max(widest, stringWidth(text)), 0)
 }
 
-function widthsOf(rows: readonly Row[]): number[] {
-  const widths: number[] = []
-  for (const [column, cell] of rows.flatMap((row) => [...row.entries()])) {
-    widths[column] = Math.max(widths[column] ?? 0, columnsOf(cell))
-  }
-  return widths
+function drawRow(row: readonly string[], widths: readonly number[]): string[] {
+  const cells = widths.map((width, at) => ({ width, lines: wrap(row[at] ?? '', width) }))
+  const height = Math.max(...cells.map(({ lines }) => lines.length))
+  return Array.from({ length: height }, (_, at) =>
+    cells
+      .map(({ width, lines }) => pad(lines[at] ?? '', width))
+      .join(GAP)
+      .trimEnd(),
+  ).filter((line) => line !== '')
 }
 
-/** Returns a row's line, which wraps within its last filled cell. An empty row gets no line. */
-function renderRow(row: Row, widths: readonly number[]): Line[] {
-  const at = row.findLastIndex((cell) => columnsOf(cell) > 0)
-  const last = row[at]
-  if (last === undefined) return []
-  const padded = row
-    .slice(0, at)
-    .flatMap((cell, column) => [cell, ' '.repeat((widths[column] ?? 0) - columnsOf(cell)), GAP])
-  return [new Hanging(joinText(padded, ''), last)]
-}
-
-/** Returns how many columns fit on the first line. */
-function countFitting(widths: readonly number[], width: number): number {
-  function startOf(column: number): number {
-    return widths.slice(0, column).reduce((sum, one) => sum + one + GAP.length, 0)
-  }
-  // The last column needs only `MIN_WRAP_WIDTH` characters, because it can be wrapped.
-  if (startOf(widths.length - 1) + MIN_WRAP_WIDTH <= width) return widths.length
-  let count = widths.length
-  while (count > 1 && startOf(count) - GAP.length > width) count -= 1
-  return count
+function pad(text: string, width: number): string {
+  return text + ' '.repeat(Math.max(0, width - stringWidth(text)))
 }

@@ -1,14 +1,16 @@
 import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
-import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
-import { drawLines } from './lines.js'
-import type { Progress } from './progress.js'
+import { printable } from '../common/printable.js'
+import type { LiveTasks } from './progress.js'
+
+/** The most lines of each kind, since listr2 can't erase a list that is taller than the screen. */
+const MAX_LINES = 6
 
 /**
- * Draws an animated list on stderr: the running stage with its HSMs, their commands and any
- * countdown, followed by the stages that haven't started.
+ * Draws an animated list on stderr, of what is running and what waits.
+ * @param read is called several times a second, to keep clocks up to date
  * @returns a function that takes the list off the screen
  */
-export function showTaskList(progress: Progress): () => Promise<void> {
+export function showTaskList(read: () => LiveTasks): () => Promise<void> {
   let isRemoved = false
   class StderrRenderer extends DefaultRenderer {
     // listr2 only checks whether stdout is a terminal, but this list is drawn on stderr.
@@ -25,27 +27,32 @@ export function showTaskList(progress: Progress): () => Promise<void> {
   const removed = new Promise<void>((resolve) => {
     remove = resolve
   })
-  const running: ListrTask = {
-    // Without a title from the start, listr2 would draw the output below the whole list.
-    title: 'Working',
-    async task(_, task) {
-      function refresh(): void {
-        // The stream has no width here, because listr2 wraps the lines itself.
-        const [title = '', ...details] = drawLines(progress.runningLines(), NO_REPEATED_FLAGS, {
-          isTTY: true,
-        })
-        task.title = title
-        if (details.length > 0) task.output = details.join('\n')
-      }
-      refresh()
-      const timer = setInterval(refresh, 250)
-      await removed
-      clearInterval(timer)
-    },
-  }
-  const upcoming = progress.upcomingTitles().map((title) => ({ title, task() {} }))
+  const { running, waiting, laterStages } = read()
+  const tasks = running.map(
+    ([title = ''], at): ListrTask => ({
+      title: printable(title),
+      async task(_, task) {
+        function refresh(): void {
+          const [latest, ...details] = read().running[at]?.map(printable) ?? []
+          if (latest) task.title = latest
+          if (details.length > 0) task.output = details.slice(-MAX_LINES).join('\n')
+        }
+        refresh()
+        const timer = setInterval(refresh, 250)
+        await removed
+        clearInterval(timer)
+      },
+    }),
+  )
+  tasks.push(...waitingTasks(waiting))
+  // A stage's title is printed already, above its finished phases. A blank title only indents the rest.
+  const stage: ListrTask = { title: ' ', task: (_, task) => task.newListr(tasks) }
+
+  // listr2 takes its width from stdout, even if that is a pipe.
+  if (!process.stdout.isTTY) process.stdout.columns = process.stderr.columns
   const processOutput = new ProcessOutput(process.stderr, process.stderr)
-  const ended = new Listr([running, ...upcoming], {
+  const ended = new Listr(laterStages ? [stage, ...waitingTasks(laterStages)] : tasks, {
+    concurrent: running.length,
     renderer: StderrRenderer,
     rendererOptions: { logger: new ListrLogger({ processOutput }), clearOutput: true },
     // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a write.
@@ -56,4 +63,8 @@ export function showTaskList(progress: Progress): () => Promise<void> {
     remove()
     await ended
   }
+}
+
+function waitingTasks(titles: readonly string[]): ListrTask[] {
+  return titles.slice(0, MAX_LINES).map((title) => ({ title: printable(title), task() {} }))
 }

@@ -1,10 +1,15 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
-import { stepLines } from '../advice/step.js'
 import { LockstepError, Message } from '../common/errors.js'
 import type { Operator, RunEvent, SecretQuestion } from '../common/operator.js'
+import { printable } from '../common/printable.js'
 import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import type { Secret } from '../common/secret.js'
-import { formatFor, type Line, labeled } from './lines.js'
+import type { PlanSummary } from '../rotation/change.js'
+import type { Block } from './blocks.js'
+import { problem } from './blocks.js'
+import { HookOutput } from './hook-output.js'
+import { formatFor } from './lines.js'
+import type { LiveTasks } from './progress.js'
 import { Progress, quotedIn } from './progress.js'
 import { askSecret, askYesNo, hasTerminal } from './prompts.js'
 import { canRedraw, widthOf } from './style.js'
@@ -25,19 +30,24 @@ interface Heard {
  * go through one queue, so that they don't mix with each other or with the animated task list.
  */
 export class TerminalOperator extends EventEmitter<Heard> implements Operator {
-  readonly progress = new Progress()
   /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
   verbose = false
   /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
   isJob = false
   /** The flags that this run was given, and that every command which it prints repeats. */
   repeated = NO_REPEATED_FLAGS
+  readonly #progress = new Progress()
+  /** The progress of each family, if several run at the same time. */
+  readonly #families = new Map<string, Progress>()
+  readonly #hookOutput = new HookOutput('    | ')
+  /** The hook whose last line hasn't ended, and whether the cursor has gone back to that line's start. */
+  #openLine: { hook: HookOutput; isAtStart: boolean } | null = null
   #queue: Promise<unknown> = Promise.resolve()
   #removeList: (() => Promise<void>) | null = null
   /** The timer that prints `PLEASE_WAIT`. The first output cancels it. */
   #pleaseWaitTimer: NodeJS.Timeout | undefined
-  /** The timers that repeat the waits of this run, or of each of its families, in a log. */
-  readonly #reminders = new Map<Progress, NodeJS.Timeout>()
+  /** The timer that repeats the waits in a log. */
+  #reminder: NodeJS.Timeout | undefined
   #mustEraseLine = false
   #isInParagraph = false
 
@@ -53,6 +63,15 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   /** Whether a person sees how the run ends. */
   get isWatched(): boolean {
     return hasTerminal() && !this.isJob && !process.env['CI']
+  }
+
+  /** Whether the run may have changed something. */
+  get hasBegun(): boolean {
+    return this.#all.some(({ hasBegun }) => hasBegun)
+  }
+
+  get #all(): Progress[] {
+    return [this.#progress, ...this.#families.values()]
   }
 
   /** Whether progress is shown as an animated task list instead of log lines. */
@@ -73,51 +92,45 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     }, EMPTY_SCREEN_MS)
   }
 
-  report(reported: RunEvent): void {
+  /** Lets the progress show what a confirmed plan has yet to do. */
+  expectChange(plan: PlanSummary): void {
+    const progress = this.#families.get(plan.family) ?? this.#progress
+    progress.plan = plan
+  }
+
+  /** @param family set for one of several families */
+  report(reported: RunEvent, family?: string): void {
     const event = withMessage(reported)
-    this.emit('event', event)
-    const lasting = this.progress.apply(event)
-    if (event.type === 'wait-started') this.#remindOfWaits(this.progress)
-    const announcement = announcementOf(event)
-    if (announcement !== null) this.note(...announcement.lines, ...stepIn(event))
-    else if (this.#isLive) this.note(...lasting)
+    this.emit('event', family ? { family, ...event } : event)
+    const progress = this.#families.get(family ?? '') ?? this.#progress
+    const { prefix } = progress
+    progress.apply(event)
+    if (event.type === 'wait-started' && !this.#isLive) this.#remindOfWaits()
+
+    if (event.type === 'warning')
+      this.note(problem('warning', Message.from(event.message).withPrefix(prefix), event.remedy))
+    else if (event.type === 'signatures-needed')
+      this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
+    else if (this.#isLive) this.note(...progress.lastingLines(event))
     else {
-      const line = this.progress.logLine(event, this.verbose)
-      if (line !== null) this.note(`${timestamp()} ${line}`, ...quotedIn(event))
+      const line = progress.logLine(event, this.verbose)
+      if (line !== null) this.note(logged(prefix + line), ...quotedIn(event))
     }
   }
 
   /**
-   * Returns an operator for one of several families that run at the same time. It prints log lines
-   * with the family's name instead of a task list, and adds that name to its events. Only the long
-   * waits and the bars for keys are animated.
+   * Returns an operator for one of several families that run at the same time. It has one line in the
+   * task list, and adds the family's name to its other lines and its events.
    */
   forFamily(family: string): Operator {
-    const progress = new Progress()
+    this.#families.set(family, new Progress(`${family}: `))
+    const hookOutput = new HookOutput(`  ${printable(family)} | `)
     return {
       signal: this.signal,
       rerun: this.rerun,
-      showHookOutput: this.showHookOutput,
+      showHookOutput: (chunk) => this.showHookOutput(chunk, hookOutput),
       askSecret: (question, options) => this.askSecret(question, options),
-      report: (reported) => {
-        const event = withMessage(reported)
-        this.emit('event', { family, ...event })
-        progress.apply(event)
-        if (event.type === 'wait-started') this.#remindOfWaits(progress, `${family}: `)
-        this.progress.hasBegun ||= progress.hasBegun
-        if (this.#isLive && isAnimated(event)) {
-          this.progress.apply(event)
-          this.note()
-          return
-        }
-        const text = announcementOf(event) ?? progress.logLine(event, this.verbose)
-        if (text !== null)
-          this.note(
-            ...labeled(`${timestamp()} ${family}:`, Message.from(text)),
-            ...quotedIn(event),
-            ...stepIn(event),
-          )
-      },
+      report: (event) => this.report(event, family),
     }
   }
 
@@ -126,8 +139,12 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     return this.#ask(question, () => askSecret(question, options, this.signal))
   }
 
-  showHookOutput(text: Uint8Array | string): void {
-    process.stderr.write(text)
+  showHookOutput(chunk: Uint8Array | string, hook = this.#hookOutput): void {
+    if (this.#openLine?.hook !== hook) this.#endOpenLine()
+    const text = hook.format(chunk, this.#openLine?.isAtStart === false)
+    if (text === '') return
+    this.#openLine = text.endsWith('\n') ? null : { hook, isAtStart: text.endsWith('\r') }
+    void this.#inTurn(async () => process.stderr.write(text))
   }
 
   /** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
@@ -136,7 +153,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   }
 
   /** Prints lines for people on stderr, and redraws the task list below them. */
-  note(...lines: Line[]): void {
+  note(...lines: Block[]): void {
     this.write(process.stderr, formatFor(process.stderr, lines, this.repeated))
   }
 
@@ -148,33 +165,56 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   /** Queues text for a stream. The caller must have escaped the text. */
   write(stream: NodeJS.WriteStream, text: string): void {
     // Empty text only redraws the task list. If there is no list to draw, "Working..." stays.
-    if (text !== '' || this.progress.isBusy) this.#endPleaseWait()
+    if (text !== '' || this.#isAnimated) this.#endPleaseWait()
+    if (text !== '') this.#endOpenLine()
     if (text !== '') this.#isInParagraph = text !== '\n' && !text.endsWith('\n\n')
     void this.#inTurn(async () => stream.write(text))
   }
 
-  /** Marks any unfinished phase as failed, removes the task list, and waits for queued output. */
+  /** Removes the task list, and waits for queued output. */
   async endProgress(): Promise<void> {
     this.#endPleaseWait()
-    for (const timer of this.#reminders.values()) clearInterval(timer)
-    this.#reminders.clear()
-    const unfinished = this.progress.stop()
-    if (this.#isLive) this.note(...unfinished)
+    clearInterval(this.#reminder)
+    for (const progress of this.#all) progress.stop()
+    if (this.#isLive) this.note()
     await this.#queue
   }
 
   async #ask<T>(question: string, prompt: () => Promise<T>): Promise<T> {
+    this.#endOpenLine()
+    this.#isInParagraph = true
     if (!this.isJob || !hasTerminal()) return this.#inTurn(prompt)
     const remedy = "With --due, add --yes, and don't take a password from a prompt."
     throw new LockstepError('USAGE', `a job can't ask "${question}"`, remedy)
   }
 
-  #remindOfWaits(progress: Progress, prefix = ''): void {
-    if (this.#isLive || this.#reminders.has(progress)) return
-    const timer = setInterval(() => {
-      for (const line of progress.waitLines()) this.note(`${timestamp()} ${prefix}${line}`)
-    }, REMINDER_MS)
-    this.#reminders.set(progress, timer.unref())
+  #remindOfWaits(): void {
+    this.#reminder ??= setInterval(() => {
+      for (const progress of this.#all)
+        for (const line of progress.waitLines()) this.note(logged(progress.prefix + line))
+    }, REMINDER_MS).unref()
+  }
+
+  #endOpenLine(): void {
+    if (this.#openLine) void this.#inTurn(async () => process.stderr.write('\n'))
+    this.#openLine = null
+  }
+
+  get #isAnimated(): boolean {
+    return (
+      this.#isLive &&
+      !this.#all.some(({ isInHook }) => isInHook) &&
+      this.#tasks().running.length > 0
+    )
+  }
+
+  #tasks(): LiveTasks {
+    if (this.#families.size === 0) return this.#progress.tasks()
+    const all = this.#all.map((progress) => progress.tasks())
+    return {
+      running: all.flatMap(({ running }) => running),
+      waiting: all.flatMap(({ waiting }) => waiting),
+    }
   }
 
   #endPleaseWait(): void {
@@ -191,18 +231,13 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(() => this.#removeList?.()).then(work)
     const turn = Promise.allSettled([result]).then(async () => {
-      if (this.#queue !== turn || !this.#isLive || !this.progress.isBusy) return
+      if (this.#queue !== turn || !this.#isAnimated) return
       const { showTaskList } = await import('./task-list.js')
-      this.#removeList = showTaskList(this.progress)
+      if (this.#isAnimated) this.#removeList = showTaskList(() => this.#tasks())
     })
     this.#queue = turn
     return result
   }
-}
-
-function isAnimated(event: RunEvent): boolean {
-  if (event.type === 'wait-started') return event.usualMs !== undefined
-  return event.type === 'wait-ended' || (event.type === 'key' && event.command === 'key replicate')
 }
 
 /** Makes a warning's string a `Message`, so that no listener gets a password or a line break. */
@@ -210,21 +245,7 @@ function withMessage(event: RunEvent): RunEvent {
   return event.type === 'warning' ? { ...event, message: Message.from(event.message) } : event
 }
 
-/**
- * Returns the text of a warning or a request for signatures, which must stay on the screen. Returns
- * null for all other events.
- */
-function announcementOf(event: RunEvent): Message | null {
-  if (event.type === 'warning') return Message.from(event.message).withPrefix('Warning: ')
-  return event.type === 'signatures-needed' ? event.message : null
-}
-
-/** Returns the lines that say what a person can do about an event. */
-function stepIn(event: RunEvent): readonly Line[] {
-  if (event.type === 'signatures-needed') return event.commands
-  return event.type === 'warning' ? stepLines(event.remedy ?? null) : []
-}
-
-function timestamp(): string {
-  return new Date().toISOString().replace(/\.\d+/, '')
+/** Returns a line of a log, which begins with the time. */
+function logged(text: string): Block {
+  return `${new Date().toISOString().replace(/\.\d+/, '')} ${text}`
 }

@@ -1,5 +1,4 @@
 import { Flags } from '@oclif/core'
-import { stepLines } from '../advice/step.js'
 import { findCallerBehindRole } from '../aws/aws.js'
 import { LockstepError } from '../common/errors.js'
 import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
@@ -11,11 +10,12 @@ import {
 } from '../family/password-source.js'
 import type { UserPlan, UserResult } from '../users/change-user.js'
 import { type OpenClones, openClones } from '../users/clones.js'
+import type { Block } from './blocks.js'
+import { paragraphs } from './blocks.js'
 import { type ClusterFlags, ClustersCommand } from './clusters-command.js'
-import { renderError } from './errors.js'
+import { errorProblem } from './errors.js'
 import { adminPasswordFlag, dryRunFlag, verboseFlag, yesFlag } from './flags.js'
-import type { Line } from './lines.js'
-import { paragraphs } from './lines.js'
+import { renderSteps } from './views/step.js'
 
 /** Makes `--user`. */
 export const userFlag = Flags.custom<HsmUserRef>({
@@ -53,8 +53,8 @@ export const userChangeFlags = {
 /** How a command that changes a user shows its plan and its result. */
 interface ChangeViews<Plan extends UserPlan> {
   readonly question: string
-  plan(plan: Plan): Line[]
-  result(result: UserResult<Plan>): Line[]
+  plan(plan: Plan): Block[]
+  result(result: UserResult<Plan>): Block[]
 }
 
 /** The base class of the `users` commands. */
@@ -97,16 +97,17 @@ export abstract class UsersCommand extends ClustersCommand {
     change: (confirm: (plan: Plan) => Promise<boolean>) => Promise<UserResult<Plan>>,
   ): Promise<UserResult<Plan>> {
     if (family) this.outbox.addFamily(family, this.skip.regions)
-    const result = await change((plan) => this.confirm(views.plan(plan), views.question)).finally(
-      // The result or the error takes the place of the progress lines.
-      () => this.operator.progress.stop(),
-    )
+    const result = await change((plan) => this.confirm(views.plan(plan), views.question))
     const { outcome, changed, error, next } = result
-    const screen = [changed ? views.result(result) : [], error ? renderError(error) : []]
-    await this.showEnd([result], paragraphs([...screen, stepLines(next)]))
+    const screen = paragraphs(
+      changed && views.result(result),
+      error !== null && errorProblem(error, error.remedy),
+      renderSteps(next),
+    )
+    await this.showEnd([result], screen)
     if (changed && family?.settings.notify) {
       const caller = await findCallerBehindRole(this.aws, family.scopeOf(clusters[0].region))
-      const lines = [`Run by ${caller}`, ...screen.flat(), ...stepLines(next)]
+      const lines = [`Run by ${caller}`, ...screen]
       this.outbox.send({ outcome, code: error?.code ?? null, lines })
     }
     return result

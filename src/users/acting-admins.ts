@@ -1,14 +1,7 @@
 import type { Step } from '../advice/step.js'
 import { actingAdminFor } from '../advice/user-steps.js'
 import { LockstepError, orError } from '../common/errors.js'
-import {
-  findUser,
-  formatUser,
-  type HsmUserRef,
-  isReserved,
-  sameName,
-  sameUser,
-} from '../common/hsm-user.js'
+import { findUser, type HsmUserRef, isReserved, sameName, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
 import { rerunStep } from '../common/operator.js'
@@ -99,13 +92,12 @@ export class ActingAdmins {
 
   /** @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin */
   requireOrdinaryUser(user: HsmUserRef, listings: readonly UserListing[]): void {
-    if (isReserved(user))
-      throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${formatUser(user)}`)
+    if (isReserved(user)) throw new LockstepError('USER_NOT_ROTATABLE', `AWS manages ${user.name}`)
     if (!listings.some(({ target }) => sameName(this.clusterOf(target).admin.name, user.name)))
       return
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${formatUser(user)} is the acting admin, and can't be changed by itself`,
+      `${user.name} is the acting admin, and can't be changed by itself`,
       this.#otherAdminStep(user, listings) ?? 'Name another admin with --admin.',
     )
   }
@@ -198,7 +190,7 @@ export class ActingAdmins {
     const admin = actingAdminFor(family, user, listings)
     if (!admin || this.options.admin) return null
     // The usual admin's password would cost the other one a failed login.
-    return rerunStep(operator, 'To log in as another admin', { admin, 'admin-password': false })
+    return rerunStep(operator, 'Log in as another admin', { admin, 'admin-password': false })
   }
 
   #withState(target: Target): AdminLoginCluster {

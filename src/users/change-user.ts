@@ -135,7 +135,7 @@ export async function changeUser<Plan extends UserPlan>(
     return { outcome: 'done', error: null, changed: true, plan, sent }
   } catch (error) {
     if (!(error instanceof LockstepError) || error.code !== 'ADMIN_REFUSED') throw error
-    const again = 'Nothing has changed. Once the admin can log in, run your command again.'
+    const again = 'Once the admin can log in, run your command again.'
     throw new LockstepError(error.code, error.text.withDetails(again), error.remedy)
   } finally {
     await sessions.close()
@@ -181,7 +181,7 @@ function requireSamePlan({ operator }: OpenClones, confirmed: UserPlan, now: Use
     to,
   ])
   if (isDeepStrictEqual(before, after)) return
-  const remedy = rerunStep(operator, 'To see the new plan')
+  const remedy = rerunStep(operator, 'See the new plan')
   throw new LockstepError('IN_USE', 'the users have changed since the plan', remedy)
 }
 

@@ -2,7 +2,7 @@
 
 import { LockstepError, Message, orError, Quotation, throwIfInterrupted } from '../common/errors.js'
 import { resolvePath } from '../common/files.js'
-import { formatUser, type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
+import { type HsmUserRef, sameName, userName } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import { plainText } from '../common/printable.js'
@@ -87,9 +87,12 @@ export async function getPassword(
   const which = request.generation === undefined ? 'has no password yet' : 'has no such password'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
-    `the state in ${region} ${which} for ${formatList(users.map(formatUser), 'or')}`,
+    `the state in ${region} ${which} for ${formatList(
+      users.map(({ name }) => name),
+      'or',
+    )}`,
     {
-      instruction: 'To see what it has:',
+      instruction: 'See what it has:',
       command: family.command('status'),
     },
   )
@@ -174,7 +177,7 @@ async function getAdminPassword(
       : 'Try the other admin with --user. For a cluster that a backup has started, add --at with its time.'
   throw new LockstepError(
     'PASSWORD_UNKNOWN',
-    `the admin-state in ${region} doesn't know that password of ${formatUser(user)}`,
+    `the admin-state in ${region} doesn't know that password of ${user.name}`,
     remedy,
   )
 }
@@ -230,7 +233,7 @@ function chooseUsers(settings: FamilySettings, typed: string | undefined): reado
   throw new LockstepError(
     'USAGE',
     `--user must name one of the users of ${name}`,
-    `They are ${formatList(users.map(formatUser))}.`,
+    `They are ${formatList(users.map(({ name }) => name))}.`,
   )
 }
 

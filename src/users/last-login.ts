@@ -2,7 +2,7 @@
 // refusal, so the utility's count of failed logins is all that they can go by.
 
 import { LockstepError } from '../common/errors.js'
-import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import { findUser, type HsmUserRef } from '../common/hsm-user.js'
 import { type Operator, personAgrees } from '../common/operator.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
 import { mayLockAtNextFailure } from '../hsm/listed-users.js'
@@ -18,7 +18,7 @@ export async function confirmLastLogin(
   user: HsmUserRef,
 ): Promise<void> {
   if (!mayLockAtNextFailure(findUser(users, user))) return
-  const risk = `more failed login may lock ${formatUser(user)} on ${formatTarget(target)}`
+  const risk = `more failed login may lock ${user.name} on ${formatTarget(target)}`
   if (await personAgrees(operator, `One ${risk}. Log in?`)) return
   throw new LockstepError(
     'APPROVAL_NEEDED',

@@ -6,7 +6,7 @@ import type { Step } from '../advice/step.js'
 import type { TriedListing } from '../advice/user-steps.js'
 import { stepsForUser } from '../advice/user-steps.js'
 import { LockstepError, orError } from '../common/errors.js'
-import { formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
+import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
@@ -46,7 +46,7 @@ export async function requireUnmanaged(
     if (holder === null) continue
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
-      `${holder} has the password of ${formatUser(user)}`,
+      `${holder} has the password of ${user.name}`,
       await stepOfFamily(family, skip, user, regions),
     )
   }
@@ -108,7 +108,7 @@ async function stepOfFamily(
   if (isInDoubt && unusableIn.length === 0) {
     return {
       instruction:
-        "To try the password that each Region's applications use, at one failed login where it's refused:",
+        "Try the password that each Region's applications use (a refusal counts as one failed login):",
       command: family.command('check', { skip: skip.names }),
     }
   }

@@ -65,7 +65,7 @@ export async function setPassword(
     plan: (sessions, admins) => planWrites(clones, request, sessions, admins),
     async prepare(plan, admins) {
       const { user } = plan
-      const label = `the password to set for ${formatUser(user)}`
+      const label = `the password to set for ${user.name}`
       const passwordOf = clones.passwordsFrom(request.password, { label, user, isNew: true })
       // Each write calls this again, since the admin's password may have been retyped by then.
       async function checkedCredential(target: Target): Promise<Credential> {
@@ -162,7 +162,7 @@ async function planWrites(
   admins.requireOrdinaryUser(user, listings)
   await requireUnmanaged(clones, user, to)
   if (having[0] === undefined) {
-    throw new LockstepError('USER_NOT_FOUND', `${formatUser(user)} is missing on some HSMs`, {
+    throw new LockstepError('USER_NOT_FOUND', `${user.name} is missing on some HSMs`, {
       instruction: 'This command creates no user. To see where it is missing:',
       command: clones.command('users list', { skip: clones.skip.names }),
     })
@@ -223,7 +223,7 @@ function skipStep(
   if (code !== 'HSM_UNREACHABLE' || isNeeded) return null
   return rerunStep(
     operator,
-    `To go on without ${formatList(names)}, where the password then stays as it is`,
+    `Go on without ${formatList(names)}, where the password then stays as it is`,
     { skip: names },
   )
 }
@@ -246,7 +246,7 @@ async function setAndVerify(
 ): Promise<void> {
   const { target, session, admins, options, sent } = write
   const where = formatTarget(target)
-  const user = formatUser(credential.user)
+  const user = credential.user.name
   const wasLocked = isLocked(findUser(await session.listUsers(target), credential.user))
   await session.prepareWrites?.(target)
   const answer = await session.setPassword(target, credential.user, credential.password, options)
@@ -261,7 +261,7 @@ async function setAndVerify(
   if (login?.outcome === 'accepted') {
     const type = answer.kind === 'done' ? 'verified' : 'accepted'
     sent[target.id] = type
-    clones.operator.report({ type, user, ...locationOf(target) })
+    clones.operator.report({ type, user: formatUser(credential.user), ...locationOf(target) })
     return admins.forgetRefusalOf(credential.user, target)
   }
   sent[target.id] = 'unknown'

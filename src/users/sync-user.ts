@@ -3,7 +3,7 @@
 import { setPasswordStep, stepAfterFailedWrite, verifyStep } from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
 import { LockstepError, Message, Quotation } from '../common/errors.js'
-import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import { findUser, type HsmUserRef } from '../common/hsm-user.js'
 import { Skip } from '../common/skip.js'
 import { formatList } from '../common/text.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
@@ -67,7 +67,7 @@ export async function syncUser(
   const { plan, error } = result
   const next = error
     ? stepAfterFailedWrite(clones.operator, plan.user, error, targetsLeft(result, 'confirmed'))
-    : verifyStep(clones, plan.user, 'Only a login shows that the password has arrived. Try it')
+    : verifyStep(clones, plan.user, 'Test the password')
   return { ...result, next }
 }
 
@@ -165,21 +165,21 @@ function requireSomethingToCopy(
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
     new Message(
-      `${kept.target.id} already has ${formatUser(user)}`,
+      `${kept.target.id} already has ${user.name}`,
       "AWS doesn't say that user replicate changes an existing user's password.",
     ),
     setPasswordStep(
       clones,
       user,
       [kept, ...others],
-      'To replace the password there with one that you type',
+      'Replace the password there with one that you type',
     ),
   )
 }
 
 async function replicate({ plan, target, session, options, sent }: Write<SyncPlan>): Promise<void> {
   const answer = await session.replicate(plan.from, target, plan.user, options)
-  const failure = `${formatTarget(target)} didn't confirm ${formatUser(plan.user)}`
+  const failure = `${formatTarget(target)} didn't confirm ${plan.user.name}`
   if (answer.kind !== 'done') {
     const message = new Message(failure, new Quotation(answer.text))
     throw new LockstepError(

@@ -1,7 +1,8 @@
 // The `users verify` command: tries a password that a person gives, once on each target.
 
 import type { Step } from '../advice/step.js'
-import { type TriedListing, withSameSecret } from '../advice/user-steps.js'
+import { type TriedListing, userFlagOf, withSameSecret } from '../advice/user-steps.js'
+import { serverIdOf } from '../client-config/host-config.js'
 import { LockstepError, orError, withoutErrors } from '../common/errors.js'
 import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Credential } from '../common/password.js'
@@ -22,7 +23,13 @@ export type LoginOutcome = TriedLogin['outcome'] | 'no-answer'
 export interface Verification {
   /** Such as `CU:app_crypto`. */
   readonly user: string
-  readonly logins: readonly { readonly target: Target; readonly outcome: LoginOutcome }[]
+  readonly logins: readonly {
+    readonly target: Target
+    readonly serverId: number | null
+    readonly outcome: LoginOutcome
+    /** The failed logins in a row, including this one. Null if the utility doesn't count them. */
+    readonly failedLogins: number | null
+  }[]
   /** What the utility said about the logins that were refused. */
   readonly refusals: readonly LockstepError[]
   /** The reasons why HSMs gave no answer, or weren't tried. */
@@ -54,7 +61,7 @@ export async function verifyUser(
   const { type, name } = row ?? requireUser(listings, request.user)
   const user = { type, name }
   requireNoMfa(listings, user)
-  const label = `the password of ${formatUser(user)}`
+  const label = `the password of ${userFlagOf(user)}`
   const passwordOf = clones.passwordsFrom(request.password, { label, user })
   const targets = listings.map(({ target }) => target)
   // Read them all first, so that a missing secret costs no login.
@@ -68,14 +75,26 @@ export async function verifyUser(
   const [next = null] = await nextSteps(clones, user, answers)
   return {
     user: formatUser(user),
-    logins: clones.targets.map((target) => ({
-      target,
-      outcome: answers.find((answer) => answer.target === target)?.outcome ?? 'no-answer',
-    })),
+    logins: clones.targets.map((target) => {
+      const answer = answers.find((one) => one.target === target)
+      const serverId = serverIdOf(clones.host, target)
+      return {
+        target,
+        serverId,
+        outcome: answer?.outcome ?? 'no-answer',
+        failedLogins: answer ? countFailures(answer) : null,
+      }
+    }),
     refusals: answers.flatMap(({ refusal }) => refusal ?? []),
     errors,
     next: withSameSecret(next, request.password),
   }
+}
+
+function countFailures({ users, credential, outcome }: TriedLogin): number | null {
+  const before = findUser(users, credential.user)?.loginFailureCount ?? null
+  if (before === null) return null
+  return outcome === 'accepted' ? 0 : before + Number(outcome === 'refused')
 }
 
 /** Tells whether a target has answered, and doesn't accept the login. */
@@ -120,7 +139,7 @@ function requireNoMfa(listings: readonly UserListing[], user: HsmUserRef): void 
   if (withMfa === undefined) return
   throw new LockstepError(
     'USER_NOT_ROTATABLE',
-    `${formatUser(user)} has MFA on ${formatTarget(withMfa.target)}`,
+    `${user.name} has MFA on ${formatTarget(withMfa.target)}`,
     "A password alone can't log in, so use AWS's utility for this user.",
   )
 }

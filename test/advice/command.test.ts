@@ -43,8 +43,10 @@ test('no sentence has a whole command, which would lack the repeated flags', () 
   const names = COMMANDS.map(([name]) => name).join('|')
   const inSentence = new RegExp(`^(?!\\s*(//|/?\\*)).*\\blockstep (${names})\\b`, 'm')
   const files = readdirSync(projectPath('src'), { recursive: true, encoding: 'utf8' })
-  // The commands have their examples, and the schema describes lockstep.yaml.
-  const sources = files.filter((name) => /^(?!simulator|commands|.*\/schema).*\.ts$/.test(name))
+  // The commands and the help have their examples, and the schema describes lockstep.yaml.
+  const sources = files.filter((name) =>
+    /^(?!simulator|commands|ui\/help|.*\/schema).*\.ts$/.test(name),
+  )
   expect(
     sources.filter((name) => inSentence.test(readFileSync(projectPath('src', name), 'utf8'))),
   ).toEqual([])

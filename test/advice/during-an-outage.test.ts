@@ -99,10 +99,7 @@ test('if a Region is stopped while another is skipped, the status names the fail
 test('a plan that stops a Region while another is skipped says so first, and no step repeats that', async () => {
   const world = new World({ hooks: true })
   const { next } = await world.change('rotate', { skip: skipping(US), pauseBefore: AP })
-  expectScreen(
-    'plan-skip.txt',
-    world.plans.map((plan) => textOf(renderPlan(plan, world.settings))).join(),
-  )
+  expectScreen('plan-skip.txt', world.plans.map((plan) => textOf(renderPlan(plan))).join())
   expect(commandsIn(next)[0]).toBe('lockstep rotate resume payments')
 })
 

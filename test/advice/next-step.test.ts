@@ -1,18 +1,20 @@
 // Promise 10: a screen ends with one next step, which does no harm that its plan hasn't named.
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { LockstepCommand } from '../../src/advice/command.js'
-import { stepLines } from '../../src/advice/step.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
-import { drawLines, type Line, paragraphs } from '../../src/ui/lines.js'
+import type { Block } from '../../src/ui/blocks.js'
+import { drawLines } from '../../src/ui/lines.js'
 import { renderCheck } from '../../src/ui/views/check.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline } from '../../src/ui/views/plan-wording.js'
-import { renderPause } from '../../src/ui/views/results.js'
+import { changeView } from '../../src/ui/views/results.js'
 import { byUrgency } from '../../src/ui/views/status.js'
 import { lastStep } from '../../src/ui/views/step.js'
 import { errorOf } from '../helpers/errors.js'
@@ -181,7 +183,7 @@ test("a rollback's plan names the rotation that it undoes, and what it may repla
   const world = await rotated({ hooks: true })
   await world.change('rotate', { reason: 'CHG-1234' })
   await world.change('rollback', { dryRun: true })
-  const screens = world.plans.map((plan) => textOf(renderPlan(plan, world.settings)))
+  const screens = world.plans.map((plan) => textOf(renderPlan(plan)))
   expectScreen('plan-rollback.txt', screens.at(-1) ?? '')
 })
 
@@ -248,8 +250,7 @@ test.each([
   })
   world.calls.at({ name, region: EU }, 'deny', 'always')
   const result = await world.change('rotate')
-  const lines = result.error ? renderPause(result, result.error) : []
-  const rows = drawLines(paragraphs([lines, stepLines(result.next)]), NO_REPEATED_FLAGS, {
+  const rows = drawLines(renderEndings([result], changeView()), NO_REPEATED_FLAGS, {
     isTTY: true,
     columns: 80,
   })
@@ -273,7 +274,7 @@ test("screens and pages call a user's password only new, current or previous", (
   expect(texts.filter((line) => otherWords.test(line))).toEqual([])
 })
 
-async function screenOfCheck(world: World, verbose = false): Promise<Line[]> {
+async function screenOfCheck(world: World, verbose = false): Promise<Block[]> {
   const families = [await world.run(checkFamily)]
   return renderCheck({ checkedAt: '2026-12-02T03:15:00Z', families }, verbose)
 }

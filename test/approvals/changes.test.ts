@@ -61,7 +61,7 @@ test("a signer that fails isn't needed if enough others sign, and the status nam
   const world = new World(SIGNED)
   world.calls.at({ name: 'sign', user: 'alice' }, 'deny')
   await world.change('rotate')
-  expectScreen('status-approved.txt', renderStatus(await world.run(readStatus)))
+  expectScreen('status-approved.txt', renderStatus([await world.run(readStatus)]))
 })
 
 test("after the first one, a stage's clusters ask at once", async () => {

@@ -55,8 +55,8 @@ describe('logins', () => {
   })
 
   test.each([
-    ['known', /refused the password of CU:\w+\n {2}\| HSM Error: RET_USER_LOGIN_FAILURE$/],
-    ['nonsense', /^the login of CU:\w+ failed on .*\n {2}\| Twas brillig/],
+    ['known', /refused the password of \w+\n {2}\| HSM Error: RET_USER_LOGIN_FAILURE$/],
+    ['nonsense', /^the login of \w+ failed on .*\n {2}\| Twas brillig/],
   ] as const)('with %s words, a failed login is quoted, and counts all the same', async (errorTexts, said) => {
     const world = await rotated({ switches: { errorTexts } })
     world.hsms.setPassword(USER, OTHER, EU)
@@ -622,11 +622,14 @@ describe('several families', () => {
   })
 })
 
-test('in an outage, the screen and the page say first which Regions work', async () => {
+test('in an outage, the screen and the page show which Regions work, and the page who checked', async () => {
   const world = await rotated({ settings: { everyMs: 90 * DAY_MS } })
   world.setLost(US)
   world.hsms.lock(USER, AP)
-  const report = { checkedAt: isoTime(world.time.now()), families: [await check(world)] }
+  const report = {
+    checkedAt: isoTime(world.time.now()),
+    families: [await world.run((family) => checkFamily(family, { identifiesCaller: true }))],
+  }
   expectScreen('check.txt', renderCheck(report))
   expectScreen(
     'check.html',

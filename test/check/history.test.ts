@@ -7,8 +7,9 @@ import { ForeignText } from '../../src/common/printable.js'
 import { historyEntries } from '../../src/regions/history-entries.js'
 import { emptyState, type RegionState } from '../../src/state/document.js'
 import { type Attribution, beginOutage } from '../../src/state/outages.js'
-import { type Line, paragraphs } from '../../src/ui/lines.js'
-import { historyRows, renderHistory } from '../../src/ui/views/history.js'
+import type { Block } from '../../src/ui/blocks.js'
+import { paragraphs } from '../../src/ui/blocks.js'
+import { historyTable, renderHistory } from '../../src/ui/views/history.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -19,7 +20,7 @@ import { rotated } from '../world/world.js'
 test('a rotation during an outage ends with the failback that brings the last Region along', async () => {
   const world = await rotated()
   const request = { confirm: world.confirm, reason: 'INC-4411' }
-  const screens: Line[][] = []
+  const screens: Block[][] = []
   async function look(): Promise<void> {
     screens.push(renderHistory(await world.run(readHistory)))
     await world.time.pass(3_600_000)
@@ -34,7 +35,7 @@ test('a rotation during an outage ends with the failback that brings the last Re
   await look()
   await world.run((family) => failBackOne(family, request))
   await look()
-  expectScreen('history.txt', paragraphs(screens))
+  expectScreen('history.txt', paragraphs(...screens))
   expect((await world.run(checkFamily)).history).toEqual((await world.run(readHistory)).history)
 })
 
@@ -85,7 +86,10 @@ test.each([
   ['unknown', 'unknown'],
 ])('%s is %s on a screen, and whole for an auditor', (by, name) => {
   const history = historyEntries([failedOver([US], 1)]).map((entry) => ({ ...entry, by }))
-  expect([false, true].map((inFull) => historyRows(history, inFull)[0]?.[3])).toEqual([name, by])
+  expect([false, true].map((inFull) => historyTable(history, inFull).rows[0]?.[3])).toEqual([
+    name,
+    by,
+  ])
 })
 
 function failedOver(lost: RegionName[], ms: number): RegionState {

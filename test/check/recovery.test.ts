@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { stepLines } from '../../src/advice/step.js'
 import { isoTime } from '../../src/common/clock.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
@@ -14,7 +13,7 @@ import { parseRecord, type RunRecord } from '../../src/dr/record-schema.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import type { OpenFamily } from '../../src/family/family.js'
-import type { Line } from '../../src/ui/lines.js'
+import type { Block } from '../../src/ui/blocks.js'
 import { recordIn } from '../../src/ui/output-files.js'
 import { renderDrillPage } from '../../src/ui/views/drill-page.js'
 import { renderEndings } from '../../src/ui/views/ending.js'
@@ -81,11 +80,11 @@ async function killInStage(world: World, region: string): Promise<void> {
   world.hooks.length = 0
 }
 
-function screenOfFailover(result: Failover, verbose = false): Line[] {
+function screenOfFailover(result: Failover, verbose = false): Block[] {
   return renderEndings([result], failoverView(verbose))
 }
 
-function screenOfFailback(result: Failback): Line[] {
+function screenOfFailback(result: Failback): Block[] {
   return renderEndings([result], failbackView())
 }
 
@@ -359,11 +358,7 @@ describe('dr failover', () => {
     const world = await rotated(COLD)
     const failover = await loseSource(world)
     expect(failover.outcome).not.toBe('done')
-    expectScreen('failover-cold.txt', [
-      ...screenOfFailover(failover),
-      '',
-      ...stepLines(failover.next),
-    ])
+    expectScreen('failover-cold.txt', screenOfFailover(failover))
     world.hsms.add(B)
     expect((await loseSource(world)).outcome).toBe('done')
     expect(world.works(EU)).toBe(true)
@@ -372,11 +367,7 @@ describe('dr failover', () => {
 
 test("a failover's screen warns of a cluster with one HSM, and of a copy that it can't see", async () => {
   const failover = await loseSource(await rotated({ secrets: 'none' }))
-  expectScreen('failover-notes.txt', [
-    ...screenOfFailover(failover),
-    '',
-    ...stepLines(failover.next),
-  ])
+  expectScreen('failover-notes.txt', screenOfFailover(failover))
 })
 
 test('without a secret, a failover says which Region still has the previous password', async () => {

@@ -63,7 +63,7 @@ describe('with CMU', () => {
     const generated = await run('config:generate --json --out', path('with-ids.cfg'))
     const { stderr } = await run('rotate:start --yes')
     const { servers } = JSON.parse(generated.stdout)
-    const shown = [...stderr.matchAll(/(hsm-\w+): syncUser \d+ (\d+)/g)]
+    const shown = [...stderr.matchAll(/(hsm-\w+) \S+: syncUser \d+ (\d+)/g)]
     expect(shown).toHaveLength(3)
     for (const [, hsmId, serverId] of shown)
       expect(servers[Number(serverId)]).toMatchObject({ hsmId })

@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from '@jest/globals'
 import { exitCodeFor } from '../../src/advice/ending.js'
-import { stepLines } from '../../src/advice/step.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
 import type { RegionName } from '../../src/common/ids.js'
@@ -118,7 +117,7 @@ describe('while a family is failed over', () => {
     const startedAt = world.time.now()
     const status = await world.run(readStatus)
     expect(world.time.now() - startedAt).toBeLessThan(4000)
-    expectScreen('status-failed-over.txt', [...renderStatus(status), '', ...stepLines(status.next)])
+    expectScreen('status-failed-over.txt', renderStatus([status]))
 
     const { state, needsAttention, next } = await world.run(checkFamily)
     expect([state, needsAttention, commandsIn(next)]).toEqual(['not-ready', false, [FAILBACK]])

@@ -1,12 +1,11 @@
 import { describe, expect, test } from '@jest/globals'
-import { stepLines } from '../../src/advice/step.js'
 import type { Credential } from '../../src/common/password.js'
 import { Secret } from '../../src/common/secret.js'
 import type { FailoverRequest } from '../../src/dr/family-failover.js'
 import type { StartPlan } from '../../src/dr/start-plan.js'
 import { renderEndings } from '../../src/ui/views/ending.js'
 import { failoverView } from '../../src/ui/views/failover.js'
-import { renderStartPlan } from '../../src/ui/views/plan.js'
+import { renderPlans } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, expectScreen } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -48,7 +47,7 @@ describe('dr failover --start', () => {
     expect(new Set(world.hsms.in(B).map(({ zone }) => zone)).size).toBe(2)
     expect([result.outcome, world.runs(EU)]).toEqual(['done', true])
     expectScreen('failover-start.txt', [
-      ...plans.flatMap((plan) => renderStartPlan(plan, world.settings)),
+      ...renderPlans([], plans),
       '',
       ...renderEndings([result], failoverView()),
     ])
@@ -216,7 +215,7 @@ describe('dr failover --start', () => {
     const result = await begin(world).result()
     expect(result.outcome).toBe('partial')
     const screen = renderEndings([result], failoverView())
-    expectScreen('failover-backups.txt', [...screen, '', ...stepLines(result.next)])
+    expectScreen('failover-backups.txt', screen)
   })
 
   test("is a usage error for a Region that isn't cold", async () => {

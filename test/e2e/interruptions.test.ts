@@ -27,7 +27,9 @@ test('after SIGKILL during a write, a resume from a file state finishes by syncU
   await using site = await Site.open('cmu', FILE_STATE)
   await killDuringFirstWrite(site)
 
-  expect((await runOnFleet(site.host(), 'status')).stdout).toContain('a run was killed')
+  expect((await runOnFleet(site.host(), 'status')).stdout).toContain(
+    'The rotation of payments was killed',
+  )
   expect(await runOnFleet(site.host(), 'rotate:resume --yes')).toMatchObject({ exitCode: 0 })
   expect(await site.passwords()).toEqual(ALL_NEW)
   const [, clone] = (await site.fleet.state({ counters: true })).hsms

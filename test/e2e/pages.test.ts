@@ -8,12 +8,12 @@ test("the README's path is the rotation of its picture, with four prompts and no
   const output = await followPage('README.md')
   expect(output.match(/^\? .*?(?= \(|$)/gm)).toEqual([
     '? Create them empty?',
-    '? Change the password?',
+    '? Rotate?',
     '? Enter the password of admin',
-    '? Continue?',
+    '? Fail back?',
   ])
   const picture = readFileSync(projectPath('docs/terminal.svg'), 'utf8').replaceAll(/<.*?>/g, '')
-  const [plan = 'no plan'] = /payments: Change .*Stored in \S+/s.exec(picture) ?? []
+  const [plan = 'no plan'] = /Rotate the password .*, as \S+/s.exec(picture) ?? []
   expect(output.replaceAll(/\s+/g, ' ')).toContain(plan.replaceAll(/\s+/g, ' '))
   expect(plan).toMatch(/^2 eu-west-1 .* stop, then restart$/m)
 })

@@ -11,6 +11,7 @@ import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { lockstep, startBin, startLockstep } from '../helpers/lockstep.js'
 import { readSecretValue } from '../helpers/read-secret.js'
+import { expectAtAGlance } from '../helpers/screens.js'
 import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
 import { AP, EU, US } from '../world/layout.js'
@@ -21,8 +22,8 @@ import { Site } from './site.js'
  * alternate, and the standby of `ledger` is cold.
  */
 const FAMILIES = [
-  { name: 'payments', users: ['payments'], letters: 'ab', standby: EU, hsms: 1, newKeys: 25 },
-  { name: 'cards', users: ['cards_a', 'cards_b'], letters: 'cd', standby: EU, hsms: 1, newKeys: 5 },
+  { name: 'payments', users: ['payments'], letters: 'ab', standby: EU, hsms: 2, newKeys: 25 },
+  { name: 'cards', users: ['cards_a', 'cards_b'], letters: 'cd', standby: EU, hsms: 2, newKeys: 5 },
   { name: 'ledger', users: ['ledger'], letters: 'ef', standby: AP, hsms: 0, newKeys: 10 },
 ].map(({ letters, ...family }) => {
   const [source = '', clone = ''] = [...letters].map((letter) => `cluster-${letter.repeat(11)}`)
@@ -68,7 +69,10 @@ test("the runbook's two commands take three families through an outage, and no a
   await fleet.fault('region-lost', '--region', US)
   expect(hooks.splice(0)).toEqual([`stop payments in ${US}`])
 
-  expect(await paste(failover, host)).toMatchObject({ exitCode: 0, questions: 1 })
+  const over = await paste(failover, host)
+  expect(over).toMatchObject({ exitCode: 0, questions: 1 })
+  expectAtAGlance(over.screen.split('(y/N)')[0] ?? '', /^Fail over/m)
+  expectAtAGlance(over.screen, /✔ Failed over/)
   expect(hooks.splice(0)).toEqual([`stop ledger in ${AP}`, `start ledger in ${AP} with 2 keys`])
   for (const { name, clone, newKeys } of FAMILIES) {
     const make = (_: unknown, at: number) =>
@@ -93,7 +97,8 @@ test("the runbook's two commands take three families through an outage, and no a
   ])
   await expectAllKeys(fleet)
 
-  expect(back.screen).toContain('Move the traffic back first.')
+  expectAtAGlance(back.screen, /✔ Failed back/)
+  expect(back.screen).toContain('when the traffic is back')
   const [resume = ''] = /lockstep rotate resume.*/.exec(back.screen) ?? []
   expect(await paste(resume, host)).toMatchObject({ exitCode: 0, questions: 1 })
   expect(hooks).toEqual([`stop payments in ${EU}`, `start payments in ${EU} with 27 keys`])

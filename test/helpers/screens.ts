@@ -6,11 +6,12 @@ import { formatCommand, isCommand, LockstepCommand } from '../../src/advice/comm
 import type { Step } from '../../src/advice/step.js'
 import { stepLines } from '../../src/advice/step.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
-import { drawLines, type Line } from '../../src/ui/lines.js'
+import type { Block } from '../../src/ui/blocks.js'
+import { drawLines } from '../../src/ui/lines.js'
 import { projectPath } from './project.js'
 
 /** Returns a screen as a pipe gets it. */
-export function textOf(lines: readonly Line[]): string {
+export function textOf(lines: readonly Block[]): string {
   return drawLines(lines, NO_REPEATED_FLAGS).join('\n')
 }
 
@@ -18,7 +19,7 @@ export function textOf(lines: readonly Line[]): string {
  * Compares a screen with its file in `fixtures/screens`, such as `plan.txt`. With
  * `UPDATE_SCREENS=1`, it writes the file instead. Jest's own snapshots would end up in `dist`.
  */
-export function expectScreen(file: string, screen: string | readonly Line[]): void {
+export function expectScreen(file: string, screen: string | readonly Block[]): void {
   const path = projectPath('fixtures/screens', file)
   const text = `${(typeof screen === 'string' ? screen : textOf(screen)).trimEnd()}\n`
   if (process.env['UPDATE_SCREENS']) {
@@ -30,7 +31,7 @@ export function expectScreen(file: string, screen: string | readonly Line[]): vo
 }
 
 /** Returns the commands of a step, or those among a screen's lines. */
-export function commandsIn(shown: readonly Line[] | Step | null): string[] {
+export function commandsIn(shown: readonly Block[] | Step | null): string[] {
   const lines = shown === null || 'instruction' in shown ? stepLines(shown) : shown
   return lines.filter(isCommand).map((command) => formatCommand(command, NO_REPEATED_FLAGS))
 }
@@ -43,4 +44,16 @@ export function stepText(step: Step | null | undefined): string {
 /** Stands for `Operator.rerun` outside the real program. It prints as `lockstep again`. */
 export function again(added: FlagValues = {}): LockstepCommand {
   return new LockstepCommand('again' as CommandName, added)
+}
+
+/**
+ * Checks that what a terminal of 80 columns shows from `verdict` on fits its 24 rows, with the shell's
+ * prompt, and has at most 70 words outside its table.
+ */
+export function expectAtAGlance(shown: string, verdict: RegExp): void {
+  assert.match(shown, verdict)
+  const screen = shown.slice(shown.search(verdict))
+  const words = screen.replace(/^(FAMILY|REGION) .*(\n.+)*/m, '').match(/\S*\w\S*/g) ?? []
+  assert.ok(screen.split('\n').length < 24, screen)
+  assert.ok(words.length <= 70, `${words.length} words in:\n${screen}`)
 }

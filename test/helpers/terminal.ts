@@ -24,8 +24,8 @@ export function lockstepOnScreen(
   args: readonly string[],
   { env, cwd = tmpdir() }: Omit<ProgramOptions, 'stdin'> = {},
   line = 'exec "$@"',
+  size = { cols: 80, rows: 24 },
 ): Screen {
-  const size = { cols: 100, rows: 40 }
   const terminal = new headless.Terminal({ ...size, allowProposedApi: true })
   const pty = spawn('/bin/sh', ['-c', line, 'sh', process.execPath, ...LOCKSTEP, ...args], {
     ...size,

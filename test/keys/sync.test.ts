@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
 import type { Finding } from '../../src/advice/findings.js'
-import { stepLines } from '../../src/advice/step.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Skip } from '../../src/common/skip.js'
@@ -165,8 +164,6 @@ describe('keys sync', () => {
       ...renderKeyPlan(plans),
       '',
       ...renderEndings([result], KEYS_VIEW),
-      '',
-      ...stepLines(result.next),
     ])
   })
 

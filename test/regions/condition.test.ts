@@ -1,10 +1,11 @@
 // `status` and `check` give the same answer about a Region, as far as both can see.
+
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Condition } from '../../src/regions/condition.js'
-import { verdictOn } from '../../src/ui/views/status.js'
+import { findTrouble } from '../../src/ui/views/status.js'
 import { commandsIn } from '../helpers/screens.js'
 import { EU, US, USER } from '../world/layout.js'
 import { rotated, type World } from '../world/world.js'
@@ -36,7 +37,7 @@ test.each<[string, (world: World) => void]>([
   await world.time.pass(3_600_000)
   const check = await world.run(checkFamily)
   const status = await world.run(readStatus)
-  expect([check.state, verdictOn(status).tone]).toEqual(['not-ready', 'warning'])
+  expect([check.state, findTrouble(status)?.tone]).toEqual(['not-ready', 'warning'])
   expect(commandsIn(status.next)).toEqual([commandsIn(check.next)[0]])
 })
 

@@ -5,8 +5,8 @@ import { foreignText } from '../../src/common/printable.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import { Secret } from '../../src/common/secret.js'
 import { parseSecretText, updateSecretText } from '../../src/regions/secrets/secret-text.js'
+import { Facts } from '../../src/ui/blocks.js'
 import { formatFor } from '../../src/ui/lines.js'
-import { columns } from '../../src/ui/table.js'
 
 /** At this size, linear time is about a second, and quadratic time is minutes. */
 const SIZE = 1024 * 1024
@@ -48,7 +48,7 @@ test.each([
   const text = fill(repeated)
   const screen = inTime(() => {
     const { headline, details } = new Message(text, new Quotation(text))
-    const lines = [headline, ...details, ...columns([['by', foreignText(text)]])]
+    const lines = [headline, ...details, new Facts(['by', foreignText(text)])]
     return formatFor({ isTTY: true, columns: 80 }, lines, NO_REPEATED_FLAGS)
   })
   expect(screen.length).toBeLessThan(5000)

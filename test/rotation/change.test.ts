@@ -188,9 +188,7 @@ describe('a rotation', () => {
     const world = new World(withClone({}))
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     await world.change('rotate')
-    expect(world.plans[0]?.notes).toContainEqual(
-      expect.stringContaining(`create CU:${USER} on ${B}`),
-    )
+    expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining(`create ${USER} on ${B}`))
     expect(working(world)).toEqual([US, EU])
   })
 
@@ -773,7 +771,7 @@ describe('with alternate', () => {
       const shares = world.hsms.all.map(({ hsm }) => [...hsm.keys.values()].at(-2)?.sharedWith)
       expect(shares).toEqual(world.hsms.all.map(() => [next]))
     }
-    expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('key share'))
+    expect(world.plans.at(-1)?.notes).toContainEqual(expect.stringContaining('shares its keys'))
   })
 
   test("a key of a third user stops the stage, so the inactive user isn't published", async () => {

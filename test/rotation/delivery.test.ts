@@ -118,7 +118,7 @@ describe('repair --restart', () => {
       ['before-change', 'after-change'].flatMap((hook) => ALL.map((region) => `${hook} ${region}`)),
     )
     expect(world.applications.running.get(EU)?.[0]?.password.equals(FIRST_PASSWORD)).toBe(true)
-    const screens = world.plans.map((plan) => textOf(renderPlan(plan, world.settings)))
+    const screens = world.plans.map((plan) => textOf(renderPlan(plan)))
     expectScreen('plan-restart.txt', screens.join())
   })
 

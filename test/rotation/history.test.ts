@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { readStatus } from '../../src/check/status-report.js'
 import { Secret } from '../../src/common/secret.js'
-import { historyRows } from '../../src/ui/views/history.js'
+import { historyTable } from '../../src/ui/views/history.js'
 import { errorOf } from '../helpers/errors.js'
 import { commandsIn, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
@@ -198,6 +198,6 @@ function endsOf(world: World): unknown[] {
 
 /** Returns what was done and how it ended, oldest first. */
 async function historyOf(world: World): Promise<unknown[]> {
-  const rows = historyRows((await world.run(readStatus)).history, true)
+  const { rows } = historyTable((await world.run(readStatus)).history, true)
   return rows.map(([, what, result]) => `${what}, ${result}`).reverse()
 }

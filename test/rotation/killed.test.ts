@@ -24,7 +24,7 @@ test('status says that the run was killed, and its step needs no --take-over', a
   expect(stepText((await world.run(readStatus)).next)).toContain('--take-over')
   using _ = onSameHost()
   const status = await world.run(readStatus)
-  expect(textOf(renderStatus(status))).toContain('a run was killed')
+  expect(textOf(renderStatus([status]))).toContain('of payments was killed')
   expect(stepText(status.next)).not.toMatch(/take.over|wait/)
   expect(commandsIn(status.next)[0]).toBe('lockstep rotate resume payments')
 })
@@ -38,9 +38,7 @@ test("a person isn't asked to take over, but still waits for a write in flight",
   const plans = world.plans.slice(-1)
   expect(plans[0]?.wait).not.toBeNull()
   expect(questionAbout(plans)).not.toMatch(/take over/i)
-  expect(textOf(renderPlans(plans, () => world.settings).flat())).toMatch(
-    /Killed run .*before-change/,
-  )
+  expect(textOf(renderPlans(plans).flat())).toMatch(/before-change may still stop/)
 })
 
 test('a job waits until the lease has expired', async () => {

@@ -3,9 +3,11 @@ import type { Ending } from '../../src/advice/ending.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/common/secret.js'
 import { failOver } from '../../src/dr/failover.js'
+import type { PlanSummary } from '../../src/rotation/change.js'
 import { rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
 import { renderEndings } from '../../src/ui/views/ending.js'
+import { renderPlans } from '../../src/ui/views/plan.js'
 import { changeView } from '../../src/ui/views/results.js'
 import { errorOf } from '../helpers/errors.js'
 import { expectScreen } from '../helpers/screens.js'
@@ -206,16 +208,29 @@ describe('--all', () => {
     [1, { a: [0], b: [1], c: [0, 1] }],
   ])('%d families run at once if they have the clusters %j', async (expected, clusters) => {
     const { world, run } = manyFamilies(clusters)
+    await run({})
     let running = 0
     let most = 0
-    async function confirm(): Promise<boolean> {
-      running += 1
+    for (const event of world.events) {
+      if (event.type === 'phase-started' && event.phase === 'prepare') running += 1
+      if (event.type === 'change-ended') running -= 1
       most = Math.max(most, running)
-      return true
     }
-    await run({ confirm, onEnd: () => running-- })
     expect(most).toBe(expected)
     expect(passwordsSet(world)).toBe(Object.keys(clusters).length)
+  })
+
+  test('one question covers all families, and a no changes none', async () => {
+    const { world, run } = manyFamilies({ a: [0], b: [0], c: [1] })
+    const asked: (readonly PlanSummary[])[] = []
+    async function confirm(plans: readonly PlanSummary[]): Promise<boolean> {
+      return asked.push(plans) > 1
+    }
+    await run({ confirm })
+    expect([asked.length, passwordsSet(world)]).toEqual([1, 0])
+    await run({ confirm })
+    expect([asked.length, passwordsSet(world)]).toEqual([2, 3])
+    expectScreen('plan-all.txt', renderPlans(asked[0] ?? []))
   })
 
   test('families that share a cluster cost its admin one failed login, in any order', async () => {

@@ -57,7 +57,7 @@ test('failovers of five families cost their common admin one failed login for ea
   expect(await failOver('--all')).toBe(0)
   const { hsms: after } = await fleet.state()
   expect(after.flatMap((hsm) => hsm.users).filter(({ locked }) => locked)).toEqual([])
-  expect((await run(`dr:failback --all --yes`)).stdout.match(/^p\d +done/gm)).toHaveLength(5)
+  expect((await run(`dr:failback --all --yes`)).stdout.match(/^p\d +us-east-1/gm)).toHaveLength(5)
 
   expect((await run('dr:failback --all --yes --except typo')).exitCode).toBe(2)
 

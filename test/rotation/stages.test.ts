@@ -315,7 +315,7 @@ test("the plan doesn't promise that applications keep running where one HSM refu
   const world = await rotated({ utility: 'cmu', hooks: true })
   world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
   await world.change('repair')
-  const plan = textOf(renderPlan(world.plans.at(-1) as PlanSummary, world.settings))
+  const plan = textOf(renderPlan(world.plans.at(-1) as PlanSummary))
   expect([stops(world), plan]).toEqual([[US], expect.stringMatching(/us-east-1 .* stop if needed/)])
 })
 

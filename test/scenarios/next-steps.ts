@@ -210,7 +210,7 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
   const isAsked = checker.failovers.isOpen && line.command !== 'failback'
   const result = await attempt(scenario, isAsked ? { ...line, answersAfterMs: 0 } : line)
   const plans = runs[runsBefore]?.plans ?? []
-  const said = plans.map((plan) => textOf(renderPlan(plan, world.settings))).join('\n')
+  const said = plans.map((plan) => textOf(renderPlan(plan))).join('\n')
 
   for (const { region, published } of working) {
     const isStopped =
@@ -218,14 +218,14 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
       published.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
     // The plan of `--start` says to keep that Region's applications stopped.
     if (line.start?.includes(region)) continue
-    if (isStopped && !new RegExp(`^ *\\d+ +${region} .* (stop|must be stopped)`, 'm').test(said))
+    if (isStopped && !new RegExp(`^ *\\d+ +${region} .* (stop|you must stop)`, 'm').test(said))
       checker.fail(10, `a step stops ${region}, which works, and its plan hasn't said so`)
   }
   const typed = [...(line.current ?? []), ...(line.next ?? [])]
   const lost = byHand.find(
     (credential) => !includesCredential(typed, credential) && !isAt(scenario, credential),
   )
-  if (lost && !/Change the password of|replaces any password that was set by hand/.test(said))
+  if (lost && !/Rotate the password of|replaces any password set by hand/.test(said))
     checker.fail(
       10,
       `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,

@@ -137,9 +137,7 @@ export class Stages {
     const down = this.world.settings.regions.find((other) => this.#isDown(other, run))
     if (down === undefined) return
     const [plan] = plans.slice(-1)
-    const firstLines = plan
-      ? drawLines(renderPlan(plan, this.world.settings), NO_REPEATED_FLAGS).slice(1, 3).join()
-      : ''
+    const firstLines = plan ? drawLines(renderPlan(plan), NO_REPEATED_FLAGS).slice(1, 3).join() : ''
     const isLost =
       this.failovers.mayBeLostFor(run).length > 0 && firstLines.includes('your traffic')
     const wasTold =

@@ -153,7 +153,7 @@ describe('config generate', () => {
     const [clone] = fixture()['eu-west-1']?.Clusters ?? []
     serve(undefined, { 'eu-west-1': { Clusters: [{ ...clone, Hsms: clone?.Hsms?.slice(0, 1) }] } })
     const { warnings } = await writeConfig(family(), {})
-    expect(warnings.map(String)).toContainEqual(expect.stringContaining(`${B} has only one HSM`))
+    expect(warnings.map(String)).toContainEqual(expect.stringContaining(`${B} has one HSM`))
   })
 
   test("--check shows the difference and CMU's new server IDs, and writes nothing", async () => {

@@ -68,7 +68,7 @@ describe('a change', () => {
     const file = await settingsWith('after-change: test $LOCKSTEP_REGION = us-east-1')
     const { stderr } = await run('rotate:start payments -y --file', file)
     expect(stderr).toMatch(
-      /\n\n.*in eu-west-1 may be down.*\n.*work in us-east-1.*\nPaused: the hook after-change/,
+      /eu-west-1 may be down\n\n.*\nus-east-1 .*login works\neu-west-1 .*may be stopped\n\n.*the hook after-change/,
     )
   })
 
@@ -92,8 +92,8 @@ describe('a change', () => {
   test('a skipped Region exits with 6, and progress is timed lines on stderr', async () => {
     const { exitCode, stdout, stderr } = await run('rotate:start --skip eu-west-1 payments -y')
     expect(exitCode).toBe(6)
-    expect(stderr).toMatch(/^\S+Z - us-east-1 \S+ user change-password, login succeeded$/m)
-    expect(stdout).toMatch(/^! payments is up to date in us-east-1/)
+    expect(stderr).toMatch(/^\S+Z \S+ \(us-east-1\): user change-password, login succeeded$/m)
+    expect(stdout).toMatch(/^! Rotated .* on 1 cluster, but not everywhere/)
   })
 
   test.each(['--events', '--transcript'])('an unwritable %s file prevents it', async (flag) => {
@@ -208,7 +208,7 @@ describe('disaster recovery', () => {
       '"workedAt":1',
     )
     await writeFile(out, damaged)
-    expect((await run(failover, '--out', out)).stderr).toMatch(/^Error: .* is a damaged record/)
+    expect((await run(failover, '--out', out)).stderr).toMatch(/^✖ .* is a damaged record/)
     expect((await run('check payments --out', out)).stderr).toContain('is the record of a drill')
     await writeFile(out, '')
     await run('repair payments -y')
@@ -407,7 +407,7 @@ describe('a typo', () => {
     await writeFile(file, SETTINGS.replace(/admin-password: .*/, 'admin-password: env:WRONG'))
     process.env['WRONG'] = 'TEST-mistyped'
     const { stdout, stderr } = await run(`${line} --retry --file ${file}`)
-    expect(stdout + stderr).toMatch(/password of CO:admin/)
+    expect(stdout + stderr).toMatch(/password of admin/)
     expect(stdout + stderr).not.toMatch(/lockstep .*--retry/)
   })
 })

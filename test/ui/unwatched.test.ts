@@ -38,7 +38,7 @@ test.each([
   for (const flag of ['--dry-run', '--yes'])
     await runOnFleet(site.host(), `${command} --user app_crypto ${flag}`)
   const { text } = JSON.parse(await site.read('messages'))
-  expect(text).toMatch(/payments: done\n.*user\/simulated\n.*CU:app_crypto/)
+  expect(text).toMatch(/payments: done\n.*user\/simulated\n.*app_crypto/)
   expect(text.includes(PASSWORDS.new)).toBe(false)
 })
 

@@ -1,7 +1,7 @@
+import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { beforeEach, describe, expect, jest, test } from '@jest/globals'
-import { LockstepCommand } from '../../src/advice/command.js'
-import { stepLines } from '../../src/advice/step.js'
+import { ExternalCommand, LockstepCommand } from '../../src/advice/command.js'
 import { checkFamily } from '../../src/check/check-family.js'
 import type { StatusWithStep } from '../../src/check/status-report.js'
 import { readStatus } from '../../src/check/status-report.js'
@@ -9,16 +9,18 @@ import { ERROR_CODES, exitCodeOf, LockstepError } from '../../src/common/errors.
 import type { RunEvent } from '../../src/common/operator.js'
 import { NO_REPEATED_FLAGS } from '../../src/common/repeated-flags.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/change.js'
+import type { Block } from '../../src/ui/blocks.js'
+import { paragraphs, Table } from '../../src/ui/blocks.js'
 import { renderError } from '../../src/ui/errors.js'
-import { formatFor, paragraphs } from '../../src/ui/lines.js'
+import { formatFor } from '../../src/ui/lines.js'
 import { Progress } from '../../src/ui/progress.js'
-import { canRedraw, joinText, paint } from '../../src/ui/style.js'
-import { renderTable } from '../../src/ui/table.js'
+import { canRedraw, joinText, paint, timeText } from '../../src/ui/style.js'
 import { renderCheckPage } from '../../src/ui/views/check-page.js'
+import { renderEndings } from '../../src/ui/views/ending.js'
 import { renderHistory } from '../../src/ui/views/history.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline, questionAbout } from '../../src/ui/views/plan-wording.js'
-import { renderPause } from '../../src/ui/views/results.js'
+import { changeView } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
@@ -51,7 +53,7 @@ describe('screens', () => {
     world.setLost(EU)
     world.setLost(AP)
     await errorOf(world.change('rotate'))
-    expectScreen('plan-blockers.txt', renderPlan(lastPlan(world), world.settings))
+    expectScreen('plan-blockers.txt', renderPlan(lastPlan(world)))
   })
 
   test("each plan's first line names its action, and a takeover has its own question", async () => {
@@ -91,12 +93,13 @@ describe('screens', () => {
     const world = new World({ utility: 'cmu' })
     await world.change('rotate')
     const progress = new Progress()
-    progress.setPlan(lastPlan(world))
+    progress.plan = lastPlan(world)
     const firstSync = world.events.findIndex(
       (event) => 'command' in event && event.command.startsWith('sync'),
     )
     for (const event of world.events.slice(0, firstSync + 1)) progress.apply(event)
-    expectScreen('rotate-running.txt', [...progress.runningLines(), ...progress.upcomingTitles()])
+    const { running, waiting, laterStages = [] } = progress.tasks()
+    expectScreen('rotate-running.txt', [...running.flat(), ...waiting, ...laterStages])
   })
 
   test('a wait says for what it is, and counts down until it ends', () => {
@@ -106,9 +109,9 @@ describe('screens', () => {
     progress.apply(wait)
     expect(progress.logLine(wait, false)).toBe('Waiting for hsm-a (2m left)')
     now.mockReturnValue(75_000)
-    expect(progress.runningLines()).toEqual(['Waiting for hsm-a (45s left)'])
+    expect(progress.tasks().running).toEqual([['Waiting for hsm-a (45s left)']])
     progress.apply({ type: 'wait-ended', what: 'hsm-a' })
-    expect(progress.isBusy).toBe(false)
+    expect(progress.tasks().running).toEqual([])
   })
 })
 
@@ -136,19 +139,47 @@ describe('text', () => {
     expect(formatFor(TERMINAL, [line], NO_REPEATED_FLAGS)).toBe('a \\x1b[32mb\\x1b[39m\n')
   })
 
-  test('a narrow terminal wraps sentences, but no command', () => {
-    const command = new LockstepCommand('repair', { skip: 'eu-west-1' }, ['payments'])
-    const remedy = ['lockstep can continue without that Region:', command]
-    expect(formatFor({ isTTY: true, columns: 30 }, remedy, NO_REPEATED_FLAGS)).toBe(
-      'lockstep can continue without\nthat Region:\n  lockstep repair payments --skip eu-west-1\n',
-    )
+  test('a long command is broken so that a shell still gets the same words', () => {
+    const reason = `it's "a" --test \\ $HOME`
+    const command = new LockstepCommand('dr failover', { reason, lost: [EU, AP] }, ['payments'])
+    const broken = onTerminal([command], 30)
+    expect(broken.split('\n')).toHaveLength(5)
+    const words = execFileSync('bash', ['-c', `printf '%s\\n' ${broken}`], { encoding: 'utf8' })
+    expect(words.trimEnd().split('\n').slice(3)).toEqual([
+      'payments',
+      '--reason',
+      reason,
+      '--lost',
+      EU,
+      '--lost',
+      AP,
+    ])
+  })
+
+  test("a command for AWS's utility is never broken", () => {
+    const command = ExternalCommand.of('user change-password --username app --role admin')
+    expect(onTerminal([command], 30)).toBe(`  ${command.text}\n`)
   })
 
   test('a table that is too wide moves whole columns to a second line', () => {
-    const narrow = { isTTY: true, columns: 30 } as typeof process.stdout
-    using _stdout = jest.spyOn(process, 'stdout', 'get').mockReturnValue(narrow)
-    const table = renderTable(['REGION', 'HSMS', 'CLUSTER'], [[EU, '2', 'cluster-bbbbbbbbbbb']])
-    expect(textOf(table)).toBe('REGION     HSMS\n  CLUSTER\neu-west-1  2\n  cluster-bbbbbbbbbbb')
+    const table = new Table(['Region', 'HSMs', 'Cluster'], [[EU, '2', 'cluster-bbbbbbbbbbb']])
+    expect(onTerminal([table], 30)).toBe(
+      'REGION     HSMS\n  CLUSTER\neu-west-1  2\n  cluster-bbbbbbbbbbb\n',
+    )
+  })
+
+  test('a table wraps its widest column first, and leaves out an empty one', () => {
+    const table = new Table(['What', 'Keys', 'Region'], [['set the current password', '-', EU]])
+    expect(onTerminal([table], 30)).toBe(
+      'WHAT                 REGION\nset the current      eu-west-1\npassword\n',
+    )
+  })
+
+  test('a time is relative at a terminal, and absolute in a log', () => {
+    using _ = jest.spyOn(Date, 'now').mockReturnValue(Date.parse('2027-02-03T12:00:00Z'))
+    const times = ['2027-02-01T12:00:00Z', '2027-02-03T17:00:00Z'].map(timeText)
+    expect(onTerminal(times, 80)).toBe('2 days ago\nin 5 hours\n')
+    expect(textOf(times)).toBe('2027-02-01 12:00 UTC\n2027-02-03 17:00 UTC')
   })
 
   test.each([
@@ -192,18 +223,23 @@ function lastPlan(world: World): PlanSummary {
 
 /** Returns what the last run leaves on a terminal. */
 function screenOfRun(world: World, result: ChangeResult): string {
-  const end = result.error ? renderPause(result, result.error) : renderStatus(result.status)
+  using _ = jest.spyOn(Date, 'now').mockReturnValue(world.time.now())
   const progress = new Progress()
-  progress.setPlan(lastPlan(world))
-  const steps = world.events.flatMap((event) => progress.apply(event))
-  const plan = renderPlan(lastPlan(world), world.settings)
-  return formatFor(
-    TERMINAL,
-    [...plan, '', ...steps, ...progress.stop(), '', ...paragraphs([end, stepLines(result.next)])],
-    NO_REPEATED_FLAGS,
+  progress.plan = lastPlan(world)
+  const steps = world.events.flatMap((event) => {
+    progress.apply(event)
+    return progress.lastingLines(event)
+  })
+  return onTerminal(
+    paragraphs(renderPlan(lastPlan(world)), steps, renderEndings([result], changeView())),
+    80,
   )
 }
 
+function onTerminal(blocks: readonly Block[], columns: number): string {
+  return formatFor({ isTTY: true, columns }, blocks, NO_REPEATED_FLAGS)
+}
+
 function screenOf(status: StatusWithStep): string {
-  return textOf(paragraphs([renderStatus(status), stepLines(status.next)]))
+  return textOf(renderStatus([status]))
 }

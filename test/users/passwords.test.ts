@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
-import { stepLines } from '../../src/advice/step.js'
 import { orError } from '../../src/common/errors.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
+import { renderSteps } from '../../src/ui/views/step.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../src/ui/views/user-change.js'
 import { renderVerification } from '../../src/ui/views/users.js'
 import { openClones } from '../../src/users/clones.js'
@@ -137,7 +137,8 @@ describe('users set-password', () => {
       ...renderPasswordPlan(result.plan),
       '',
       ...renderPasswordResult(result),
-      ...stepLines(result.next),
+      '',
+      ...renderSteps(result.next),
     ])
   })
 

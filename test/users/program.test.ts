@@ -80,7 +80,7 @@ test.each([
   await start(CMU, { 0: [{ ...ADMIN, password: 'TEST-outdated-1', failures }] })
   askYesNo.mockResolvedValueOnce(false)
   const { exitCode } = await run(`users:unlock --user app --yes ${CLUSTERS}`)
-  expect(askYesNo.mock.calls).toEqual([[expect.stringContaining('may lock CO:admin')]])
+  expect(askYesNo.mock.calls).toEqual([[expect.stringContaining('may lock admin')]])
   const { hsms } = await fleet.state()
   const admin = hsms[0]?.users.find(({ name }) => name === 'admin')
   expect([exitCode, admin?.failures]).toEqual([3, failures])
@@ -104,7 +104,7 @@ test('a wrong passphrase is asked for again, and after three it is reported once
   for (let tries = 0; tries < 3; tries++)
     askSecret.mockResolvedValueOnce(new Secret('TEST-mistyped'))
   const { exitCode, stdout, stderr } = await run('status')
-  expect([exitCode, stdout, stderr.match(/Error/g)?.length]).toEqual([3, '', 1])
+  expect([exitCode, stdout, stderr.match(/Code: /g)?.length]).toEqual([3, '', 1])
 })
 
 test("users sync takes AWS's user ID and server IDs", async () => {

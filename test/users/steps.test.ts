@@ -152,7 +152,7 @@ describe('an admin for whom CMU counts five failed logins', () => {
     await world.change('rotate')
     world.hsms.lock(ADMIN, EU)
     const report = await world.run((family) => checkFamily(family, { adminLogin }))
-    expect(JSON.stringify(report)).toContain('CO:admin is locked on')
+    expect(JSON.stringify(report)).toContain('admin is locked on')
     expect(report.state).toBe('not-ready')
   })
 
@@ -160,7 +160,7 @@ describe('an admin for whom CMU counts five failed logins', () => {
     const world = newWorld()
     world.hsms.lock(ADMIN)
     const error = await errorOf(world.change('rotate'))
-    expect(error.message).toContain('CO:admin is locked on')
+    expect(error.message).toContain('admin is locked on')
   })
 
   test('is still tried by a change, in case the HSM allows more', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import { stepLines } from '../../src/advice/step.js'
 import { Secret } from '../../src/common/secret.js'
 import { PROMPT } from '../../src/family/password-source.js'
+import { renderSteps } from '../../src/ui/views/step.js'
 import { renderSyncPlan, renderSyncResult } from '../../src/ui/views/user-change.js'
 import { renderUsers } from '../../src/ui/views/users.js'
 import { openClones } from '../../src/users/clones.js'
@@ -65,7 +65,8 @@ describe('users sync', () => {
       ...renderSyncPlan(result.plan),
       '',
       ...renderSyncResult(result),
-      ...stepLines(result.next),
+      '',
+      ...renderSteps(result.next),
     ])
   })
 

@@ -42,10 +42,10 @@ export default class ConfigGenerate extends ClustersCommand {
     const result = await writeConfig(from, { ...flags, skip: this.skip })
     const { config, servers, warnings, diff, changed, backup } = result
     const installation = 'settings' in from ? from.settings : {}
-    if (flags.out === undefined) await this.writeDocument(formatJson(config.document))
-    else this.print(...renderConfig(result, flags.out, installation))
-    // The warnings come last, because a long diff would push them off the screen.
-    for (const message of warnings) this.operator.report({ type: 'warning', message })
+    if (flags.out === undefined) {
+      await this.writeDocument(formatJson(config.document))
+      for (const message of warnings) this.operator.report({ type: 'warning', message })
+    } else this.print(...renderConfig(result, flags.out, installation))
     if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues
     return { path: flags.out ?? null, ...config, servers, warnings, diff, changed, backup }
   }

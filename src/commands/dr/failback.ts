@@ -6,7 +6,7 @@ import type { KeySync } from '../../keys/sync-keys.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { allFlag, currentPasswordFlag, drillFlags, exceptFlag, familyArg } from '../../ui/flags.js'
 import { failbackView } from '../../ui/views/failover.js'
-import { keyPlanHeadline, keyQuestion, renderKeyPlan } from '../../ui/views/keys.js'
+import { keyPlanHeadline, renderKeyPlan } from '../../ui/views/keys.js'
 
 export default class FailBack extends ChangeCommand {
   static override summary = 'Bring the lost Regions back, and end the outage.'
@@ -35,11 +35,9 @@ export default class FailBack extends ChangeCommand {
     if (all && yes && except)
       throw new LockstepError('USAGE', '--except with --yes needs the name of one family')
     const confirmKeys = async (plan: KeySync) => {
-      const isConfirmed = await this.confirm(
-        renderKeyPlan([plan]),
-        `${plan.family}: ${keyQuestion([plan])}`,
-      )
-      recorder.addPlan(plan.family, keyPlanHeadline(plan), isConfirmed)
+      const headline = keyPlanHeadline([plan])
+      const isConfirmed = await this.confirm(renderKeyPlan([plan]), `${plan.family}: ${headline}?`)
+      recorder.addPlan(plan.family, headline, isConfirmed)
       return isConfirmed
     }
     const own = { all, yes, except, currentPasswords, keys: !flags['no-keys'], confirmKeys }

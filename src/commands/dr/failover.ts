@@ -1,13 +1,13 @@
 import { failOver } from '../../dr/failover.js'
 import type { DrillRecord } from '../../dr/record-schema.js'
 import type { RemainingRegion } from '../../dr/remaining-region.js'
+import { Marked } from '../../ui/blocks.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
-import { marked } from '../../ui/lines.js'
 import { failoverView, verdictOnRemaining } from '../../ui/views/failover.js'
 
 export default class FailOver extends ChangeCommand {
-  static override summary = 'Find out which Regions work without a lost one, and repair the others.'
+  static override summary = 'Go on without a lost Region, and repair the others.'
   static override description =
     'It usually changes no HSM. Until you fail back, scheduled rotations do nothing, and other commands leave the lost Region out. "Works" means that a login succeeded: it can\'t compare keys with a lost Region. It doesn\'t move your traffic.'
   static override examples = [
@@ -31,7 +31,8 @@ export default class FailOver extends ChangeCommand {
     ...drillFlags,
   }
 
-  protected override readonly unchangedText = 'No HSM has changed.'
+  protected override readonly unchangedText =
+    'No HSM has changed, but a recorded failover stays until you fail back.'
 
   async run(): Promise<DrillRecord | undefined> {
     const { args, flags } = await this.parse(FailOver)
@@ -40,7 +41,7 @@ export default class FailOver extends ChangeCommand {
     const { families, request } = await this.prepareChange(args.family, flags)
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
-      this.operator.note(marked(tone, all ? `${family}: ${text}` : text))
+      if (region.condition !== 'cold') this.operator.note(new Marked(tone, `${family}: ${text}`))
       recorder.addToTimeline({ family, type: 'region-checked', text })
     }
     const endings = await failOver(families, { ...request, lost, start, all, onRegion })

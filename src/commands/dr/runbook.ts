@@ -4,7 +4,7 @@ import { familiesArg, outFlag, settingsFlags } from '../../ui/flags.js'
 import { renderRunbookPage } from '../../ui/views/runbook-page.js'
 
 export default class Runbook extends BaseCommand {
-  static override summary = 'Write the runbook for an outage, as Markdown or as a page to print.'
+  static override summary = 'Write the runbook for an outage, to keep or to print.'
   static override description =
     "Its first page has every command of an outage, for all families at once. It has no password. Print it, or keep it where an outage can't reach it."
   static override examples = [

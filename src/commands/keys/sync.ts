@@ -14,10 +14,10 @@ import {
   verboseFlag,
   yesFlag,
 } from '../../ui/flags.js'
-import { KEYS_VIEW, keyQuestion, renderKeyPlan } from '../../ui/views/keys.js'
+import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../ui/views/keys.js'
 
 export default class Sync extends ChangeCommand {
-  static override summary = "Copy the keys of a family's users to the clusters that lack them."
+  static override summary = 'Copy keys to the clusters that lack them.'
   static override description =
     "It lists the missing keys, and asks. Then it copies them with CloudHSM CLI's key replicate, and confirms that by a listing. With alternating users, it also shares the inactive user's keys with the other. It needs no admin's password, and deletes nothing, so a key that you have deleted in only one Region comes back. If it's interrupted, run it again."
   static override examples = [
@@ -62,7 +62,7 @@ export default class Sync extends ChangeCommand {
       dryRun: flags['dry-run'],
       yes: flags.yes,
       except: flags.except,
-      confirm: (plans) => this.confirm(renderKeyPlan(plans), keyQuestion(plans)),
+      confirm: (plans) => this.confirm(renderKeyPlan(plans), `${keyPlanHeadline(plans)}?`),
     })
     await this.finish(results, KEYS_VIEW)
     return { families: results }

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core'
 import { formatUser } from '../../common/hsm-user.js'
 import { BaseCommand } from '../../ui/base-command.js'
+import { Headline } from '../../ui/blocks.js'
 import { familyArg, regionFlag, settingsFlags, timeFlag } from '../../ui/flags.js'
 import {
   deliverPassword,
@@ -10,7 +11,7 @@ import {
 } from '../../users/get-password.js'
 
 export default class GetPassword extends BaseCommand {
-  static override summary = "Write a user's password to a file, or to a command's stdin."
+  static override summary = "Write a user's password to a file or a command."
   static override description =
     "You get the password that applications in one Region should use. It's never printed. In a hook, you get the password that is being set."
   static override examples = [
@@ -52,7 +53,10 @@ export default class GetPassword extends BaseCommand {
     const user = formatUser(credential.user)
     const to = flags.to.kind === 'file' ? flags.to.value : 'the command'
     this.print(
-      `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${user} (${region}, ${generation}) to ${to}`,
+      new Headline(
+        'ok',
+        `Wrote the ${flags.pin ? 'PIN' : 'password'} of ${credential.user.name} (${region}, ${generation}) to ${to}`,
+      ),
     )
     return { family: family.settings.name, user, region, generation }
   }

@@ -18,12 +18,12 @@ export default class Resume extends ChangeCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...changeFlags,
     all: Flags.boolean({
       summary: "Resume every family that has a Region that isn't up to date",
       exclusive: ['pause-before'],
     }),
     'pause-before': pauseBeforeFlag,
+    ...changeFlags,
   }
 
   async run(): Promise<ChangeResult | { families: Ending[] }> {
@@ -35,7 +35,7 @@ export default class Resume extends ChangeCommand {
       ...request,
       onEnd: (result) => this.notify(result, changeView()),
     })
-    await this.finish(families, changeView())
+    await this.finish(families, changeView('Resumed'))
     return { families }
   }
 }

@@ -1,7 +1,6 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import type { FlagValues, LockstepCommand } from '../../advice/command.js'
 import type { Ending } from '../../advice/ending.js'
-import { LockstepError } from '../../common/errors.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
@@ -42,13 +41,14 @@ export default class Start extends ChangeCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...changeFlags,
+    reason: reasonFlag,
+    'pause-before': pauseBeforeFlag,
     due: Flags.boolean({
       summary: 'For a scheduled job: rotate only if the password is older than "every"',
       relationships: [{ type: 'none', flags: NOT_FOR_JOBS }],
     }),
     all: Flags.boolean({
-      summary: 'Rotate every family; needs --yes or --dry-run',
+      summary: 'Rotate every family of lockstep.yaml',
       relationships: [{ type: 'none', flags: FOR_ONE_ROTATION }],
     }),
     'new-password': userPasswordFlag({
@@ -56,8 +56,7 @@ export default class Start extends ChangeCommand {
       multiple: true,
     }),
     'current-password': currentPasswordFlag,
-    'pause-before': pauseBeforeFlag,
-    reason: reasonFlag,
+    ...changeFlags,
   }
 
   #flags: StartFlags | undefined
@@ -78,7 +77,7 @@ export default class Start extends ChangeCommand {
     const { all, due } = this.#flags ?? {}
     const refused = due ? NOT_FOR_JOBS : FOR_ONE_ROTATION
     if ((all || due) && refused.some((name) => name in added)) return null
-    // `--all` needs `--yes`, which no step has.
+    // With `--all`, it would also rotate the families that have just been rotated.
     return all ? undefined : super.rerun(added)
   }
 
@@ -90,15 +89,11 @@ export default class Start extends ChangeCommand {
   }
 
   async #rotateAll(name: string | undefined, flags: StartFlags): Promise<{ families: Ending[] }> {
-    const { due, reason, yes, 'dry-run': dryRun } = flags
-    if (!yes && !dryRun) throw new LockstepError('USAGE', '--all needs --yes or --dry-run')
     const { families: chosen, request } = await this.prepareChange(name, flags)
     const families = await rotateAll(chosen, {
-      due,
-      reason,
-      dryRun,
+      ...request,
+      due: flags.due,
       asksForCurrent: hasTerminal(),
-      confirm: request.confirm,
       onEnd: (result) => this.notify(result, changeView()),
     })
     await this.finish(families, changeView())

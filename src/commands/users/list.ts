@@ -6,7 +6,7 @@ import { renderUsers } from '../../ui/views/users.js'
 import { listUsers, type UserReport } from '../../users/list-users.js'
 
 export default class UsersList extends UsersCommand {
-  static override summary = 'List the users of cloned clusters, and mark what differs between HSMs.'
+  static override summary = 'List the users, and show who is out of sync (listUsers).'
   static override description =
     'It ends with a command for each user who is missing or locked. It needs no login and no lockstep.yaml, and changes nothing.'
   static override examples = [

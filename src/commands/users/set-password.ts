@@ -12,7 +12,7 @@ const VIEWS = {
 }
 
 export default class UsersSetPassword extends UsersCommand {
-  static override summary = "Set a user's password on every HSM, which also unlocks the user."
+  static override summary = "Set a user's password on every HSM (changePswd)."
   static override description =
     "It runs changePswd or user change-password as an admin, and verifies each write by a login. To only unlock a user, give the password that its applications use. It creates no user, stores no password, and needs no lockstep.yaml. If lockstep rotates the user's password, use lockstep repair instead."
   static override examples = [
@@ -21,12 +21,12 @@ export default class UsersSetPassword extends UsersCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...settingsFlags,
-    ...clusterFlags,
     user: userFlag({ summary: 'Change this user; CO:NAME for an admin', required: true }),
     password: passwordFlag(),
     ...userChangeFlags,
     skip: skipFlag,
+    ...settingsFlags,
+    ...clusterFlags,
     transcript: transcriptFlag,
   }
 

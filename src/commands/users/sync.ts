@@ -14,8 +14,7 @@ const userFlag = Flags.custom<HsmUserRef | number>({
 })
 
 export default class UsersSync extends UsersCommand {
-  static override summary =
-    "Copy one user, with whatever password it has, to other HSMs (AWS's syncUser)."
+  static override summary = 'Copy a user and its password to other HSMs (syncUser).'
   static override description =
     "With CMU, it runs syncUser, which creates or overwrites the user. With CloudHSM CLI, it runs user replicate, which works on whole clusters, and is only for a user that is missing. Server IDs are those of this host's client config. You don't need a lockstep.yaml. If lockstep rotates the user's password, use lockstep repair instead."
   static override examples = [
@@ -25,8 +24,6 @@ export default class UsersSync extends UsersCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...settingsFlags,
-    ...clusterFlags,
     user: userFlag({
       summary: 'Copy this user: its name, CO:NAME for an admin, or with CMU its user ID',
       required: true,
@@ -37,6 +34,8 @@ export default class UsersSync extends UsersCommand {
       required: true,
     }),
     ...userChangeFlags,
+    ...settingsFlags,
+    ...clusterFlags,
     transcript: transcriptFlag,
   }
 

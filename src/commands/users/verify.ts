@@ -7,7 +7,7 @@ import { renderVerification } from '../../ui/views/users.js'
 import { isWrong, type Verification, verifyUser } from '../../users/verify-user.js'
 
 export default class UsersVerify extends UsersCommand {
-  static override summary = "Try a user's password on every HSM, and show which ones accept it."
+  static override summary = "Try a user's password on every HSM (loginHSM)."
   static override description =
     "It logs in once on each HSM, or with CloudHSM CLI on each cluster, so a wrong password costs one failed login there. It needs no admin and no lockstep.yaml. It exits with 0 if all accept the password, with 6 if one doesn't, and with 3 if it couldn't tell."
   static override examples = [
@@ -16,11 +16,11 @@ export default class UsersVerify extends UsersCommand {
   ]
   static override args = { family: familyArg }
   static override flags = {
-    ...settingsFlags,
-    ...clusterFlags,
     user: userFlag({ summary: 'Log in as this user; CO:NAME for an admin', required: true }),
     password: passwordFlag(),
     skip: skipFlag,
+    ...settingsFlags,
+    ...clusterFlags,
     transcript: transcriptFlag,
   }
 

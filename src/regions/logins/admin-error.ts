@@ -4,7 +4,7 @@ import type { Step } from '../../advice/step.js'
 import { stepForOutdatedAdmin, stepForRefusedAdmin } from '../../advice/user-steps.js'
 import { formatCluster } from '../../clusters/cluster.js'
 import { LockstepError, Message, orError } from '../../common/errors.js'
-import { findUser, formatUser } from '../../common/hsm-user.js'
+import { findUser } from '../../common/hsm-user.js'
 import { rerunStep } from '../../common/operator.js'
 import { MistypedPassword } from '../../common/second-try.js'
 import type { AdminRefusal } from '../../family/admin-passwords.js'
@@ -16,8 +16,7 @@ import { includesCredential } from '../slots.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 import { describeFailedLogins, quoteFailures } from './login.js'
 
-const WRONG_PASSWORD =
-  "The admin's password is wrong, or is a different one there. About five failed logins lock the admin."
+const WRONG_PASSWORD = 'Check the password, since about five failed logins lock the admin.'
 
 /**
  * Returns the error for a cluster on which no admin could log in.
@@ -47,7 +46,7 @@ export async function refusedAdminError(
   if (!adminState && (await isLockedNow(session, refusal)))
     return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !accepted) {
-    const again = rerunStep(operator, 'To type it again')
+    const again = rerunStep(operator, 'Type it again')
     return new MistypedPassword('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
   }
   if (adminState) return noAdminError(scope, cluster, refusals)
@@ -66,17 +65,16 @@ export function storedPasswordError(
   const source = adminPasswords.wasGiven(cluster.clusterId)
     ? `${cluster.clusterId}=prompt`
     : 'prompt'
-  const corrected = "After you have corrected the admin's password, try it once more"
+  const corrected = 'If you have corrected it, try once more'
   // The `users` commands have no --retry, but a typed password that works clears the refusal too.
   return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD)
-    .withRemedy(cluster.state && "lockstep won't try that password again by itself.")
     .withRemedy(rerunStep(operator, corrected, { retry: true }))
-    .withRemedy(rerunStep(operator, 'To type the password instead', { 'admin-password': source }))
+    .withRemedy(rerunStep(operator, 'Type the password instead', { 'admin-password': source }))
 }
 
 /** Returns the message for a cluster that refused an earlier login of its admin. */
 export function describeAdminRefusal(cluster: AdminLoginCluster): string {
-  return `the last login of ${formatUser(cluster.admin)} failed on ${formatCluster(cluster)}`
+  return `the last login of ${cluster.admin.name} failed on ${formatCluster(cluster)}`
 }
 
 function describeRefusal(refusal: AdminRefusal): Message {
@@ -115,7 +113,7 @@ function noAdminError(
     ),
     `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
   ).withRemedy(
-    rerunStep(operator, 'To type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
+    rerunStep(operator, 'Type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
   )
 }
 

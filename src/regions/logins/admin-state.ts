@@ -1,7 +1,7 @@
 // `admin-state` is the separate state in which `rotate admin` keeps the two admins' passwords.
 // Other commands read it to find out how to log in as an admin.
 import { LockstepError, Message } from '../../common/errors.js'
-import { canonicalUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
+import { canonicalUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
 import type { Secret } from '../../common/secret.js'
@@ -128,7 +128,7 @@ export function requireNoAdminPassword(
   if (mistaken === undefined) return
   throw new LockstepError(
     'PASSWORD_UNUSABLE',
-    `you gave the admin's password for ${formatUser(mistaken.user)}`,
+    `you gave the admin's password for ${mistaken.user.name}`,
     "Give the user another password. If it really has the admin's now, a rotation works without the current one.",
   )
 }

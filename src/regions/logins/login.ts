@@ -82,7 +82,7 @@ export function describeFailedLogins(
   failures: readonly FailedLogin[],
   password = 'the password',
 ): Message {
-  const name = formatUser(user)
+  const { name } = user
   if (failures.length === 0) return new Message(`an earlier login of ${name} failed on ${where}`)
   const headline = failures.every(({ words }) => speaksOfPassword(words))
     ? `${where} refused ${password} of ${name}`

@@ -217,7 +217,7 @@ export class PublishedSecret {
         `Regions change their passwords one after the other, so each needs a secret of its own.`,
       ),
       {
-        instruction: 'To make a replica independent, which keeps its ARN and its value:',
+        instruction: 'Make a replica independent, which keeps its ARN and its value:',
         command: secret.promoteReplicasCommand(toPromote),
       },
     )

@@ -90,7 +90,7 @@ export async function rotateAdmins(
       type: 'warning',
       message: `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin.`,
       remedy: {
-        instruction: 'To get the new one:',
+        instruction: 'Get the new one:',
         command: family.command('password get', { admin: true, to: 'file:admin-password' }),
       },
     })

@@ -121,5 +121,5 @@ function remedyForUnusableRegion(
   { family }: Situation,
   { name, hasOthers }: UnusableRegion,
 ): Step | null {
-  return hasOthers ? rerunStep(family.operator, `To go on without ${name}`, { skip: name }) : null
+  return hasOthers ? rerunStep(family.operator, `Go on without ${name}`, { skip: name }) : null
 }

@@ -2,7 +2,6 @@
 // nothing, unless it adopts a current password, which means that it stores it as the desired one.
 
 import { LockstepError } from '../../common/errors.js'
-import { formatUser } from '../../common/hsm-user.js'
 import type { Credential } from '../../common/password.js'
 import type { UserPasswordFlag } from '../../family/given-passwords.js'
 import {
@@ -106,7 +105,7 @@ function requireReady(situation: Situation, given: GivenPasswords): void {
   if (user !== undefined) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
-      `lockstep doesn't know the password of ${formatUser(user)} yet`,
+      `lockstep doesn't know the password of ${user.name} yet`,
       stepForUnknownPassword(situation, user),
     )
   }

@@ -2,7 +2,7 @@
 // password, the rotation first stores that, so that it can be rolled back.
 
 import { LockstepError, Message } from '../../common/errors.js'
-import { formatUser, type HsmUserRef, sameUser } from '../../common/hsm-user.js'
+import { type HsmUserRef, sameUser } from '../../common/hsm-user.js'
 import { type Credential, generatePassword } from '../../common/password.js'
 import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.js'
 import { PROMPT } from '../../family/password-source.js'
@@ -114,7 +114,7 @@ function requireOnePublishedUser(situation: Situation): void {
     'UNFINISHED_CHANGE',
     new Message(
       "the Regions' applications have different users",
-      `${first.region} has ${formatUser(first.user)}, and ${other.region} has ${formatUser(other.user)}. A new password for either one would stop applications.`,
+      `${first.region} has ${first.user.name}, and ${other.region} has ${other.user.name}. A new password for either one would stop applications.`,
     ),
     familyStep(situation),
   )
@@ -208,7 +208,5 @@ function notesOnRollback(
     ]
   if (sources.current.some(({ mayBeEmpty }) => mayBeEmpty))
     return ["lockstep will ask for the current password. Without it, you can't roll back."]
-  const history = storedHistory(situation)
-  if (current.every((credential) => isKnown(history, credential))) return []
-  return ['lockstep tests the current password, and keeps it so that you can roll back.']
+  return []
 }

@@ -153,6 +153,7 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
       error = await orError(runHook(stage, 'after-change', goal))
     if (error) throw error
     progress.needNoRestart.add(region)
+    if (family.settings.hooks['after-change']) progress.restarted.push(region)
   }
   await recordRestart(stage, goal)
 }

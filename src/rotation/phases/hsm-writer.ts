@@ -275,7 +275,7 @@ export class HsmWriter {
     }
     if (isRefusedAsLoggedIn(failure)) {
       await waitFor(this.family, {
-        what: `${formatUser(write.credential.user)} to log out of ${formatTarget(write.target)}`,
+        what: `${write.credential.user.name} to log out of ${formatTarget(write.target)}`,
         limitMs: this.family.settings.waitForLogoutMs,
         pollMs: LOGOUT_POLL_MS,
         isOver: async () => {
@@ -296,7 +296,7 @@ export class HsmWriter {
   #warnIfNotStopped({ cluster, target, credential }: Write): void {
     const { settings, operator } = this.family
     if (!this.goalOf(cluster).stops || !settings.hooks['before-change']) return
-    const message = `${formatUser(credential.user)} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
+    const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
     operator.report({ type: 'warning', message })
   }
 
@@ -445,7 +445,7 @@ function writeError(
   failure: WriteFailure,
 ): LockstepError {
   const where = formatTarget(target)
-  const user = formatUser(credential.user)
+  const user = credential.user.name
   if (isRefusedAsLoggedIn(failure)) {
     return new LockstepError(
       'USER_LOGGED_IN',

@@ -11,7 +11,6 @@ import {
   Quotation,
   waitForAll,
 } from '../../common/errors.js'
-import { formatUser } from '../../common/hsm-user.js'
 import type { Credential } from '../../common/password.js'
 import { counted, formatList } from '../../common/text.js'
 import { keysDetail } from '../../regions/key-findings.js'
@@ -49,7 +48,7 @@ async function setInactiveUser(
 ): Promise<void> {
   const { cluster, credential, isSuspect } = inactive
   function noteNotSet(...reason: readonly Detail[]): void {
-    const headline = `${formatUser(credential.user)} may still have its backup's password on ${formatCluster(cluster)}`
+    const headline = `${credential.user.name} may still have its backup's password on ${formatCluster(cluster)}`
     noteKeysAtRisk(stage, cluster, new Message(headline, ...reason), ROTATION)
   }
 
@@ -96,7 +95,7 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
     if (error?.code === 'HSM_UNREACHABLE') throw error
     if (error) {
       const check = {
-        instruction: 'To see which keys are missing:',
+        instruction: 'See which keys are missing:',
         command: family.command('check', { skip: request.skip.names }),
       }
       const message = error.text.withDetails(
@@ -109,7 +108,7 @@ export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise
         error.code === 'LOGIN_REFUSED' ? ROTATION : { remedy: check },
       )
     } else if (await seesNoKey(stage, cluster, next)) {
-      const { text, remedy } = noKeysError(formatUser(next.user), cluster)
+      const { text, remedy } = noKeysError(next.user.name, cluster)
       noteKeysAtRisk(stage, cluster, text, { remedy })
     }
   }

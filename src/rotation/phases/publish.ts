@@ -79,7 +79,7 @@ async function awaitCredential(
     'SECRET_UNUSABLE',
     `${secret.label} doesn't show the password after a minute`,
     {
-      instruction: 'To see its versions:',
+      instruction: 'See its versions:',
       command: secret.awsCommand('describe-secret'),
     },
   )

@@ -45,6 +45,8 @@ interface RunProgress {
    * them, or it has run since. Their states may still say `stopped`, which is written in advance.
    */
   readonly needNoRestart: Set<RegionName>
+  /** The Regions in which `after-change` has succeeded. */
+  readonly restarted: RegionName[]
   /** The Regions whose applications an undo has started again. */
   readonly undone: RegionName[]
   /**
@@ -78,6 +80,7 @@ export function newProgress(
     begun: new Map(),
     ended: [],
     needNoRestart: new Set(regionNames(running)),
+    restarted: [],
     undone: [],
     lastContact: new Map(accepting.map((region) => [region, null])),
     bothSeeKeys: new Set(),
@@ -99,7 +102,10 @@ export async function inPhase<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   family.operator.report({ type: 'phase-started', ...scope })
-  const result = await work()
+  const result = await work().catch((error) => {
+    family.operator.report({ type: 'phase-failed', ...scope })
+    throw error
+  })
   family.operator.report({ type: 'phase-ended', ...scope })
   return result
 }

@@ -57,6 +57,8 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     hasApplications: kind.rules.hasApplications,
     storedIn: `${settings.state.kind}:${settings.state.value}`,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
+    by: plan.caller,
+    hooks: (['before-change', 'after-change'] as const).filter((name) => settings.hooks[name]),
     utility: plan.sessions.client.utility,
     users: [...new Set([...users, ...inactive.map((one) => one.credential.user)].map(formatUser))],
     password: passwordToSet(plan),
@@ -215,11 +217,9 @@ function notesOnKeys({ family }: Plan, changed: readonly RegionPlan[]): string[]
       clusters.length > 0 &&
       !expected.some(({ user }) => credentialFor([user], publishedCredentials(settings, region))),
   )
-  const names = new Set(
-    switching.flatMap(({ expected }) => expected.map(({ user }) => formatUser(user))),
-  )
+  const names = new Set(switching.flatMap(({ expected }) => expected.map(({ user }) => user.name)))
   return [...names].map(
-    (name) => `If ${name} lacks keys that the other user owns, lockstep shares them (key share).`,
+    (name) => `Applications switch to ${name}, and the other user shares its keys`,
   )
 }
 
@@ -247,8 +247,7 @@ function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
     const lacking = listings.filter(({ users }) => lacksUser(users, user))
     const where = formatList(lacking.map(({ target }) => formatTarget(target)))
     const keys = user.type === 'CU' ? ' A new user has no keys.' : ''
-    if (lacking.length > 0)
-      notes.push(`lockstep will create ${formatUser(user)} on ${where}.${keys}`)
+    if (lacking.length > 0) notes.push(`lockstep will create ${user.name} on ${where}.${keys}`)
   }
   return notes
 }

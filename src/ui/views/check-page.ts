@@ -1,128 +1,86 @@
-import { readinessOf } from '../../advice/findings.js'
-import { stepLines } from '../../advice/step.js'
-import type { FamilyCheck } from '../../check/check-family.js'
-import type { RepeatedFlags } from '../../common/repeated-flags.js'
-import { formatMinute } from '../../common/text.js'
-import {
-  type Content,
-  type Fact,
-  factList,
-  heading,
-  label,
-  legend,
-  markup,
-  prose,
-  renderReport,
-  section,
-  table,
-  verdictLabel,
-} from '../html.js'
-import {
-  type CheckReport,
-  cellsOf,
-  describePassword,
-  groupFindings,
-  headlineOf,
-  listWorkingRegions,
-  READINESS,
-  reasonOf,
-  SEVERITIES,
-  type ShownFinding,
-  verdictOnRegion,
-  withOwnRemedies,
-  worstLast,
-} from './check.js'
-import { historyRows } from './history.js'
+// The readiness page for auditors. It begins with an overview, and then has each family's screen.
 
-const TERMS: readonly Fact[] = [
+import type { FamilyCheck } from '../../check/check-family.js'
+import { userName } from '../../common/hsm-user.js'
+import type { RepeatedFlags } from '../../common/repeated-flags.js'
+import { formatDay, formatDuration, formatMinute } from '../../common/text.js'
+import type { Row } from '../blocks.js'
+import { Facts, Table } from '../blocks.js'
+import { renderReport, section, toHtml } from '../html.js'
+import { paint } from '../style.js'
+import type { CheckReport } from './check.js'
+import { LOGIN_CELLS, READINESS, renderFamilyCheck, verdictOnChecks, worstLast } from './check.js'
+import { historyTable } from './history.js'
+import { renderSteps } from './step.js'
+
+const TERMS = new Facts(
   [
-    'ready',
+    'Ready',
     'At the time of the check, nothing that it looked at would fail if the other Regions were lost.',
   ],
-  ['not ready', 'At least one finding is an error. The Region may still have worked.'],
-  ['unknown', "Nothing wrong was seen, but something couldn't be checked, or was skipped."],
-  [
-    'cold',
-    'A standby without HSMs. No login was possible, and it has to be started from its backup.',
-  ],
+  ['Not ready', 'The check found a problem. The Regions may still have worked.'],
   [
     'Login',
-    "A login on each of the Region's clusters, with the password that its applications get.",
+    "lockstep logged in with the password that the Region's applications get. CloudHSM CLI logs in to a whole cluster, and CMU to each HSM.",
+  ],
+  [
+    'Cold',
+    "A standby without HSMs. It would start from its last backup, and lack all newer keys, so the backup's age is its RPO.",
   ],
   ['Keys', 'How many keys the users had. A key pair counts as two.'],
-  ['done', 'Every Region has got the password, or the family has failed back.'],
-  ['replaced', 'A later change or failover came before this one was done.'],
-]
+)
 
-/** Renders a check as one HTML file. For several families, it begins with an overview. */
+/** Renders a check as one HTML file. */
 export function renderCheckPage(
   { checkedAt, families }: CheckReport,
   repeated: RepeatedFlags,
 ): string {
-  const sorted = worstLast(families).reverse()
-  const simulated = families.some((family) => family.simulated)
-  const names = families.map(({ family }) => family).join(', ')
-  return renderReport({ kind: 'readiness check', names, at: checkedAt, simulated }, [
-    families.length > 1 && overviewArticle(sorted),
-    sorted.map((family) => familyArticle(family, checkedAt, repeated)),
-    legend(TERMS),
-  ])
-}
-
-function overviewArticle(families: readonly FamilyCheck[]): Content {
-  const ready = families.filter(({ state }) => state === 'ready')
-  const worst = readinessOf(families.flatMap(({ findings }) => findings))
-  const rows = families.map((check) => [
-    markup`<a href="#family-${check.family}"><b>${check.family}</b></a>`,
-    verdictLabel(READINESS[check.state]),
-    listWorkingRegions(check),
-    reasonOf(check),
-  ])
-  return markup`<article>${heading(READINESS[worst].tone, `${ready.length} of ${families.length} families ready`)}
-${section('families', 'Families', table(['Family', 'State', 'Works in', 'Why'], rows))}</article>\n`
-}
-
-function familyArticle(check: FamilyCheck, checkedAt: string, repeated: RepeatedFlags): Content {
-  const { family, state, users, password, regions, findings, next, notChecked, history } = check
-  const facts = factList([
-    ['Checked', formatMinute(checkedAt)],
-    ['Users', users.join(', ') || 'not known'],
-    ['Password dates from', password === null ? 'not known' : describePassword(password)],
-  ])
-  const rows = regions.map((region) => [
-    markup`<b>${region.region}</b>${region.clusters.map((id) => markup`<code>${id}</code>`)}`,
-    verdictLabel(verdictOnRegion(region, check)),
-    ...cellsOf(region),
-  ])
-  const head = ['Region', 'State', 'HSMs', 'Login', 'Keys', 'Newest backup']
-  const decisions = table(
-    ['When (UTC)', 'What', 'Result', 'By', 'Reason'],
-    historyRows(history, true),
-  )
-  const working = listWorkingRegions(check)
-  const summary =
-    working === '' ? 'No Region was seen to work.' : `Every login succeeded in ${working}.`
-  return markup`<article id="family-${family}"><header>${heading(READINESS[state].tone, headlineOf(check))}
-<p class="summary">${summary}</p>
-${facts}</header>
-${rows.length > 0 && section(`${family}-regions`, 'Regions', table(head, rows))}
-${section(`${family}-findings`, 'Findings', findingList(withOwnRemedies(findings, next, true), repeated))}
-${next !== null && section(`${family}-next`, 'What to do next', prose(stepLines(next), repeated))}
-${history.length > 0 && section(`${family}-history`, 'Who decided what, and when', decisions)}
-${notChecked.length > 0 && markup`<p class="note">Not checked: ${notChecked.join(', ')}</p>`}
-</article>\n`
-}
-
-/** Lists findings with what to do about them. */
-function findingList(findings: readonly ShownFinding[], repeated: RepeatedFlags): Content {
-  if (findings.length === 0) return markup`<p>The check found nothing wrong.</p>`
-  const items = groupFindings(findings).map(({ severity, code, headlines, message, remedy }) => {
-    const paragraphs = [
-      headlines.map((line) => markup`<p><b>${line}</b></p>`),
-      prose([...message.details, ...stepLines(remedy)], repeated),
-      markup`<p class="note">${code}</p>`,
-    ]
-    return markup`<li><div>${label(SEVERITIES[severity], severity)}</div>\n<div>${paragraphs}</div></li>\n`
+  const sorted = worstLast(families.toReversed()).reverse()
+  function all(key: 'family' | 'by' | 'accounts'): string {
+    return [...new Set(families.flatMap((family) => family[key]))].join(', ') || 'not known'
+  }
+  const overview = [
+    verdictOnChecks(families),
+    new Facts(
+      ['Checked', formatMinute(checkedAt)],
+      ['By', all('by')],
+      ['Account', all('accounts')],
+    ),
+    new Table(
+      ['Family', 'State', 'Source', 'Standby', "Standby's login", "Standby's last backup"],
+      sorted.flatMap((family) => standbyRows(family, checkedAt)),
+    ),
+  ]
+  const details = sorted.map((check) => {
+    const [verdict = '', ...screen] = renderFamilyCheck(check, true)
+    return section(
+      families.length > 1 ? verdict : 'Regions',
+      [
+        `Users: ${check.users.map(userName).join(', ') || 'not known'}`,
+        ...screen,
+        ...renderSteps(check.next),
+        historyTable(check.history, true),
+      ],
+      repeated,
+    )
   })
-  return markup`<ul class="findings">${items}</ul>`
+  const simulated = families.some((family) => family.simulated)
+  const about = { kind: 'readiness check', names: all('family'), at: checkedAt, simulated }
+  return renderReport(about, [toHtml(overview), details], TERMS)
+}
+
+/** Every Region but the source's is a standby. */
+function standbyRows({ family, state, regions }: FamilyCheck, checkedAt: string): Row[] {
+  const [source, ...standbys] = regions
+  const { tone, text } = READINESS[state]
+  const start = [paint('heading', family), paint(tone, text), source?.region ?? '-']
+  if (standbys.length === 0) return [[...start, source ? 'none' : '-']]
+  return standbys.map(({ region, condition, backupAt }, at) => [
+    ...start.map((cell) => (at === 0 ? cell : '')),
+    region,
+    condition === 'cold' ? 'cold' : LOGIN_CELLS[condition],
+    backupAt
+      ? `${formatDuration(Date.parse(checkedAt) - Date.parse(backupAt))} old, from ${formatDay(backupAt)}`
+      : 'none found',
+  ])
 }

@@ -1,6 +1,5 @@
 import { ExternalCommand, LockstepCommand } from '../../advice/command.js'
 import type { Step } from '../../advice/step.js'
-import { stepLines } from '../../advice/step.js'
 import {
   activeHsms,
   type Cluster,
@@ -9,11 +8,11 @@ import {
   isCold,
 } from '../../clusters/cluster.js'
 import { type Discovery, formatFailures } from '../../clusters/discover.js'
-import { counted, formatMinute, shortenList } from '../../common/text.js'
-import { indented, type Line, labeled, marked } from '../lines.js'
+import { counted, formatMinute } from '../../common/text.js'
+import type { Block } from '../blocks.js'
+import { Headline, paragraphs, problem, Table } from '../blocks.js'
 import { joinText, paint, type Text } from '../style.js'
-import { columns, type Row } from '../table.js'
-import { renderRemedies } from './step.js'
+import { renderSteps } from './step.js'
 
 /**
  * Renders `clusters list`: each group of clones, then the clusters without clones, then warnings
@@ -24,37 +23,31 @@ export function renderClusters(
   discovery: Discovery,
   verbose: boolean,
   knownIds: readonly string[] = [],
-): Line[] {
+): Block[] {
   const { groups, unseenOrigins, searched, failures } = discovery
-  const limit = failures.length > 0 ? 'in the Regions that answered' : 'from here'
-  const lines: Line[] = []
-  for (const { clusters, evidence } of groups.filter((group) => group.clusters.length > 1)) {
-    lines.push(
-      paint('heading', `${clusters.length} clones of each other`),
-      ...clusterRows(clusters, verbose),
-    )
-    if (verbose) lines.push(...indented(evidence.map((fact) => `Why: ${fact}`)))
-  }
+  const clones = groups.filter(({ clusters }) => clusters.length > 1)
   const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
-  if (single.length > 0)
-    lines.push(paint('heading', `No clone seen ${limit}`), ...clusterRows(single, verbose))
-  if (groups.length === 0) lines.push(`No clusters seen ${limit}`)
-
+  const found = `Found ${counted(discovery.clusters.length, 'cluster')} in a search of ${counted(searched.length, 'Region')}`
   const warnings = [
+    ...formatFailures(failures),
     ...unseenOrigins.map(({ message }) => message),
     ...discovery.clusters.flatMap(migrationWarnings),
   ]
-  return [
-    ...lines,
-    '',
-    ...warnings.map((warning) => marked('warning', warning)),
-    ...formatFailures(failures).flatMap((failure) =>
-      labeled(paint('warning', 'Incomplete:'), failure),
-    ),
-    ...renderRemedies(failures.map(({ error }) => error)),
-    `Searched ${shortenList(searched)}. Other accounts weren't searched.`,
-    ...stepLines(stepAfterSearch(discovery, knownIds)),
-  ]
+  return paragraphs(
+    failures.length > 0
+      ? new Headline('warning', `${found}, but couldn't search everywhere`)
+      : new Headline(groups.length > 0 ? 'ok' : 'warning', found),
+    ...clones.map(({ clusters, evidence }) => [
+      'These are clones of each other:',
+      clusterTable(clusters, verbose),
+      ...(verbose ? evidence.map((fact) => `Why: ${fact}`) : []),
+    ]),
+    single.length > 0 && ['No clone of these was found:', clusterTable(single, verbose)],
+    verbose && hsmTable(discovery.clusters),
+    verbose && `Searched ${searched.join(', ')}.`,
+    warnings.map((warning) => problem('warning', warning)),
+    renderSteps(...failures.map(({ error }) => error.remedy), stepAfterSearch(discovery, knownIds)),
+  )
 }
 
 /** Returns the JSON of `clusters list`. It omits certificates, and groups have only cluster IDs. */
@@ -83,34 +76,27 @@ function stepAfterSearch({ groups }: Discovery, knownIds: readonly string[]): St
   if (largest === undefined) return null
   const name = largest.clusters[0]?.nameTag ?? 'main'
   return {
-    instruction: 'To write a family to lockstep.yaml:',
+    instruction: 'If you want to rotate their passwords, write them to lockstep.yaml:',
     command: new LockstepCommand('init', flagsForClones(largest.clusters), [name]),
   }
 }
 
-/** Returns one line for each cluster. `verbose` adds one for each HSM. */
-export function clusterRows(clusters: readonly Cluster[], verbose: boolean): Line[] {
-  return columns(
-    clusters.flatMap((cluster): (Row | Line)[] => {
-      const { region, clusterId, hsms, hsmType } = cluster
-      const row = [
-        region,
-        clusterId,
-        counted(hsms.length, 'HSM'),
-        hsmType,
-        remarksOn(cluster, verbose),
-      ]
-      return verbose ? [row, ...hsmRows(cluster)] : [row]
-    }),
-  )
+/** Returns a row for each cluster. */
+export function clusterTable(clusters: readonly Cluster[], verbose = false): Table {
+  const rows = clusters.map((cluster) => {
+    const { region, clusterId, hsms, hsmType } = cluster
+    return [region, clusterId, String(hsms.length), hsmType, remarksOn(cluster, verbose)]
+  })
+  return new Table(['Region', 'Cluster', 'HSMs', 'Type', 'Notes'], rows)
 }
 
-function hsmRows({ hsms }: Cluster): Line[] {
-  return columns(
+function hsmTable(clusters: readonly Cluster[]): Table {
+  const rows = clusters.flatMap(({ clusterId, hsms }) =>
     hsms.map(({ hsmId, eniIp, eniIpV6, availabilityZone, state }) => {
-      return [hsmId, [eniIp, eniIpV6].join(' ').trim(), availabilityZone ?? '', state]
+      return [clusterId, hsmId, [eniIp, eniIpV6].join(' ').trim(), availabilityZone ?? '', state]
     }),
   )
+  return new Table(['Cluster', 'HSM', 'Address', 'Zone', 'State'], rows)
 }
 
 function remarksOn(cluster: Cluster, verbose: boolean): Text {

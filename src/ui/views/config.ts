@@ -1,13 +1,12 @@
-import { stepLines } from '../../advice/step.js'
 import { hostnameOf } from '../../client-config/addresses.js'
 import type { Installation } from '../../client-config/installation.js'
 import { stepsToTry } from '../../client-config/merged-config.js'
-import { groupBy } from '../../common/maps.js'
 import { counted } from '../../common/text.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import type { ConfigResult } from '../../setup/write-config.js'
-import { Hanging, type Line, marked } from '../lines.js'
-import { columns } from '../table.js'
+import type { Block } from '../blocks.js'
+import { Hanging, Headline, paragraphs, problem, Table } from '../blocks.js'
+import { renderSteps } from './step.js'
 
 /**
  * Renders the result of `config generate --out`: the changes to an existing file, the HSMs in the
@@ -18,31 +17,42 @@ export function renderConfig(
   result: ConfigResult,
   out: string,
   installation: Installation = {},
-): Line[] {
+): Block[] {
   const { config, servers, isNew, diff, changed } = result
   const hsms = counted(servers.length, 'HSM')
-  if (diff === '') return [marked('ok', `${out} is up to date (${hsms})`)]
+  const warnings = result.warnings.map((warning) => problem('warning', warning))
+  if (diff === '') return paragraphs(new Headline('ok', `${out} is up to date (${hsms})`), warnings)
 
-  const lines = isNew ? [] : renderDiff(diff)
-  const rows = columns(
-    capabilitiesOf(config.utility).hasServerIds ? serverRows(result) : rowsByCluster(result),
+  const { hasServerIds } = capabilitiesOf(config.utility)
+  const rows = servers.map((hsm) => [
+    hasServerIds ? String(hsm.serverId) : '',
+    hsm.region,
+    hsm.clusterId,
+    hsm.hsmId,
+    hostnameOf(hsm),
+  ])
+  return paragraphs(
+    // The diff comes first, because a long one would push the verdict off the screen.
+    !isNew && renderDiff(diff),
+    changed
+      ? new Headline('ok', `${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`)
+      : new Headline(
+          'failed',
+          `${out} is ${isNew ? 'missing or empty' : 'out of date'}, and should have these ${hsms}`,
+        ),
+    new Table(['Server', 'Region', 'Cluster', 'HSM', 'Address'], rows),
+    changed && describeConfigOrigin(result),
+    warnings,
+    renderSteps(
+      ...(changed
+        ? stepsToTry(result, out, installation)
+        : [{ instruction: 'Run this without --check, which writes the file.' }]),
+    ),
   )
-  if (changed) {
-    lines.push(marked('ok', `${isNew ? 'Wrote' : 'Updated'} ${out} with ${hsms}`), ...rows)
-    lines.push(
-      '',
-      describeConfigOrigin(result),
-      ...stepsToTry(result, out, installation).flatMap((step) => stepLines(step)),
-    )
-  } else {
-    lines.push(marked('failed', `${out} is ${isNew ? 'missing or empty' : 'out of date'}`))
-    lines.push('Without --check, lockstep writes these HSMs:', ...rows)
-  }
-  return lines
 }
 
 /** Returns the lines of a unified diff. One that wraps continues after the sign in its first column. */
-function renderDiff(diff: string): Line[] {
+function renderDiff(diff: string): Block[] {
   const rows = diff.replaceAll('\t', '  ').split('\n')
   return rows.map((row) => new Hanging(row.slice(0, 1), row.slice(1)))
 }
@@ -50,15 +60,5 @@ function renderDiff(diff: string): Line[] {
 function describeConfigOrigin({ backup, base }: ConfigResult): string {
   if (backup !== null) return `The backup of the old file is ${backup}.`
   if (base !== null) return `Its certificates and settings come from ${base}.`
-  return "This host has no client config, so it has AWS's default paths for certificates."
-}
-
-function rowsByCluster({ servers }: ConfigResult): string[][] {
-  return [...groupBy(servers, ({ clusterId }) => clusterId)].map(([clusterId, hsms]) => {
-    return [hsms[0].region, clusterId, hsms.map(hostnameOf).join(', ')]
-  })
-}
-
-function serverRows({ servers }: ConfigResult): string[][] {
-  return servers.map((hsm) => [`server ${hsm.serverId}`, hsm.region, hsm.hsmId, hostnameOf(hsm)])
+  return "This host has no client config, so the file has AWS's default paths."
 }

@@ -1,39 +1,67 @@
-import { stepLines } from '../../advice/step.js'
-import { counted } from '../../common/text.js'
+// The screen of `doctor`.
+
+import { distinctBy, groupBy } from '../../common/maps.js'
+import { capitalized, counted } from '../../common/text.js'
 import type { Diagnosis } from '../../doctor/diagnose.js'
 import { needsInit } from '../../doctor/diagnose.js'
 import type { DoctorCheck } from '../../doctor/doctor-check.js'
-import { Hanging, indented, type Line } from '../lines.js'
-import { joinText, marks, paint } from '../style.js'
+import type { Block, Fact } from '../blocks.js'
+import { Facts, Headline, paragraphs, problem, Table } from '../blocks.js'
+import type { Text } from '../style.js'
+import { paint } from '../style.js'
+import { countNotes } from './findings.js'
+import { renderSteps } from './step.js'
 
-/**
- * Renders the result of `doctor`, grouped by Region. One `init` cures all missing secrets, so it's
- * named only once, at the end.
- */
-export function renderDiagnosis({ checks, next }: Diagnosis): Line[] {
-  const regions = new Set([null, ...checks.map(({ region }) => region)])
-  const lines = [...regions].flatMap((name) => {
-    const own = checks.filter(({ region }) => region === name)
-    return own.length === 0
-      ? []
-      : [paint('heading', name ?? 'This host'), ...own.flatMap(renderDoctorCheck)]
-  })
-  const problems = checks.filter(({ code }) => code !== null)
-  const gaps = checks.every(({ checked }) => checked) ? '' : " Lines with a ? weren't checked."
-  const found = problems.length === 0 ? 'no problem' : counted(problems.length, 'problem')
-  return [...lines, '', `Found ${found}.${gaps}`, ...stepLines(next)]
+/** The checks that are made in each Region. */
+const TOPICS: readonly DoctorCheck['topic'][] = [
+  'identity',
+  'cluster',
+  'route',
+  'state',
+  'secret',
+  'admin',
+]
+
+/** Renders a row for each Region, and what is wrong. With `verbose`, it lists every check. */
+export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): Block[] {
+  const failed = checks.filter(({ code }) => code !== null)
+  const passed = checks.filter(({ code, checked }) => checked && code === null)
+  // A route that wasn't tried, and who can read the state, are never just counted.
+  const notes = checks.filter(({ checked }) => !checked)
+  const shown = notes.filter(({ topic }) => verbose || topic === 'state' || topic === 'route')
+  const rows = [...groupBy(checks, ({ region }) => region)].flatMap(([region, own]) =>
+    region
+      ? [[region, ...TOPICS.map((name) => cellOfChecks(own.filter(({ topic }) => topic === name)))]]
+      : [],
+  )
+  const facts = passed
+    .filter(({ topic }) => verbose || topic === 'utility' || topic === 'identity')
+    .map(
+      ({ topic, region, message }): Fact => [
+        verbose && region ? `${region} ${topic}` : capitalized(topic),
+        message.headline,
+      ],
+    )
+  return paragraphs(
+    failed.length > 0
+      ? new Headline('failed', `Found ${counted(failed.length, 'problem')}`)
+      : new Headline('ok', 'Found no problem on this host'),
+    new Table(['Region', ...TOPICS.map(capitalized)], rows),
+    new Facts(...distinctBy(facts, String)),
+    [
+      // One `init` cures all missing secrets, so it's named only once, as the next step.
+      ...distinctBy(failed, ({ message }) => String(message)).map((check) =>
+        problem('failed', check.message, needsInit(check) ? null : check.remedy),
+      ),
+      ...shown.map(({ message }) => problem('warning', message)),
+      ...countNotes(notes.length - shown.length),
+    ],
+    renderSteps(next),
+  )
 }
 
-function renderDoctorCheck(check: DoctorCheck): Line[] {
-  const { topic, code, checked, message, remedy } = check
-  const tone = code === null ? 'ok' : 'failed'
-  const lead = joinText([
-    marks()[checked ? tone : 'unknown'],
-    `${topic.padEnd('certificate'.length)}  `,
-  ])
-  const remedyLines = needsInit(check) ? [] : stepLines(remedy)
-  return indented([
-    new Hanging(lead, message.headline),
-    ...indented([...message.details, ...remedyLines], 4),
-  ])
+function cellOfChecks(checks: readonly DoctorCheck[]): Text {
+  if (checks.some(({ code }) => code !== null)) return paint('failed', 'failed')
+  if (checks.some(({ checked }) => !checked)) return paint('unknown', 'not tried')
+  return checks.length > 0 ? 'ok' : '-'
 }

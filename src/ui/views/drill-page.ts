@@ -4,7 +4,6 @@ import { ExternalCommand } from '../../advice/command.js'
 import { Message } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { formatJson } from '../../common/printable.js'
-import { NO_REPEATED_FLAGS } from '../../common/repeated-flags.js'
 import {
   counted,
   formatDuration,
@@ -20,22 +19,12 @@ import type {
   MeasuredRegion,
   RunRecord,
 } from '../../dr/record-schema.js'
-import {
-  type Content,
-  type Fact,
-  factList,
-  heading,
-  label,
-  legend,
-  Markup,
-  markup,
-  prose,
-  renderReport,
-  section,
-  table,
-  verdictLabel,
-} from '../html.js'
-import type { Verdict } from '../style.js'
+import type { Fact } from '../blocks.js'
+import { Facts, Headline, problem, Table } from '../blocks.js'
+import { type Content, inline, Markup, markup, renderReport, section, toHtml } from '../html.js'
+import type { Text, Verdict } from '../style.js'
+import { paint } from '../style.js'
+import { listProblems } from './findings.js'
 
 const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   done: { tone: 'ok', text: 'succeeded' },
@@ -48,7 +37,7 @@ const OUTCOMES: Record<RunRecord['outcome'], Verdict> = {
   failed: { tone: 'failed', text: 'failed' },
 }
 
-const TERMS: readonly Fact[] = [
+const TERMS = new Facts(
   [
     'Works',
     "A login with the current password succeeded on each of the Region's clusters. That says nothing about keys, or about applications.",
@@ -65,7 +54,7 @@ const TERMS: readonly Fact[] = [
     'Loss of a Region',
     "The operator declared the Region lost, perhaps for a drill. lockstep didn't test whether it was down.",
   ],
-]
+)
 
 /**
  * Renders the record as one HTML file. The page embeds the record as JSON, so that the next run can
@@ -77,41 +66,44 @@ export function renderDrillPage(record: DrillRecord): string {
   const families = resultsByFamily(runs)
   const names = namesOf(runs.flatMap((run) => run.families))
   const troubles = [...families.keys()].flatMap((family) =>
-    troublesOf(family, runs).map((text) => markup`<li><b>${family}:</b> ${text}</li>\n`),
+    troublesOf(family, runs).map((text) => problem('warning', `${family}: ${text}`)),
   )
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
   )
   const json = new Markup(formatJson(record).replaceAll('<', '\\u003c'))
-  return renderReport({ kind: 'disaster recovery record', names, at, simulated }, [
-    markup`<header>${verdictHeading([...families.values()])}\n${factsOf(runs)}</header>\n`,
-    troubles.length > 0 && section('trouble', 'What went wrong', markup`<ul>${troubles}</ul>`),
-    failoverSection(runs),
-    failbackSection([...families.values()].flat().filter(hasEndedOutage)),
-    limitsSection(runs),
-    section('commands', 'Commands', runs.map(runDetails)),
-    section('sign-off', 'Sign-off', factList(signatures)),
-    auditLogSection(record),
-    legend(TERMS),
-    markup`<script type="application/json">${json}</script>\n`,
-  ])
+  return renderReport(
+    { kind: 'disaster recovery record', names, at, simulated },
+    [
+      toHtml([verdictHeading([...families.values()]), factsOf(runs)]),
+      section('What went wrong', troubles),
+      failoverSection(runs),
+      failbackSection([...families.values()].flat().filter(hasEndedOutage)),
+      limitsSection(runs),
+      section('Commands', runs.map(runDetails)),
+      section('Sign-off', [new Facts(...signatures)]),
+      auditLogSection(record),
+      markup`<script type="application/json">${json}</script>\n`,
+    ],
+    TERMS,
+  )
 }
 
 /** Says "recovered" only if a failback in this record has ended the outage of every family. */
-function verdictHeading(families: (readonly FamilyRecord[])[]): Content {
+function verdictHeading(families: (readonly FamilyRecord[])[]): Headline {
   const lost = formatList([...new Set(families.flat().flatMap((result) => result.lost))])
-  if (lost === '') return heading('warning', 'This record has no completed failover')
+  if (lost === '') return new Headline('warning', 'This record has no completed failover')
   const open = families.filter((results) => !results.some(hasEndedOutage)).flat()
   if (open.length > 0)
-    return heading(
+    return new Headline(
       'warning',
       `This record has no completed failback of ${namesOf(open)} to ${lost}`,
     )
   const ends = families.flat().filter(hasEndedOutage)
   const text = `${namesOf(ends)} recovered from the loss of ${lost}`
   return ends.every((end) => end.outcome === 'done' || leavesOnlyResume(end))
-    ? heading('ok', text)
-    : heading('warning', `${text}, with work left to do`)
+    ? new Headline('ok', text)
+    : new Headline('warning', `${text}, with work left to do`)
 }
 
 function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
@@ -175,7 +167,7 @@ function failoverSection(runs: readonly RunRecord[]): Content {
       // A Region counts as recovered from the first run after which it has kept working.
       const recovered = seen[seen.findLastIndex(({ works }) => !works) + 1]
       return [
-        markup`<b>${family}</b>`,
+        paint('heading', family),
         region,
         resultOf(seen.at(-1) ?? seen[0]),
         recovered ? formatSeconds(recovered.secondsUntilWorking) : '-',
@@ -186,7 +178,7 @@ function failoverSection(runs: readonly RunRecord[]): Content {
     },
   )
   const head = ['Family', 'Region', 'Result', 'Recovery time', 'Backup, if it was cold']
-  return rows.length > 0 && section('failover', 'Failover', table(head, rows))
+  return section('Failover', [new Table(head, rows)])
 }
 
 function failbackSection(failbacks: readonly FamilyRecord[]): Content {
@@ -194,24 +186,22 @@ function failbackSection(failbacks: readonly FamilyRecord[]): Content {
     const working = regions
       .filter(({ works }) => works)
       .map(({ region, keys }) => (keys === null ? region : `${region} (${counted(keys, 'key')})`))
-    return [markup`<b>${family}</b>`, formatList(working)]
+    return [paint('heading', family), formatList(working)]
   })
-  return rows.length > 0 && section('failback', 'Failback', table(['Family', 'Works in'], rows))
+  return section('Failback', [new Table(['Family', 'Works in'], rows)])
 }
 
 /** Says what the results don't rest on. */
 function limitsSection(runs: readonly RunRecord[]): Content {
-  const notes = runs.flatMap(({ command, families }) =>
-    families.flatMap(({ family, findings }) =>
-      findings
-        .filter(({ code }) => code === 'NOT_CHECKED')
-        .map((note) => ({ family, text: `At the ${command}, ${headlineOf(note)}` })),
-    ),
+  const results = runs.flatMap(({ command, families }) =>
+    families.map((one) => ({ command, ...one })),
   )
-  const items = [...groupBy(notes, ({ text }) => text)].map(
-    ([text, alike]) => markup`<li><b>${namesOf(alike)}:</b> ${text}</li>\n`,
+  const notes = listProblems(results, ({ command, findings }) =>
+    findings
+      .filter(({ code }) => code === 'NOT_CHECKED')
+      .map((note) => problem('unknown', `${headlineOf(note)} (at the ${command})`)),
   )
-  return items.length > 0 && section('limits', "What wasn't checked", markup`<ul>${items}</ul>`)
+  return section("What wasn't checked", notes)
 }
 
 function auditLogSection({ auditLog }: DrillRecord): Content {
@@ -219,13 +209,12 @@ function auditLogSection({ auditLog }: DrillRecord): Content {
     "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run this with the cluster's account:"
   const [first, ...others] = auditLog.map((command) => ExternalCommand.of(command))
   if (first === undefined) return false
-  const folded = markup`<details><summary>The same for ${counted(others.length, 'other cluster')}</summary>${prose(others, NO_REPEATED_FLAGS)}</details>`
-  const content = [prose([lead, first], NO_REPEATED_FLAGS), others.length > 0 && folded]
-  return section('audit-log', "The HSMs' audit log", content)
+  const folded = markup`<details><summary>The same for ${counted(others.length, 'other cluster')}</summary>${toHtml(others)}</details>`
+  return section("The HSMs' audit log", [lead, first, others.length > 0 ? folded : ''])
 }
 
 /** Shows a run as one line, which unfolds to its findings and steps. */
-function runDetails(run: RunRecord, index: number): Content {
+function runDetails(run: RunRecord, index: number): Markup {
   const { command, startedAt, families, timeline } = run
   const isAsPlanned = families.every((one) => hasSucceeded(one.outcome) || leavesOnlyResume(one))
   const outcome = run.outcome === 'partial' && isAsPlanned ? 'done' : run.outcome
@@ -233,21 +222,27 @@ function runDetails(run: RunRecord, index: number): Content {
     findings.map((finding) => [family, headlineOf(finding)]),
   )
   const steps = timeline.map(({ at, family, text }) => [
-    markup`<time>${at.slice(11, 21)}</time>`,
+    at.slice(11, 21),
     families.length > 1 && family ? `${family}: ${text}` : text,
   ])
-  return markup`<details><summary>${index + 1}. The ${command} of ${namesOf(families)} at ${formatSecond(startedAt)} UTC ${verdictLabel(OUTCOMES[outcome])}</summary>
-${factsOf([run])}${steps.length > 0 && table(['Time (UTC)', 'Step'], steps)}${findings.length > 0 && table(['Family', 'Finding'], findings)}</details>\n`
+  const { tone, text } = OUTCOMES[outcome]
+  const details = [
+    factsOf([run]),
+    new Table(['Time (UTC)', 'Step'], steps),
+    new Table(['Family', 'Finding'], findings),
+  ]
+  return markup`<details><summary>${index + 1}. The ${command} of ${namesOf(families)} at ${formatSecond(startedAt)} UTC ${inline(paint(tone, text))}</summary>
+${toHtml(details)}</details>\n`
 }
 
 /** Lists who started these runs, when and why. */
-function factsOf(runs: readonly RunRecord[]): Content {
+function factsOf(runs: readonly RunRecord[]): Facts {
   function all(key: 'reason' | 'skipped' | 'by' | 'accounts' | 'host'): string {
     return [...new Set(runs.flatMap((run) => run[key] ?? []))].join(', ')
   }
   // A command that had nothing to do must not make the outage look longer.
   const last = runs.findLast(({ outcome }) => outcome !== 'up-to-date') ?? runs.at(-1)
-  const facts: Fact[] = [
+  return new Facts(
     ['Reason', all('reason') || 'none given'],
     ['Skipped', all('skipped')],
     ['Started (UTC)', formatSecond(runs[0]?.startedAt ?? '')],
@@ -255,8 +250,7 @@ function factsOf(runs: readonly RunRecord[]): Content {
     ['Run by', all('by') || "not known, since AWS didn't answer"],
     ['Account', all('accounts')],
     ['Host', all('host')],
-  ]
-  return factList(facts.filter(([, value]) => value !== ''))
+  )
 }
 
 function namesOf(families: readonly { readonly family: string }[]): string {
@@ -268,9 +262,9 @@ function headlineOf({ message }: { readonly message: string }): string {
   return Message.fromJSON(message).headline
 }
 
-function resultOf({ works, hsms }: MeasuredRegion): Content {
-  if (works !== null) return works ? label('ok', 'works') : label('failed', "doesn't work")
-  return hsms === 0 ? label('cold', 'cold, not started') : label('unknown', 'not known')
+function resultOf({ works, hsms }: MeasuredRegion): Text {
+  if (works !== null) return works ? paint('ok', 'works') : paint('failed', "doesn't work")
+  return hsms === 0 ? 'cold, not started' : paint('unknown', 'not known')
 }
 
 function formatSeconds(seconds: number | null): string {

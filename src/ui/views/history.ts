@@ -2,10 +2,10 @@
 
 import { parseArn } from '../../aws/arn.js'
 import type { HistoryReport } from '../../check/history-report.js'
-import { formatList, formatMinute } from '../../common/text.js'
+import { formatDay, formatList, formatMinute } from '../../common/text.js'
 import type { HistoryEntry } from '../../regions/history-entries.js'
-import { indented, type Line, marked, paragraphs } from '../lines.js'
-import { renderTable } from '../table.js'
+import type { Block } from '../blocks.js'
+import { Headline, Marked, paragraphs, Table } from '../blocks.js'
 
 const KINDS: Record<HistoryEntry['kind'], string> = {
   adopt: 'adopted password',
@@ -28,31 +28,29 @@ const GENERATED_NAME = /[0-9a-f]{12}|\d{10}/
 export function renderHistory(
   { family, history, leftOut }: HistoryReport,
   verbose = false,
-): Line[] {
-  const head = ['WHEN (UTC)', 'WHAT', 'RESULT', 'BY', 'REASON']
-  const table =
-    history.length > 0
-      ? renderTable(head, historyRows(history, verbose))
-      : [`lockstep found no rotation or failover of ${family}.`]
-  const gaps = leftOut.flatMap(({ region, state, error }) => [
-    marked('warning', `${region} is left out, because ${LEFT_OUT[state]}`),
-    ...indented(error ? [error.text.headline, ...error.text.details] : []),
-  ])
-  return paragraphs([table, gaps])
+): Block[] {
+  const gaps = leftOut.map(
+    ({ region, state, error }) =>
+      new Marked('warning', `${region} is left out, because ${LEFT_OUT[state]}`, error?.text.lines),
+  )
+  const title =
+    history.length > 0 ? `History of ${family}` : `Found no rotation or failover of ${family}`
+  return paragraphs(new Headline(null, title), historyTable(history, verbose), gaps)
 }
 
 /**
- * Returns each entry's cells: when, what, its result, by whom and why.
+ * Returns a row for each entry. Its times are absolute even at a terminal, to compare them with logs.
  * @param inFull whether to show whole ARNs, every Region, and where a rotation's password came from
  */
-export function historyRows(history: readonly HistoryEntry[], inFull: boolean): string[][] {
-  return history.map((entry) => [
+export function historyTable(history: readonly HistoryEntry[], inFull: boolean): Table {
+  const rows = history.map((entry) => [
     formatMinute(entry.at).replace(' UTC', ''),
     describeEntry(entry, inFull),
     describeResult(entry, history),
     inFull ? entry.by : shortName(entry.by),
     entry.reason ?? '',
   ])
+  return new Table(['When (UTC)', 'What', 'Result', 'By', 'Reason'], rows)
 }
 
 /** A change that has ended only after a failover must not look as if it had come before that. */
@@ -64,7 +62,11 @@ function describeResult(
   const wasInterrupted = history.some(
     (other) => other.regions && at < other.at && other.at < endedAt,
   )
-  return wasInterrupted ? `done ${formatMinute(endedAt).replace(' UTC', '')}` : result
+  return wasInterrupted
+    ? `done ${formatMinute(endedAt)
+        .replace(' UTC', '')
+        .replace(`${formatDay(at)} `, '')}`
+    : result
 }
 
 function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {
@@ -76,7 +78,7 @@ function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean
 }
 
 /** Returns the name of the caller's user or session, or of its role if a machine has named the session. */
-function shortName(by: string): string {
+export function shortName(by: string): string {
   const path = parseArn(by.split(' as ')[0])?.resource.split('/') ?? []
   const [type, role, session = ''] = path
   return (type === 'assumed-role' && GENERATED_NAME.test(session) ? role : path.at(-1)) || by

@@ -1,22 +1,24 @@
-// The plan and the final screen of `keys sync`.
+// The plan and the last screen of `keys sync`.
 
 import { groupBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
-import { counted, formatList } from '../../common/text.js'
-import { hasArrived, type KeySync, type SyncedKey } from '../../keys/sync-keys.js'
-import { renderErrorMessage } from '../errors.js'
-import { type Line, marked, paragraphs } from '../lines.js'
-import { paint, type Verdict } from '../style.js'
-import { columns } from '../table.js'
-import { renderFindings, withOwnRemedies } from './check.js'
+import { capitalized, counted, formatList } from '../../common/text.js'
+import type { KeySync, SyncedKey } from '../../keys/sync-keys.js'
+import { hasArrived } from '../../keys/sync-keys.js'
+import type { Block } from '../blocks.js'
+import { Facts, Headline, paragraphs, problem, Table } from '../blocks.js'
+import { errorProblem } from '../errors.js'
+import type { Verdict } from '../style.js'
+import { cellOf } from '../style.js'
 import type { EndingView } from './ending.js'
-import { wasCarriedOut } from './ending.js'
+import { countDone, wasCarriedOut } from './ending.js'
+import { problemsOf } from './findings.js'
+import { accountFact } from './plan.js'
 
-/** Renders the plans of all families, with every key. The sums come last, next to the question. */
-export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
-  const head = ['LABEL', 'CLASS', 'REFERENCE', 'OWNER', 'SHARED WITH'].map((title) =>
-    paint('detail', title),
-  )
+const COMES_BACK = 'If a key was deleted on purpose, it comes back, unless --except names it'
+
+/** Renders the plans of all families, with every key. */
+export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
   const copies = new Set(
     plans
       .flatMap(({ keys }) => keys)
@@ -33,107 +35,88 @@ export function renderKeyPlan(plans: readonly KeySync[]): Line[] {
         const action = first.shareWith === null ? 'Copy' : 'Share'
         const title = first.reason === null ? action : 'Hold back'
         return [
-          paint('heading', `${family}: ${title} ${counted(alike.length, 'key')} ${routeOf(first)}`),
+          new Headline(null, `${title} ${counted(alike.length, 'key')} of ${family}`),
+          routeOf(first),
           ...explain(first),
           ...(shown.length < alike.length
             ? [`That includes ${alike.length - shown.length} of the keys above.`]
             : []),
-          ...(shown.length > 0 ? columns([head, ...shown.map(cellsOfSync)]) : []),
+          new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], shown.map(cellsOfKey)),
         ]
       },
     ),
   )
-  const simulator = plans.some(({ simulated }) => simulated) ? [paint('warning', 'SIMULATOR')] : []
-  const warning =
-    "A key that was deleted on purpose would come back. lockstep can't tell such a key from a new one, and can't delete it again."
-  return paragraphs([
-    ...lists,
-    [...simulator, ...plans.map((plan) => `${plan.family}: ${keyPlanHeadline(plan)}`), warning],
+  return paragraphs(...lists, [
+    ...(plans.some(({ simulated }) => simulated) ? [new Facts(accountFact(true, []))] : []),
+    ...(copies.size > 0 ? [problem('warning', COMES_BACK)] : []),
   ])
 }
 
 /** Says why a key is held back, or why a person should think twice before it's copied. */
-function explain({ reason, repeatsLabel }: SyncedKey): Line[] {
-  if (reason !== null) return [`That is because ${reason}.`]
-  const warning = "These labels wouldn't be unique there, so applications may find the wrong key."
-  return repeatsLabel ? [marked('warning', warning)] : []
+function explain({ reason, repeatsLabel }: SyncedKey): Block[] {
+  if (reason !== null) return [problem('warning', reason)]
+  const warning = "These labels wouldn't be unique there, so applications may find the wrong key"
+  return repeatsLabel ? [problem('warning', warning)] : []
 }
 
-/** Says in one line what a family's plan would do. */
-export function keyPlanHeadline({ keys }: KeySync): string {
-  const sums = describeSums(
-    keys.filter(({ result }) => result === 'planned'),
-    'copy',
-    'share',
-  )
-  const heldBack = keys.filter(({ result }) => result === 'held-back').length
-  return `${sums}${heldBack > 0 ? `, and hold back ${heldBack}` : ''}`
-}
-
-/** Returns the question that follows the plans. */
-export function keyQuestion(plans: readonly KeySync[]): string {
+/** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */
+export function keyPlanHeadline(plans: readonly KeySync[]): string {
   const planned = plans.flatMap(({ keys }) => keys).filter(({ result }) => result === 'planned')
-  const copies = planned.filter(({ shareWith }) => shareWith === null).length
-  if (copies === 0) return `Share ${counted(planned.length, 'key')}?`
-  return `Copy ${counted(copies, 'key')}${copies < planned.length ? `, and share ${planned.length - copies}` : ''}?`
+  return describeSums(planned, 'copy', 'share')
 }
 
 export const KEYS_VIEW: EndingView<KeySync> = {
-  details(result, isOneOfSeveral) {
-    const prefix = isOneOfSeveral ? `${result.family}: ` : ''
-    const findings = withOwnRemedies(result.findings, result.next, false).map((one) => ({
-      ...one,
-      message: one.message.withPrefix(prefix),
-    }))
-    return [renderFindings(findings), result.error ? renderErrorMessage(result.error, prefix) : []]
-  },
-  verdict(result) {
-    const { tone, text } = verdictOnSync(result)
-    return [marked(tone, `${result.family}: ${text}`)]
-  },
-  columns: ['DETAIL'],
-  cells: (result) => [wasCarriedOut(result) ? verdictOnSync(result).text : 'nothing has changed'],
+  verdict: (results, count) =>
+    count > 1 ? countDone('Synced the keys of', results, count) : verdictOnSync(results[0]),
+  columns: ['Result'],
+  cells: (result) => [wasCarriedOut(result) ? cellOf(verdictOnSync(result)) : result.outcome],
+  details: () => [],
+  problems: ({ error, findings, next }) => [
+    ...(error ? [errorProblem(error)] : []),
+    ...problemsOf(findings, next),
+  ],
 }
 
 function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
-  const copied = keys.filter(hasArrived)
-  const arrived = `${describeSums(copied, 'copied', 'shared')}, as a listing confirms`
+  const arrived = describeSums(keys.filter(hasArrived), 'copied', 'shared')
   if (outcome !== 'done')
     return {
       tone: 'failed',
-      text: `the sync isn't complete${copied.length > 0 ? `, but it ${arrived}` : ''}`,
+      text: arrived ? `${arrived}, but the sync isn't complete` : "The sync isn't complete",
     }
   if (from.length === 0)
     return {
       tone: 'warning',
-      text: 'left alone, since it has no two running clusters in these Regions',
+      text: 'Compared no keys, since these Regions have no two running clusters',
     }
-  if (copied.length > 0) return { tone: 'ok', text: arrived }
   return {
     tone: 'ok',
-    text: `no key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
+    text: arrived || `No key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
   }
 }
 
-/** Writes `copy 40 keys to us-east-1/cluster-a and share 2 keys with app_b on eu-west-1/cluster-b`. */
+/** Writes `40 keys to us-east-1, 1 key to eu-west-1`. */
+export function countByRegion(keys: readonly SyncedKey[]): string {
+  return [...groupBy(keys, ({ region }) => region)]
+    .map(([region, alike]) => `${counted(alike.length, 'key')} to ${region}`)
+    .join(', ')
+}
+
+/** Writes `Copy 40 keys to us-east-1, and share 2 keys`. */
 function describeSums(keys: readonly SyncedKey[], copy: string, share: string): string {
-  const sums = [...groupBy(keys, ({ to, shareWith }) => `${to} ${shareWith}`).values()].map(
-    (alike) => {
-      const [first] = alike
-      const count = counted(alike.length, 'key')
-      return first.shareWith === null
-        ? `${copy} ${count} to ${first.to}`
-        : `${share} ${count} ${routeOf(first)}`
-    },
-  )
-  return formatList(sums)
+  const copies = keys.filter(({ shareWith }) => shareWith === null)
+  const sums = [
+    copies.length > 0 && `${copy} ${countByRegion(copies)}`,
+    copies.length < keys.length && `${share} ${counted(keys.length - copies.length, 'key')}`,
+  ]
+  return capitalized(sums.filter(Boolean).join(', and '))
 }
 
 function routeOf({ from, to, shareWith }: SyncedKey): string {
   return shareWith === null ? `from ${from} to ${to}` : `with ${shareWith} on ${to}`
 }
 
-function cellsOfSync({ label, keyClass, reference, owner, sharedUsers }: SyncedKey): string[] {
+function cellsOfKey({ label, keyClass, reference, owner, sharedUsers }: SyncedKey): string[] {
   return [
     foreignText(label) || '-',
     keyClass,

@@ -1,7 +1,7 @@
 import { foreignText } from '../../common/printable.js'
 import { formatMinute } from '../../common/text.js'
 import { codeOf, type SigningRequest } from '../../hsm/approvals/folder.js'
-import type { Line } from '../lines.js'
+import type { Block } from '../blocks.js'
 import { joinText, paint } from '../style.js'
 
 /** Anyone who can write the approver's folder can write a purpose, so it mustn't fill the screen. */
@@ -13,7 +13,7 @@ const EFFECTS = {
 }
 
 /** Renders what an approver must know before signing a request. */
-export function renderRequest(request: SigningRequest): Line[] {
+export function renderRequest(request: SigningRequest): Block[] {
   return [
     '',
     foreignText(request.purpose, MAX_PURPOSE_LENGTH),

@@ -1,127 +1,181 @@
-// How a change of passwords has ended, worded for the final screen and for notifications.
+// How a change of passwords has ended, worded for the last screen and for notifications.
 
 import type { Ending } from '../../advice/ending.js'
-import { stepLines } from '../../advice/step.js'
-import type { LockstepError } from '../../common/errors.js'
-import { groupBy } from '../../common/maps.js'
-import { formatList } from '../../common/text.js'
+import { exitCodeFor } from '../../advice/ending.js'
+import type { Step } from '../../advice/step.js'
+import { hasCode, type LockstepError } from '../../common/errors.js'
+import { summarizeUsers } from '../../common/hsm-user.js'
+import { formatDay, formatList } from '../../common/text.js'
+import { capabilitiesOf } from '../../hsm/capabilities.js'
+import { countTargets } from '../../hsm/target.js'
 import { isRefusing } from '../../regions/condition.js'
-import type { RegionStatus } from '../../regions/status.js'
-import type { ChangeResult } from '../../rotation/change.js'
-import { type Line, labeled, marked, withMark } from '../lines.js'
-import { paint, type Verdict } from '../style.js'
-import { renderFindings, withOwnRemedies } from './check.js'
+import type { RegionStatus, Status } from '../../regions/status.js'
+import { regionsWhere } from '../../regions/status.js'
+import type { ChangeResult, PlanSummary } from '../../rotation/change.js'
+import type { ChangingKind } from '../../state/document.js'
+import { type Marked, problem, Table } from '../blocks.js'
+import { errorProblem } from '../errors.js'
+import type { Text, Verdict } from '../style.js'
+import { paint } from '../style.js'
 import type { EndingView } from './ending.js'
-import { nameOf, renderStatus, verdictOn } from './status.js'
+import { countDone } from './ending.js'
+import { problemsOf } from './findings.js'
+import { CHANGE_NAMES, passwordCell, problemsOfStatus } from './status.js'
 
-/** With `--all`, a family that was left alone may have nothing but an `Ending`. */
-export function changeView(): EndingView<Ending | ChangeResult> {
-  return {
-    details: (result, isOneOfSeveral) =>
-      'status' in result ? [detailsOfChange(result, isOneOfSeveral)] : [],
-    verdict(result) {
-      const verdict = verdictOnChange(result)
-      if (verdict === null) return []
-      if (!('status' in result) || !result.changed) return [withMark(verdict)]
-      return renderStatus(result.status, { verdict })
-    },
-    briefVerdict: (result) => [verdictOnChange(result)?.text ?? []].flat(),
-    columns: ['DETAIL'],
-    cells: (result) => [
-      result.reason ??
-        result.error?.text.headline ??
-        verdictOnChange(result)?.text ??
-        'nothing has changed',
-    ],
-  }
+/** How the verdict begins for each kind of change that has ended. */
+const VERBS: Record<ChangingKind, string> = {
+  rotate: 'Rotated',
+  rollback: 'Rolled back',
+  repair: 'Set and verified',
 }
 
-/** Renders why a change has paused or is blocked, or else its findings. */
-export function detailsOfChange(result: ChangeResult, isOneOfSeveral: boolean): Line[] {
-  const { family, outcome, error, reason, status, findings, next } = result
-  const heading = isOneOfSeveral ? [paint('heading', `${family}:`)] : []
-  if (error !== null) return [...heading, ...renderPause(result, error)]
-  if (findings.length > 0)
-    return [...heading, ...renderFindings(withOwnRemedies(findings, next, false))]
-  if (outcome !== 'blocked') return []
-  const stopped = formatList(
-    status.regions.filter((one) => one.stopped).map(({ region }) => region),
-  )
-  return [
-    marked('warning', `${family} wasn't changed, and needs your help: ${reason}`),
-    ...(stopped ? [`Applications in ${stopped} may be down until the change is finished.`] : []),
-  ]
-}
+/** A change that has begun, and so has a plan. */
+type Applied = ChangeResult & { readonly plan: PlanSummary }
 
 /**
- * Renders a paused change, without the next step: which Regions are stopped, which work and with
- * which password, and then why the change has paused.
+ * With `--all`, a family that was left alone may have nothing but an `Ending`.
+ * @param verb how the verdict about several families begins
  */
-export function renderPause(result: ChangeResult, { text, remedy }: LockstepError): Line[] {
-  const regions = describeRegions(result).map(withMark)
-  return [...regions, ...labeled(paint('warning', 'Paused:'), text), ...stepLines(remedy)]
+export function changeView(verb = 'Rotated'): EndingView<Ending | ChangeResult> {
+  return {
+    verdict: (results, count) =>
+      count > 1
+        ? countDone(
+            verb,
+            results,
+            count,
+            results.filter(({ changed, error }) => changed && !error),
+          )
+        : verdictOnChange(results[0]),
+    columns: ['Result', 'Detail'],
+    cells(result) {
+      const outcome = result.outcome.replaceAll('-', ' ')
+      const detail = result.reason ?? (wasApplied(result) ? verdictOnChange(result).text : '')
+      return [
+        exitCodeFor(result) ? paint(result.error ? 'failed' : 'warning', outcome) : outcome,
+        detail,
+      ]
+    },
+    details(result) {
+      if (!wasApplied(result)) return []
+      const { outcome, status, plan } = result
+      if (outcome !== 'done') return [regionsTable(result)]
+      const isScheduled = status.dueAt && kindOf(plan) === 'rotate' && plan.hasApplications
+      return isScheduled ? [`The next rotation is due on ${formatDay(status.dueAt)}.`] : []
+    },
+    firstSteps: (result) => (wasApplied(result) ? stepsToStart(result) : []),
+    problems(result) {
+      if (!('status' in result)) return []
+      const { outcome, error, status, findings, next } = result
+      if (error) return isDeliberate(error) ? [] : [errorProblem(error, error.remedy)]
+      if (outcome === 'blocked') return warnOfStopped(status)
+      return result.changed ? [...problemsOf(findings, next), ...problemsOfStatus(status)] : []
+    },
+  }
 }
 
-/** Returns one sentence for all Regions that are in the same condition, the worst first. */
-function describeRegions(result: ChangeResult): Verdict[] {
-  const running = result.status.regions.filter(
-    ({ region, state, clusters }) =>
-      state === 'unknown' ||
-      result.stopped.includes(region) ||
-      clusters.some(({ hsms }) => hsms.length > 0),
-  )
-  const alike = groupBy(running, (region) => verdictAfterPause(region, result, '').text)
-  const verdicts = [...alike.values()].map((regions) =>
-    verdictAfterPause(regions[0], result, formatList(regions.map(({ region }) => region))),
-  )
-  return ['failed', 'warning', 'ok'].flatMap((worst) =>
-    verdicts.filter(({ tone }) => tone === worst),
-  )
+/** Warns of the Regions that a change has left stopped, for a screen without a table of Regions. */
+export function warnOfStopped({ regions }: Status): Marked[] {
+  const stopped = formatList(regions.flatMap(({ region, stopped }) => (stopped ? region : [])))
+  return stopped
+    ? [problem('failed', `Applications in ${stopped} may be down until the change is finished`)]
+    : []
 }
 
-/** @param names the Regions that the sentence is about */
-function verdictAfterPause(
-  { region, published, condition }: RegionStatus,
-  { stopped, undone, status, error }: ChangeResult,
-  names: string,
-): Verdict {
-  if (stopped.includes(region)) {
-    const text =
-      error?.code === 'HOOK_FAILED'
-        ? `A hook failed, so applications in ${names} may be down, or have the wrong password.`
-        : `Applications can't work in ${names}. Keep them stopped until the change is finished there.`
-    return { tone: 'failed', text }
-  }
-  const undo = undone.includes(region) ? ' lockstep has undone the change there.' : ''
-  if (condition === 'works') {
-    const password =
-      published === null || published === 'other' ? 'current password' : nameOf(published, status)
-    return { tone: 'ok', text: `Logins work in ${names} with the ${password}.${undo}` }
-  }
-  if (isRefusing(condition))
+/** Without hooks, a person has stopped the applications, and must start those that can work again. */
+function stepsToStart({ plan, converged, undone, working }: Applied): Step[] {
+  const regions = plan.stages
+    .flat()
+    .flatMap(({ region, stops }) => (stops && working.includes(region) ? region : []))
+    .filter((region) => [...converged, ...undone].includes(region))
+  if (plan.hooks.length > 0 || regions.length === 0) return []
+  return [{ instruction: `Start the applications of ${plan.family} in ${formatList(regions)}` }]
+}
+
+function wasApplied(result: Ending | ChangeResult): result is Applied {
+  return result.changed && 'plan' in result
+}
+
+/** A resume is a repair, but it's named after the change that it finishes. */
+function kindOf({ kind, finishes }: PlanSummary): ChangingKind {
+  if (kind === 'rotate' || kind === 'admins') return 'rotate'
+  return kind === 'rollback' ? kind : (finishes ?? 'repair')
+}
+
+/** Tells whether a person has asked for a pause, and nothing else has gone wrong. */
+function isDeliberate(error: LockstepError): boolean {
+  return hasCode(error, 'INTERRUPTED', 'PAUSE_REQUESTED') && error.text.details.length === 0
+}
+
+function verdictOnChange(result: Ending | ChangeResult): Verdict {
+  const { family, outcome, reason, error, findings } = result
+  if (outcome === 'not-due') return { tone: 'ok', text: `${family} isn't due: ${reason}` }
+  if (!wasApplied(result))
     return {
-      tone: 'failed',
-      text: `A login was refused in ${names}, so applications there may not work.${undo}`,
+      tone: outcome === 'blocked' ? 'warning' : 'ok',
+      text: `${family} wasn't changed: ${reason}`,
     }
+  if (error) return verdictOnPause(result, error)
+
+  const { plan } = result
+  const isRehearsal = plan.restartsAll && !plan.finishes
+  const verb = isRehearsal ? 'Rehearsed the hooks, and verified' : VERBS[kindOf(plan)]
+  const verified = verifiedTargets(result)
+  const where = verified.length > 0 ? ` on ${countTargets(verified)}` : ''
+  const text = `${verb} the password of ${summarizeUsers(plan.users)}${where}`
+  // Without their keys, applications can't work, even though the login succeeded.
+  if (findings.length > 0)
+    return { tone: 'failed', text: `${text}, but applications may lack keys` }
+  return outcome === 'done'
+    ? { tone: 'ok', text }
+    : { tone: 'warning', text: `${text}, but not everywhere` }
+}
+
+function verdictOnPause({ family, plan, stopped, status }: Applied, error: LockstepError): Verdict {
+  const paused = `Paused the ${CHANGE_NAMES[kindOf(plan)]} of ${family}`
+  const down = formatList([...new Set([...stopped, ...regionsWhere(status, isRefusing)])])
+  if (down && plan.hasApplications)
+    return { tone: 'failed', text: `${paused}, and ${down} may be down` }
   return {
     tone: 'warning',
-    text: `It isn't known whether applications can work in ${names}.${undo}`,
+    text: isDeliberate(error) ? `${paused}: ${error.text.headline}` : paused,
   }
 }
 
-/**
- * Returns the headline of a change that has ended or wasn't needed, and null for any other. It reports a
- * failure if a user may lack keys, because applications can't work then, even though the login succeeded.
- */
-function verdictOnChange(result: Ending | ChangeResult): Verdict | null {
-  const { family, outcome, reason, error, changed, findings } = result
-  if (outcome === 'not-due') return { tone: 'ok', text: `${family} isn't due: ${reason}` }
-  if (reason && outcome !== 'blocked')
-    return { tone: 'ok', text: `${family} was left alone: ${reason}` }
-  if (!('status' in result) || !changed || error !== null) return null
-  if (findings.length === 0) return verdictOn(result.status)
-  return {
-    tone: 'failed',
-    text: `The password of ${family} is set, but its applications may lack keys`,
-  }
+/** Returns what this run's logins have reached: HSMs with CMU, but only clusters with CloudHSM CLI. */
+function verifiedTargets({ plan, status }: Applied): readonly string[] {
+  const isByHsm = capabilitiesOf(plan.utility).target === 'HSM'
+  return status.regions
+    .flatMap(({ clusters }) => clusters)
+    .flatMap(({ clusterId, hsms, verified }): readonly string[] => {
+      if (verified === null || hsms.length === 0) return []
+      return isByHsm ? verified.hsms : [clusterId]
+    })
+}
+
+function regionsTable(result: Applied): Table {
+  const { status, plan } = result
+  const rows = status.regions.map((region) => [
+    region.region,
+    passwordCell(region, status),
+    plan.hasApplications ? applicationsCell(region, result) : '',
+  ])
+  return new Table(['Region', 'Password', 'Applications'], rows)
+}
+
+/** lockstep knows of applications only through its hooks and its logins. */
+function applicationsCell(
+  { region, state, condition }: RegionStatus,
+  { stopped, restarted, error }: Applied,
+): Text {
+  // With a password that the HSMs don't have, applications would lock their user.
+  if (stopped.includes(region))
+    return paint('failed', hasCode(error, 'HOOK_FAILED') ? 'may be stopped' : 'must stay stopped')
+  if (state === 'skipped' || state === 'lost') return 'not touched'
+  const hook = restarted.includes(region) ? 'restarted, ' : ''
+  if (condition === 'cold') return `${hook}no HSMs`
+  if (condition === 'works') return `${hook}login works`
+  if (condition === 'without-keys') return paint('failed', `${hook}no keys`)
+  if (isRefusing(condition)) return paint('failed', `${hook}login refused`)
+  return paint('unknown', `${hook}login not verified`)
 }

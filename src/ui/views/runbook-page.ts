@@ -1,9 +1,11 @@
 import { Marked } from 'marked'
 import { formatList } from '../../common/text.js'
-import { Markup, markup, renderPage } from '../html.js'
+import { codeBlock, Markup, markup, renderPage } from '../html.js'
 
 /** A runbook has no HTML of its own, so whatever looks like HTML is shown as text. */
-const converter = new Marked({ renderer: { html: ({ text }) => markup`${text}`.text } })
+const converter = new Marked({
+  renderer: { html: ({ text }) => markup`${text}`.text, code: ({ text }) => codeBlock(text).text },
+})
 
 /** Renders the runbook, which is Markdown, as a page for printing. */
 export function renderRunbookPage(families: readonly string[], markdown: string): string {

@@ -1,58 +1,73 @@
-// A family's status as text, for `status` and the end of a change.
+// The screen of `status`, and the parts that the end of a change shares with it.
 
+import type { FamilyCheck } from '../../check/check-family.js'
 import type { StatusWithStep } from '../../check/status-report.js'
-import type { Message } from '../../common/errors.js'
 import { summarizeUsers } from '../../common/hsm-user.js'
 import { distinctBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
-import { counted, formatDay, formatList, formatMinute } from '../../common/text.js'
-import {
-  type ClusterStatus,
-  describeOutage,
-  type GenerationStatus,
-  type RegionStatus,
-  type Status,
-  WORST_FIRST,
-} from '../../regions/status.js'
-import { indented, type Line, marked, withMark } from '../lines.js'
-import { paint, type Verdict } from '../style.js'
-import { type Row, renderTable } from '../table.js'
+import { formatList } from '../../common/text.js'
+import { isRefusing } from '../../regions/condition.js'
+import type { GenerationStatus, OutageStatus, RegionStatus, Status } from '../../regions/status.js'
+import { WORST_FIRST } from '../../regions/status.js'
+import type { ChangingKind } from '../../state/document.js'
+import type { Block } from '../blocks.js'
+import { Headline, Marked, paragraphs, problem, Table } from '../blocks.js'
+import type { Text, Verdict } from '../style.js'
+import { joinText, paint, sortByTone, timeText } from '../style.js'
+import { listProblems } from './findings.js'
+import { shortName } from './history.js'
+import { lastStep, renderSteps } from './step.js'
 
-/** How screens show the state of a Region. */
-const STATES: Record<RegionStatus['state'], Verdict> = {
-  current: { tone: 'ok', text: 'up to date' },
-  empty: { tone: 'warning', text: 'not rotated' },
-  behind: { tone: 'warning', text: 'behind' },
-  pending: { tone: 'warning', text: 'pending' },
-  skipped: { tone: 'warning', text: 'skipped' },
-  lost: { tone: 'warning', text: 'lost' },
-  changing: { tone: 'warning', text: 'changing' },
-  unknown: { tone: 'unknown', text: 'unknown' },
+/** What screens call each kind of change that can be unfinished. */
+export const CHANGE_NAMES: Record<ChangingKind, string> = {
+  rotate: 'rotation',
+  rollback: 'rollback',
+  repair: 'repair',
 }
 
-/**
- * Renders a family's status, without the next step.
- * @param options.verdict replaces the first line, for a run that knows more than the state records
- */
-export function renderStatus(status: Status, { verdict = verdictOn(status) } = {}): Line[] {
-  const rows = status.regions.flatMap((region) => rowsOf(region, status))
-  return [
-    ...renderOutage(status),
-    withMark(verdict),
-    ...renderTable(['REGION', 'STATE', 'CLUSTER', 'HSMS', 'LAST ACCEPTED'], rows),
-    ...errorsOf(status).flatMap(({ headline, details }) => [
-      marked('failed', headline),
-      ...indented(details),
+/** Renders the Regions of all families in one table. `verbose` adds their clusters, and names a killed run. */
+export function renderStatus(families: readonly StatusWithStep[], verbose = false): Block[] {
+  const only = families.length === 1 ? families[0] : undefined
+  const rows = families.flatMap((status) =>
+    status.regions.map((region, at) => [
+      only || at > 0 ? '' : status.family,
+      region.region,
+      verbose ? region.clusters.map(({ clusterId }) => clusterId).join(' ') : '',
+      ...cellsOfRegion(region, status),
     ]),
-    ...factsOf(status),
-  ]
+  )
+  const [verdict, ...others] = verdictsOn(families)
+  return paragraphs(
+    new Headline(verdict.tone, verdict.text),
+    new Table(
+      ['Family', 'Region', 'Cluster', 'HSMs', 'Password', 'Verified', 'Applications'],
+      rows,
+    ),
+    only?.passwordSince && only.state === 'current' && !only.outage
+      ? describePasswordAge({ createdAt: only.passwordSince, dueAt: only.dueAt })
+      : false,
+    [
+      ...others.map(({ tone, text }) => problem(tone, text)),
+      ...listProblems(families, (status) => problemsOfStatus(status, verbose)),
+    ],
+    renderSteps(lastStep(byUrgency(families))),
+  )
 }
 
-/** Renders the lines with which a screen begins if its family is failed over. */
-export function renderOutage({ family, outage }: Pick<Status, 'family' | 'outage'>): Line[] {
-  if (outage === null) return []
-  const { headline, details } = describeOutage(family, outage)
-  return [marked('warning', headline), ...indented(details)]
+/** Returns the verdict, and then what else needs attention. Only a Region that may be down comes before a failover. */
+function verdictsOn(families: readonly Status[]): [Verdict, ...Verdict[]] {
+  const all = families.flatMap((status) => findTrouble(status) ?? [])
+  const failedOver = families.filter(({ outage }) => outage)
+  if (failedOver.length > 0) {
+    const hold = failedOver.some(({ dueAt }) => dueAt) ? '. Scheduled rotations are on hold.' : ''
+    all.unshift({ tone: 'warning', text: `${subjectOf(failedOver)} failed over${hold}` })
+  }
+  const [worst, ...others] = sortByTone(all)
+  return [worst ?? { tone: 'ok', text: `${subjectOf(families)} up to date` }, ...others]
+}
+
+function subjectOf(families: readonly Status[]): string {
+  return families.length === 1 ? `${families[0]?.family} is` : `${families.length} families are`
 }
 
 /** Sorts families so that the one whose step is the most urgent comes last. */
@@ -64,142 +79,146 @@ export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[]
   return families.toSorted((a, b) => rankOf(a) - rankOf(b))
 }
 
-/** Returns why Regions couldn't be read, and what is wrong with their secrets, without duplicates. */
-function errorsOf({ regions }: Status): Message[] {
-  const messages = regions
-    .flatMap(({ error, secretErrors }) => error ?? secretErrors)
-    .map(({ text }) => text)
-  return distinctBy(messages, String)
-}
-
-/** Returns the headline of a status: the most serious problem, or else what was last verified. */
-export function verdictOn({ family, state, regions, desired, history }: Status): Verdict {
-  const { tone } = STATES[state]
-  const where = nameRegions(regions, (region) => region.state === state)
-  const stopped = nameRegions(regions, (region) => region.stopped)
-  if (stopped !== '')
-    return {
-      tone: 'failed',
-      text: `The applications of ${family} may be down in ${stopped}, where a password change is unfinished`,
-    }
-  if (state === 'unknown') return { tone, text: `Can't read the status of ${family} in ${where}` }
-  if (state === 'changing')
-    return { tone, text: `A password change of ${family} is unfinished in ${where}` }
-  if (state === 'pending')
-    return { tone, text: `A password change of ${family} hasn't reached ${where} yet` }
-  if (state === 'behind') return { tone, text: `${family} needs a repair in ${where}` }
-  const withBadSecret = nameRegions(regions, ({ secretErrors }) => secretErrors.length > 0)
-  if (withBadSecret !== '')
-    return { tone: 'warning', text: `A secret of ${family} needs attention in ${withBadSecret}` }
-  if (desired === null) return { tone, text: `lockstep hasn't rotated ${family} yet` }
-  const skipped = nameRegions(regions, (region) => region.state === 'skipped')
-  if (skipped !== '')
-    return {
-      tone: 'warning',
-      text: `${family} is up to date in ${where}, but you skipped ${skipped}`,
-    }
-  if (regions.some((region) => region.state === 'lost'))
-    return { tone, text: `The password of ${family} is up to date in ${where}` }
-  const running = regions.flatMap((region) => region.clusters).filter(({ hsms }) => hsms.length > 0)
-  const joined = running.flatMap((cluster) => cluster.joined)
-  if (joined.length > 0)
-    return {
-      tone: 'warning',
-      text: `${family} has ${counted(joined.length, 'new HSM')} that lockstep hasn't verified`,
-    }
-  const [oldest] = running.flatMap(({ verified }) => verified?.at ?? []).sort()
-  if (oldest === undefined) return { tone: 'warning', text: `${family} has no HSMs` }
-  const hsms = counted(running.flatMap((cluster) => cluster.hsms).length, 'HSM')
-  const verified = `verified ${summarizeUsers(desired.users)} on ${hsms} (${formatDay(oldest)})`
-  const lastChange = history.find(({ generation }) => generation)
-  const fact = lastChange?.kind === 'rollback' ? 'was rolled back' : 'is up to date'
-  return { tone, text: `${family} ${fact}: ${verified}` }
-}
-
-/** Says which password a cluster accepted at its last recorded login, or why that isn't known. */
-function verdictOnCluster(cluster: ClusterStatus, status: Status): Verdict {
-  const { hsms, verified, refused } = cluster
-  if (hsms.length === 0) return { tone: 'unknown', text: 'cold' }
-  if (refused.length > 0) return { tone: 'failed', text: `refused ${summarizeUsers(refused)}` }
-  if (verified === null) {
-    const region = status.regions.find(({ clusters }) => clusters.includes(cluster))
-    return {
-      tone: 'unknown',
-      text: region?.state === 'pending' ? 'not changed yet' : 'not known',
-    }
+/** Returns the most serious thing that the states show, other than a failover. */
+export function findTrouble(status: Status): Verdict | null {
+  const { family, state, regions, desired, unfinished } = status
+  function where(matches: (region: RegionStatus) => unknown): string {
+    return formatList(regions.filter(matches).map(({ region }) => region))
   }
-  const joined = cluster.joined.length
-  if (joined > 0)
-    return {
-      tone: 'warning',
-      text: `${nameOf(verified.generation, status)} on ${hsms.length - joined} of ${hsms.length} HSMs`,
-    }
-  const tone = verified.generation.id === status.desired?.id ? 'ok' : 'warning'
-  return { tone, text: nameOf(verified.generation, status) }
+  const warning = (text: string): Verdict => ({ tone: 'warning', text })
+
+  const worst = where((region) => region.state === state)
+  const stopped = where((region) => region.stopped)
+  const change = `The ${CHANGE_NAMES[unfinished ?? 'repair']} of ${family} ${describeRun(regions)}`
+  if (stopped) return { tone: 'failed', text: `${change}, and ${stopped} may be down` }
+  if (state === 'unknown')
+    return { tone: 'unknown', text: `Can't read the status of ${family} in ${worst}` }
+  const refusing = where(({ condition }) => isRefusing(condition))
+  if (refusing) return { tone: 'failed', text: `A login of ${family} was refused in ${refusing}` }
+  if (unfinished) return warning(change)
+  if (state === 'behind') return warning(`${family} is out of sync in ${worst}`)
+  const withBadSecret = where(({ secretErrors }) => secretErrors.length > 0)
+  if (withBadSecret) return warning(`A secret of ${family} needs attention in ${withBadSecret}`)
+  if (desired === null) return warning(`lockstep hasn't rotated ${family} yet`)
+  const skipped = where((region) => region.state === 'skipped')
+  if (skipped) return warning(`${family} is up to date in ${worst}, but you skipped ${skipped}`)
+  const clusters = regions.flatMap((region) => region.clusters)
+  if (clusters.some(({ joined }) => joined.length > 0))
+    return warning(`${family} has new HSMs that lockstep hasn't verified`)
+  if (clusters.every(({ hsms }) => hsms.length === 0)) return warning(`${family} has no HSMs`)
+  if (status.history.find(({ generation }) => generation)?.kind === 'rollback')
+    return warning(`${family} was rolled back, so no scheduled job rotates it`)
+  return status.isOverdue ? warning(`The rotation of ${family} is overdue`) : null
 }
 
-/** Returns the sentences below the table of clusters: the password's dates, and facts about Regions. */
-function factsOf(status: Status): string[] {
-  const { desired, dueAt, regions } = status
-  if (desired === null) return []
-  const due =
-    dueAt === null || status.state !== 'current' || status.outage
-      ? ''
-      : ` The next rotation is due on ${formatDay(dueAt)}.`
-  const facts = [`The ${nameOf(desired, status)} dates from ${formatDay(desired.createdAt)}.${due}`]
-  if (dueAt && status.outage) facts.push('Scheduled rotations are on hold until you fail back.')
-  // Regions often have the same fact, so print each fact once, with all its Regions.
-  for (const fact of new Set(regions.flatMap((region) => factsOfRegion(region, status)))) {
-    const where = nameRegions(regions, (region) => factsOfRegion(region, status).includes(fact))
-    facts.push(`In ${where}, ${fact}.`)
-  }
-  return facts
+function describeRun(regions: readonly RegionStatus[]): string {
+  if (regions.some(({ inUse }) => inUse)) return 'is running or was killed'
+  return regions.some(({ killed }) => killed) ? 'was killed' : 'is unfinished'
 }
 
-function rowsOf({ region, state, clusters }: RegionStatus, status: Status): Row[] {
-  const start = [region, paint(STATES[state].tone, STATES[state].text)]
-  if (clusters.length === 0) return [[...start, '-', '-', '-']]
-  return clusters.map((cluster) => {
-    if (cluster.hsms.length === 0) return [...start, cluster.clusterId, 'cold', '-']
-    const { tone, text } = verdictOnCluster(cluster, status)
-    return [...start, cluster.clusterId, String(cluster.hsms.length), paint(tone, text)]
-  })
+/** Renders when and why a family was failed over, if it is. */
+export function renderOutage(outage: OutageStatus | null): Marked[] {
+  if (outage === null) return []
+  const { at, by, lost, reason, answering } = outage
+  // Cut to the minute, so that the families of one failover share this line.
+  const when = timeText(`${at.slice(0, 16)}Z`)
+  const text = joinText(
+    [
+      `${formatList(lost)}: declared lost `,
+      when,
+      ` by ${shortName(by)}`,
+      reason ? ` (${reason})` : '',
+    ],
+    '',
+  )
+  const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
+  return [new Marked('warning', text, details)]
 }
 
-function factsOfRegion(
-  { published, pausedBy, inUse, killed, clusters }: RegionStatus,
-  status: Status,
-): string[] {
-  const facts: string[] = []
-  if (inUse !== null)
-    facts.push(
-      `a run is still going, or was killed (${inUse.holder}). Scheduled rotations can't start before ${formatMinute(inUse.until)}`,
+/** Says when the password was made, and when the next one is due. */
+export function describePasswordAge({
+  createdAt,
+  dueAt,
+}: NonNullable<FamilyCheck['password']>): Text {
+  const due = dueAt === null ? [] : [', and the next is due ', timeText(dueAt)]
+  return joinText(['The password was stored ', timeText(createdAt), ...due, '.'], '')
+}
+
+function cellsOfRegion(region: RegionStatus, status: Status): Text[] {
+  const { state, clusters, stopped } = region
+  const isRead = !['lost', 'skipped', 'unknown'].includes(state)
+  const running = clusters.filter(({ hsms }) => hsms.length > 0)
+  const [verifiedAt] = running.map(({ verified }) => verified?.at ?? '').sort()
+  const isAnyStopped = status.regions.some((one) => one.stopped)
+  const unstopped = isAnyStopped && running.length > 0 ? 'not stopped' : '-'
+  return [
+    isRead ? String(running.flatMap(({ hsms }) => hsms).length || 'cold') : '-',
+    passwordCell(region, status),
+    verifiedAt && !isAnyStopped ? timeText(verifiedAt) : '-',
+    stopped ? paint('failed', 'may be stopped') : unstopped,
+  ]
+}
+
+/** Says which password a Region's clusters last accepted, or why that isn't known. */
+export function passwordCell({ state, clusters, condition }: RegionStatus, status: Status): Text {
+  if (state === 'lost' || state === 'skipped') return paint('warning', `Region ${state}`)
+  if (state === 'unknown') return paint('unknown', condition === 'unreachable' ? condition : state)
+  const cells = clusters
+    .filter(({ hsms }) => hsms.length > 0)
+    .map(({ verified, refused }) => {
+      if (refused.length > 0) return paint('failed', `refused for ${summarizeUsers(refused)}`)
+      if (verified === null)
+        return state === 'pending' ? 'not changed' : paint('unknown', 'unknown')
+      const name = nameOf(verified.generation, status)
+      return state === 'behind' ? paint('warning', name) : name
+    })
+  return cells.length > 0 ? joinText(distinctBy(cells, String), ', ') : '-'
+}
+
+/** Returns what the table doesn't show. */
+export function problemsOfStatus(status: Status, verbose = false): Marked[] {
+  const { regions, outage } = status
+  const errors = regions.flatMap(({ error, secretErrors }) => error ?? secretErrors)
+  const approvers = regions.flatMap(({ clusters }) =>
+    clusters.flatMap(({ verified }) => verified?.approvedBy ?? []),
+  )
+  const approval = `${foreignText(formatList([...new Set(approvers)]))} approved the last change`
+  return [
+    ...errors.map(({ text }) => problem('failed', text)),
+    ...renderOutage(outage),
+    ...regions
+      .flatMap((region) => warningsOn(region, status, verbose))
+      .map((text) => problem('warning', text)),
+    ...(approvers.length > 0 ? [problem('ok', approval)] : []),
+  ]
+}
+
+function warningsOn(one: RegionStatus, { unfinished }: Status, verbose: boolean): string[] {
+  const { region, published, pausedBy, inUse, killed, clusters } = one
+  const warnings: string[] = []
+  if (inUse) warnings.push(`In use by ${inUse.holder}`)
+  else if (killed && (verbose || !unfinished)) warnings.push(`A run was killed (${killed.holder})`)
+  else if (pausedBy && !['INTERRUPTED', 'PAUSE_REQUESTED'].includes(pausedBy))
+    warnings.push(`The change paused in ${region} with the error ${pausedBy}`)
+
+  if (published === 'other')
+    warnings.push(`The secret in ${region} has a password that lockstep didn't set`)
+  else if (
+    published &&
+    clusters.some(
+      ({ verified, hsms }) =>
+        hsms.length > 0 && verified && verified.generation.id !== published.id,
     )
-  else if (killed !== null) facts.push(`a run was killed (${killed.holder})`)
-  else if (pausedBy !== null && !['INTERRUPTED', 'PAUSE_REQUESTED'].includes(pausedBy))
-    facts.push(`the change paused at the error ${pausedBy}`)
-  if (published === 'other') facts.push("the secret has a password that lockstep didn't set")
-  else if (published !== null && published.id !== status.desired?.id) {
-    facts.push(`applications still get the ${nameOf(published, status)}`)
-  }
+  )
+    warnings.push(`Applications in ${region} get another password than its HSMs last accepted`)
+
   const joined = clusters.flatMap((cluster) => cluster.joined)
-  if (joined.length > 0) facts.push(`AWS added ${formatList(joined)} after the last verified login`)
-  const approvers = new Set(clusters.flatMap(({ verified }) => verified?.approvedBy ?? []))
-  if (approvers.size > 0)
-    facts.push(`${foreignText(formatList([...approvers]))} approved the last change`)
-  return facts
+  if (joined.length > 0) warnings.push(`AWS added ${formatList(joined)} in ${region}`)
+  return warnings
 }
 
 /** Names a generation for people, by comparing it with the one that the family should have. */
-export function nameOf({ id, createdAt }: GenerationStatus, { desired }: Status): string {
-  if (desired === null || id === desired.id) return `${desired?.name ?? 'current'} password`
-  return createdAt <= desired.createdAt ? 'previous password' : 'new password'
-}
-
-function nameRegions(
-  regions: readonly RegionStatus[],
-  matches: (region: RegionStatus) => boolean,
-): string {
-  if (regions.length > 1 && regions.every(matches)) return 'all Regions'
-  return formatList(regions.filter(matches).map(({ region }) => region))
+function nameOf({ id, createdAt }: GenerationStatus, { desired }: Status): string {
+  if (desired === null || id === desired.id) return desired?.name ?? 'current'
+  return createdAt <= desired.createdAt ? 'previous' : 'new'
 }

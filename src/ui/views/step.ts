@@ -1,10 +1,12 @@
+// The next step, with which a screen ends.
+
 import { isDeepStrictEqual } from 'node:util'
 import { LockstepCommand } from '../../advice/command.js'
-import { type Step, stepLines } from '../../advice/step.js'
+import type { Step } from '../../advice/step.js'
 import { distinctBy } from '../../common/maps.js'
-import { formatList } from '../../common/text.js'
-import type { Line } from '../lines.js'
-import { paint } from '../style.js'
+import { uncapitalized } from '../../common/text.js'
+import type { Block } from '../blocks.js'
+import { joinText, paint } from '../style.js'
 
 /** A family with its next step. */
 export interface FamilyStep {
@@ -12,26 +14,41 @@ export interface FamilyStep {
   readonly next: Step | null
 }
 
-/**
- * Returns the one step with which a screen ends: that of the last family that has a step. A heading
- * names the families that it's for, unless it's for every one.
- */
-export function lastStep(families: readonly FamilyStep[]): Line[] {
+/** Renders steps that are all to be taken, each only once: the first after "Next:", the others after "And:". */
+export function renderSteps(...steps: (Step | null | undefined)[]): Block[] {
+  const given = steps.flatMap((step) => step ?? [])
+  return distinctBy(given, (step) => JSON.stringify(step)).flatMap((step, at) =>
+    renderStep(at === 0 ? 'Next:' : 'And:', step),
+  )
+}
+
+function renderStep(label: string, { instruction, command, alternative }: Step): Block[] {
+  // A single sentence needs no second colon. After several, the colon shows which one the command is for.
+  const text = instruction.includes('. ') ? instruction : instruction.replace(/:$/, '')
+  return [
+    joinText([paint('heading', label), uncapitalized(text)]),
+    ...(command ? [command] : []),
+    ...(alternative ? renderStep('Or:', alternative) : []),
+  ]
+}
+
+/** Returns the one step with which a screen about families ends: that of the last one that has a step. */
+export function lastStep(families: readonly FamilyStep[]): Step | null {
   const { family, next: last } = families.findLast(({ next }) => next !== null) ?? {}
-  if (!family || !last) return []
+  if (!family || !last) return null
   // With `--all`, this `--lost` would replace the longer list of a family that has lost more Regions.
   const lostLists = new Set(families.flatMap(({ next }) => lostOf(next) ?? []))
   if (lostLists.size > 1 && lostOf(last) && last.command instanceof LockstepCommand) {
     const { name, flags } = last.command
-    const command = new LockstepCommand(name, { ...flags, all: false }, [family])
-    return [paint('heading', `Next, for ${family}:`), ...stepLines({ ...last, command })]
+    return { ...last, command: new LockstepCommand(name, { ...flags, all: false }, [family]) }
   }
-  const names = families
-    .filter(({ next }) => isDeepStrictEqual(next?.command ?? next, last.command ?? last))
-    .map(({ family }) => family)
-  const heading =
-    names.length < families.length ? [paint('heading', `Next, for ${formatList(names)}:`)] : []
-  return [...heading, ...stepLines(last)]
+  // One of lockstep's commands shows which family it's for.
+  if (
+    last.command instanceof LockstepCommand ||
+    families.every(({ next }) => isDeepStrictEqual(next, last))
+  )
+    return last
+  return { ...last, instruction: `For ${family}, ${uncapitalized(last.instruction)}` }
 }
 
 /** Returns the Regions of a step's `--lost` as one text, if it has that flag. */
@@ -39,10 +56,4 @@ function lostOf(step: Step | null): string | undefined {
   return step?.command instanceof LockstepCommand
     ? step.command.flags['lost']?.toString()
     : undefined
-}
-
-/** Renders the remedies of several errors, each only once. */
-export function renderRemedies(errors: readonly { readonly remedy: Step | null }[]): Line[] {
-  const remedies = errors.map(({ remedy }) => remedy)
-  return distinctBy(remedies, (remedy) => JSON.stringify(remedy)).flatMap((one) => stepLines(one))
 }

@@ -1,123 +1,125 @@
 // The plans and results of `users sync` and `users set-password`.
 
-import { hsmIdsOf } from '../../clusters/cluster.js'
-import { formatUser } from '../../common/hsm-user.js'
-import { counted } from '../../common/text.js'
-import { hasSeveralHsms, isCluster, type Target } from '../../hsm/target.js'
-import { type UserPlan, type UserResult, writtenTargets } from '../../users/change-user.js'
+import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/target.js'
+import type { UserPlan, UserResult } from '../../users/change-user.js'
+import { writtenTargets } from '../../users/change-user.js'
 import type { SyncPlan } from '../../users/sync-user.js'
-import { type Line, marked } from '../lines.js'
-import { joinText, paint, type Text } from '../style.js'
-import { columns, type Row } from '../table.js'
-import { describeUser, nameHsm } from './users.js'
+import type { Block, Fact } from '../blocks.js'
+import { Facts, Headline, paragraphs, problem, Table } from '../blocks.js'
+import type { Text } from '../style.js'
+import { paint } from '../style.js'
+import { accountFact } from './plan.js'
+import { describeUser, nameHsm, targetTitle } from './users.js'
 
-const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back."
+const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back"
 const NOT_KNOWN = paint('unknown', 'password not known')
 const MAY_DIFFER = paint('unknown', 'password not known, and its HSMs may now have different ones')
-const PASSED_OVER = paint('warning', 'left out, because the user is missing')
+const PASSED_OVER = paint('warning', 'left out: the user is missing')
 
-/** Renders what a sync will do to each HSM. */
-export function renderSyncPlan(plan: SyncPlan): Line[] {
-  const { user, from, to } = plan
+/** Renders what a sync will do to each target. */
+export function renderSyncPlan(plan: SyncPlan): Block[] {
+  const { user, from, serverIds } = plan
   const actions = {
     create: 'create',
     overwrite: paint('warning', isCluster(from) ? 'create if missing; may overwrite' : 'overwrite'),
     keep: 'has the user already',
   }
-  return [
-    paint('heading', `Copy ${formatUser(user)}, with its password, to ${countHsms(plan)}`),
-    ...columns([
-      ...hsmRows(plan, from, 'source'),
-      ...to.flatMap(({ target, action }) => hsmRows(plan, target, actions[action])),
-    ]),
-    '',
-    ...renderFacts(plan, ['At the source', describeUser(user)]),
-  ]
+  const remark = describeUser(user)
+  const id = user.userId === null ? '' : ` (ID ${user.userId})`
+  return paragraphs(
+    new Headline(null, `Copy ${user.name}${id}, with its password, to ${countWritten(plan)}`),
+    targetTable(plan, 'What', ({ action }) => actions[action]),
+    renderFacts(
+      plan,
+      ['From', `${nameHsm(from.id, serverIds[from.id])} in ${from.region}`],
+      ['At the source', remark === 'ok' ? '' : remark],
+    ),
+  )
 }
 
 /**
- * Renders the result of a sync for each HSM. For an existing user it says only "success reported",
- * because the user is listed the same whether or not its password was copied.
+ * Renders the result of a sync. For an existing user it says only "success reported", because the user
+ * is listed the same whether or not its password was copied.
  */
-export function renderSyncResult({ plan, sent, error }: UserResult): Line[] {
-  const rows = plan.to.flatMap(({ target, action }) => {
-    if (sent[target.id] === undefined) return hsmRows(plan, target, 'not sent')
-    if (sent[target.id] === 'unknown') return hsmRows(plan, target, NOT_KNOWN)
-    return hsmRows(plan, target, action === 'create' ? 'created' : 'success reported')
-  })
-  return [
+export function renderSyncResult({ plan, sent, error }: UserResult): Block[] {
+  return paragraphs(
     error === null
-      ? marked('ok', `${plan.command} reported success for ${formatUser(plan.user)}`)
-      : marked('failed', `${formatUser(plan.user)} wasn't copied to every HSM`),
-    ...columns(rows),
-  ]
+      ? new Headline(
+          'ok',
+          `${plan.command} reported success for ${plan.user.name} on ${countWritten(plan)}`,
+        )
+      : new Headline('failed', `${plan.user.name} wasn't copied everywhere`),
+    error !== null &&
+      targetTable(plan, 'Result', ({ target, action }) => {
+        if (sent[target.id] === undefined) return 'not sent'
+        if (sent[target.id] === 'unknown') return NOT_KNOWN
+        return action === 'create' ? 'created' : 'success reported'
+      }),
+  )
 }
 
 /** Renders where `users set-password` will write. */
-export function renderPasswordPlan(plan: UserPlan): Line[] {
-  const rows = plan.to.map(({ target, action }) =>
-    targetRow(plan, target, action === 'keep' ? PASSED_OVER : 'overwrite and unlock'),
+export function renderPasswordPlan(plan: UserPlan): Block[] {
+  return paragraphs(
+    new Headline(null, `Set the password of ${plan.user.name} on ${countWritten(plan)}`),
+    targetTable(plan, 'What', ({ action }) =>
+      action === 'keep' ? PASSED_OVER : 'overwrite and unlock',
+    ),
+    renderFacts(plan),
   )
-  return [
-    paint('heading', `Set the password of ${formatUser(plan.user)} on ${countHsms(plan)}`),
-    ...columns(rows),
-    '',
-    ...renderFacts(plan),
-  ]
 }
 
-/** Renders a line for each target of `users set-password`. */
-export function renderPasswordResult({ plan, sent, error }: UserResult): Line[] {
+/** Renders the result of `users set-password`, with a row for each target unless all went well. */
+export function renderPasswordResult({ plan, sent, error }: UserResult): Block[] {
   const texts = {
     unknown: NOT_KNOWN,
     confirmed: paint('unknown', 'success reported, but not verified'),
     verified: 'set, and login succeeded',
     accepted: 'the user is logged in, but the password already works',
   }
-  const rows = plan.to.map(({ target, action }) => {
-    const result = sent[target.id]
-    if (result === 'unknown' && hasSeveralHsms(target)) return targetRow(plan, target, MAY_DIFFER)
-    if (result) return targetRow(plan, target, texts[result])
-    return targetRow(plan, target, action === 'keep' ? PASSED_OVER : 'not sent')
-  })
-  const user = formatUser(plan.user)
-  const written = writtenTargets(plan)
-  const where = counted(written.length, written.some(isCluster) ? 'cluster' : 'HSM')
-  return [
+  const password = `the password of ${plan.user.name}`
+  return paragraphs(
     error === null
-      ? marked('ok', `${where} accepted the password of ${user}`)
-      : marked('failed', `Stopped before the password of ${user} was verified everywhere`),
-    ...columns(rows),
-  ]
+      ? new Headline('ok', `Set and verified ${password} on ${countWritten(plan)}`)
+      : new Headline('failed', `Stopped before ${password} was verified everywhere`),
+    plan.to.some(({ target }) => sent[target.id] !== 'verified') &&
+      targetTable(plan, 'Result', ({ target, action }) => {
+        const result = sent[target.id]
+        if (result === 'unknown' && hasSeveralHsms(target)) return MAY_DIFFER
+        if (result) return texts[result]
+        return action === 'keep' ? PASSED_OVER : 'not sent'
+      }),
+  )
 }
 
-function renderFacts(plan: UserPlan, ...more: Row[]): Line[] {
+function renderFacts(plan: UserPlan, ...first: Fact[]): Block[] {
   const { command, to, serverIds, clientConfig, account, simulated, notes } = plan
   const hasServerIds = Object.values(serverIds).some((serverId) => serverId !== null)
   const overwrites = to.some(({ action }) => action === 'overwrite')
-  const warnings = overwrites ? [NO_ROLLBACK, ...notes] : notes
-  return columns([
-    ['Command', command],
-    ...(hasServerIds ? [['Server IDs', `as in ${clientConfig}`]] : []),
-    ...more,
-    [
-      'Account',
-      joinText([...(simulated ? [paint('warning', 'SIMULATOR')] : []), account ?? 'not known']),
-    ],
-    ...warnings.map((note) => [paint('warning', 'Note'), note]),
+  return paragraphs(
+    new Facts(
+      ...first,
+      ['Command', command],
+      hasServerIds && ['Server IDs', `as in ${clientConfig}`],
+      accountFact(simulated, [account ?? 'not known']),
+    ),
+    (overwrites ? [NO_ROLLBACK, ...notes] : notes).map((note) => problem('warning', note)),
+  )
+}
+
+function countWritten(plan: UserPlan): string {
+  return countTargets(writtenTargets(plan).map(({ id }) => id))
+}
+
+function targetTable(
+  { to, serverIds }: UserPlan,
+  title: string,
+  describe: (one: UserPlan['to'][number]) => Text,
+): Table {
+  const rows = to.map((one) => [
+    one.target.region,
+    nameHsm(one.target.id, serverIds[one.target.id]),
+    describe(one),
   ])
-}
-
-function countHsms(plan: UserPlan): string {
-  return counted(hsmIdsOf(writtenTargets(plan)).length, 'HSM')
-}
-
-function hsmRows({ serverIds }: UserPlan, target: Target, text: Text): Row[] {
-  const { id, region, clusterId, hsms } = target
-  return hsms.map(({ hsmId }) => [region, clusterId, nameHsm(hsmId, serverIds[id]), text])
-}
-
-/** A cluster gets a single row, because its login may not speak for each of its HSMs. */
-function targetRow({ serverIds }: UserPlan, { id, region }: Target, text: Text): Row {
-  return [region, nameHsm(id, serverIds[id]), text]
+  return new Table(['Region', targetTitle(to.map(({ target }) => target)), title], rows)
 }

@@ -1,18 +1,22 @@
 // The screens of `users list` and `users verify`.
 
-import { stepLines } from '../../advice/step.js'
 import type { LockstepError } from '../../common/errors.js'
-import { canonicalUser, findUser, formatUser, type HsmUser } from '../../common/hsm-user.js'
-import { groupBy } from '../../common/maps.js'
+import type { HsmUser } from '../../common/hsm-user.js'
+import { canonicalUser, findUser, formatUser, userName } from '../../common/hsm-user.js'
+import { distinctBy, groupBy } from '../../common/maps.js'
 import { counted, shortenList } from '../../common/text.js'
-import { isLocked, rowsByUser } from '../../hsm/listed-users.js'
-import { hasSeveralHsms, isCluster } from '../../hsm/target.js'
+import { isLocked, LOCKING_FAILURES, rowsByUser } from '../../hsm/listed-users.js'
+import type { Target } from '../../hsm/target.js'
+import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/target.js'
 import type { UserReport } from '../../users/list-users.js'
-import { isWrong, type LoginOutcome, type Verification } from '../../users/verify-user.js'
-import { indented, type Line, marked } from '../lines.js'
-import { joinText, marks, paint, type Text, type Tone } from '../style.js'
-import { columns, type Row, renderTable } from '../table.js'
-import { renderRemedies } from './step.js'
+import type { LoginOutcome, Verification } from '../../users/verify-user.js'
+import { isWrong } from '../../users/verify-user.js'
+import type { Block } from '../blocks.js'
+import { Headline, paragraphs, problem, Table } from '../blocks.js'
+import type { Text, Tone } from '../style.js'
+import { joinText, paint } from '../style.js'
+import { withoutRepeats } from './findings.js'
+import { renderSteps } from './step.js'
 
 /** The most users for which a listing names the HSMs that disagree. */
 const MAX_DETAILS = 10
@@ -20,95 +24,112 @@ const MAX_DETAILS = 10
 const OUTCOMES: Record<LoginOutcome, Text> = {
   accepted: 'accepted',
   refused: paint('failed', 'refused'),
-  locked: paint('failed', 'locked'),
-  missing: paint('failed', 'missing'),
+  locked: paint('failed', 'not tried: locked'),
+  missing: paint('failed', 'not tried: missing'),
   'no-answer': paint('unknown', 'no answer'),
 }
 
 type Listings = UserReport['listings']
 
-/**
- * Renders a row for each user and a column for each cluster. HSMs that disagree are named below.
- */
-export function renderUsers(report: UserReport): Line[] {
-  const { listings, differing, errors, steps } = report
+/** Renders a row for each user and a column for each cluster. HSMs that disagree are named below. */
+export function renderUsers(report: UserReport): Block[] {
+  const { listings, errors, steps } = report
   const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
   const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
   const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
   const cells = clusters.map(describeCluster)
-  const users = rowsByUser(listings).map(([user]) => user)
-  const differs = new Set(differing)
-  const rows = users.map((user) => [
-    joinText([differs.has(formatUser(user)) ? marks().warning : ' ', formatUser(user)]),
-    ...cells.map((cluster) => cluster.get(canonicalUser(user)) ?? describeUser(undefined)),
-  ])
+  const users = rowsByUser(listings)
+  const rows = users.map((alike) => {
+    const [user] = alike
+    const ids = [...new Set(alike.flatMap(({ userId }) => userId ?? []))]
+    return [
+      user.name,
+      user.type,
+      ids.length > 1 ? paint('warning', 'differs') : ids.join(),
+      ...cells.map((cluster) => cluster.get(canonicalUser(user)) ?? describeUser(undefined)),
+    ]
+  })
+  const differing = new Set(report.differing)
   const details = users
-    .filter((user) => differs.has(formatUser(user)))
+    .filter(([user]) => differing.has(formatUser(user)))
     .slice(0, MAX_DETAILS)
-    .flatMap((user) => clusters.flatMap((cluster) => variantRows(cluster, user)))
-  return [
-    paint(
-      'heading',
-      `${counted(rows.length, 'user')} on ${counted(hsmNames(listings).length, 'HSM')}`,
-    ),
-    ...columns(
-      clusters.map((cluster) => [
-        cluster[0].region,
-        cluster[0].clusterId,
-        counted(hsmNames(cluster).length, 'HSM'),
-      ]),
-    ),
-    '',
-    ...renderTable(['  USER', ...titles], rows),
-    '',
-    ...renderErrors(errors, 'Not listed'),
-    verdictOnUsers(report),
-    ...columns(details),
-    ...steps.flatMap((one) => [
-      '',
-      paint('heading', one.user),
-      ...one.steps.flatMap((step) => stepLines(step)),
-    ]),
-  ]
+    .flatMap(([user]) => [
+      ...describeVariants(listings, user, (row) => (row?.userId ? `ID ${row.userId}` : null)),
+      ...clusters.flatMap((cluster) =>
+        describeVariants(cluster, user, (row) => String(describeUser(row))),
+      ),
+    ])
+  return paragraphs(
+    verdictOnUsers(report, rows.length),
+    new Table(['User', 'Type', 'ID', ...titles], rows),
+    [...renderErrors(errors), ...details],
+    steps.length > 0
+      ? renderSteps(...steps.flatMap((one) => one.steps))
+      : 'A list shows no passwords. To compare those, run "users verify".',
+  )
 }
 
-/** Renders a line for each target that `users verify` has tried, and the next step. */
-export function renderVerification({ user, logins, refusals, errors, next }: Verification): Line[] {
+/** Renders a row for each target that `users verify` has tried, and the next step. */
+export function renderVerification({
+  user,
+  logins,
+  refusals,
+  errors,
+  next,
+}: Verification): Block[] {
   const accepting = logins.filter(({ outcome }) => outcome === 'accepted')
-  const clusters = logins.filter(({ target }) => isCluster(target))
-  const total = counted(logins.length, clusters.length > 0 ? 'cluster' : 'HSM')
+  const targets = logins.map(({ target }) => target)
+  const total = countTargets(targets.map(({ id }) => id))
   let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
   if (logins.some(isWrong)) tone = 'failed'
-  const words = refusals.flatMap(({ text }) => text.details)
+  const rows = logins.map(({ target, serverId, outcome, failedLogins }) => [
+    target.region,
+    nameHsm(target.id, serverId),
+    OUTCOMES[outcome],
+    failedLogins ? `${failedLogins} of about ${LOCKING_FAILURES}` : '',
+  ])
+  const name = userName(user)
+  const count = `${accepting.length} of ${total} accepted the password`
+  const isSplit = tone === 'failed' && accepting.length > 0
   const wholeCluster =
-    "CloudHSM CLI logs in to a whole cluster, so its answer may not speak for each of the cluster's HSMs."
-  return [
-    marked(tone, `${accepting.length} of ${total} accepted the password of ${user}`),
-    ...columns(logins.map(({ target, outcome }) => [target.region, target.id, OUTCOMES[outcome]])),
-    ...new Map(words.map((line) => [String(line), line])).values(),
-    ...renderErrors(errors, 'Not verified'),
-    ...(clusters.some(({ target }) => hasSeveralHsms(target)) ? [wholeCluster] : []),
-    ...stepLines(next),
-  ]
+    'CloudHSM CLI logs in to a whole cluster, so one of its HSMs may still differ'
+  return paragraphs(
+    new Headline(tone, isSplit ? `${name} is out of sync: ${count}` : `${count} of ${name}`),
+    [
+      new Table(['Region', targetTitle(targets), 'Your password', 'Failed logins'], rows),
+      ...distinctBy(
+        refusals.flatMap(({ text }) => text.details),
+        String,
+      ),
+    ],
+    [
+      ...renderErrors(errors),
+      ...(targets.some(hasSeveralHsms) ? [problem('warning', wholeCluster)] : []),
+    ],
+    renderSteps(next),
+  )
 }
 
-function renderErrors(errors: readonly LockstepError[], label: string): Line[] {
-  return [
-    ...errors.flatMap(({ text }) => [
-      marked('failed', `${label}: ${text.headline}`),
-      ...indented(text.details),
-    ]),
-    ...renderRemedies(errors),
-  ]
+/** Returns the title of a column of targets. */
+export function targetTitle(targets: readonly Target[]): string {
+  return targets.some(isCluster) ? 'Cluster' : 'HSM'
 }
 
-function verdictOnUsers({ differing, errors, steps }: UserReport): Line {
-  const passwords = 'Only "users verify" can tell whether passwords differ.'
-  if (differing.length === 0 && errors.length > 0)
-    return marked('unknown', "The listed HSMs have the same users, but others weren't compared.")
-  if (differing.length === 0) return marked('ok', `These HSMs list the same users. ${passwords}`)
-  const found = `Found ${counted(differing.length, 'missing, locked or differing user')}.`
-  return marked('warning', steps.length > 0 ? found : `${found} ${passwords}`)
+function renderErrors(errors: readonly LockstepError[]): Block[] {
+  return withoutRepeats(errors.map(({ text, remedy }) => problem('failed', text, remedy)))
+}
+
+function verdictOnUsers({ listings, differing, errors }: UserReport, count: number): Headline {
+  const users = counted(count, 'user')
+  if (differing.length > 0)
+    return new Headline(
+      'failed',
+      `${differing.length} of ${users} ${differing.length === 1 ? 'is' : 'are'} out of sync or locked`,
+    )
+  const text = `Found the same ${users} on ${counted(hsmNames(listings).length, 'HSM')}`
+  return errors.length > 0
+    ? new Headline('unknown', `${text}, but couldn't list the others`)
+    : new Headline('ok', text)
 }
 
 /** Returns the table cell of each user of a cluster, keyed by `canonicalUser`. */
@@ -125,18 +146,22 @@ function describeCluster(cluster: Listings): Map<string, Text> {
 }
 
 /**
- * Returns a row for each way in which a cluster's HSMs list a user, with the HSMs that list it so.
- * Returns no rows if all HSMs agree.
+ * If HSMs disagree about a user, says how each of them lists it, unless that is "ok".
+ * @param describe returns null for an HSM that doesn't count
  */
-function variantRows(cluster: Listings, user: HsmUser): Row[] {
-  const variants = groupBy(cluster, ({ users }) => String(describeUser(findUser(users, user))))
-  if (variants.size === 1) return []
-  return [...variants.values()].map((alike) => [
-    formatUser(user),
-    alike[0].region,
-    describeUser(findUser(alike[0].users, user)),
-    shortenList(hsmNames(alike)),
-  ])
+function describeVariants(
+  listings: Listings,
+  user: HsmUser,
+  describe: (row: HsmUser | undefined) => string | null,
+): Block[] {
+  const variants = [...groupBy(listings, ({ users }) => describe(findUser(users, user)))].filter(
+    ([text]) => text !== null,
+  )
+  return variants
+    .filter(([text]) => variants.length > 1 && text !== 'ok')
+    .map(([text, alike]) =>
+      problem('warning', `${user.name}: ${text} on ${shortenList(hsmNames(alike))}`),
+    )
 }
 
 /**
@@ -151,13 +176,14 @@ export function describeUser(row: HsmUser | undefined): Text {
       attribute === 'cluster-coverage' ? 'missing on some HSMs' : `inconsistent: ${attribute}`,
     ),
   )
-  if (row.userId !== null) words.push(`ID ${row.userId}`)
-  if (isLocked(row) && !row.inconsistent.includes('locked')) words.push(paint('failed', 'locked'))
+  // CMU shows only the number of failed logins, from which lockstep infers a lock.
+  if (isLocked(row) && !row.inconsistent.includes('locked'))
+    words.push(paint('failed', row.locked ? 'locked' : 'probably locked'))
   else if (row.loginFailureCount)
     words.push(paint('warning', counted(row.loginFailureCount, 'failed login')))
   if (row.mfa) words.push('MFA')
   if (row.mofnPubKey) words.push('quorum key')
-  return words.length > 0 ? joinText(words, ', ') : 'exists'
+  return words.length > 0 ? joinText(words, ', ') : 'ok'
 }
 
 function hsmNames(listings: Listings): string[] {

@@ -1,0 +1,56 @@
+// What a person sees of the real program, on a terminal of 80 columns and 24 rows.
+import { expect, test } from '@jest/globals'
+import { expectAtAGlance } from '../helpers/screens.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
+import { ROTATE, Site } from './site.js'
+
+test('a hook that fails keeps all its lines under its step, and the pause fits the screen', async () => {
+  await using site = await Site.open('cmu', {
+    'before-change': 'if [ $LOCKSTEP_REGION = eu-west-1 ]; then seq 200; false; fi',
+    'after-change': String.raw`printf 'half\rstarted'`,
+  })
+  const shown = await show(site, ROTATE)
+  const lines = Array.from({ length: 200 }, (_, at) => `    | ${at + 1}\n`).join('')
+  expect(shown).toContain(`❯ Stage 2 of 2: eu-west-1\n  ❯ Stop applications\n${lines}  ✖ Stop`)
+  expect(shown).toMatch(/✔ Set .*\n.*Publish .*\n.*Start .*\n {4}\| started\n.*s of downtime/)
+  expect(shown).not.toContain('◼')
+  expectAtAGlance(shown, /! Paused/)
+})
+
+test('after a kill, status and check fit the screen, and a resume claims no downtime that it missed', async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    'before-change': 'test -z "$KILL" || kill -9 $PPID',
+    'after-change': 'true',
+  })
+  await site.run(ROTATE, { KILL: 'yes' })
+  expectAtAGlance(await show(site, 'status'), /^✖ The rotation of payments was killed/)
+  expectAtAGlance(await show(site, 'check'), /^✖ payments isn't ready/)
+  const resumed = await show(site, 'rotate resume --yes')
+  expect(resumed.match(/\S+(?= after .* of downtime)/g)).toEqual(['eu-west-1'])
+  expect(resumed).toContain('✔ Rotated the password of app_crypto on 2 clusters')
+})
+
+test("a hook's prompt stays on the screen, and a pipe gets only the JSON", async () => {
+  await using site = await Site.open('cloudhsm-cli', {
+    'before-change': 'printf "Word for $LOCKSTEP_REGION: " > /dev/tty; read -r < /dev/tty',
+    'after-change': 'echo started',
+  })
+  const args = [...ROTATE.split(' '), '--json']
+  const screen = lockstepOnScreen(args, site.host(), '"$@" | cat > out.json', {
+    cols: 50,
+    rows: 24,
+  })
+  for (const region of ['us-east-1', 'eu-west-1']) {
+    await screen.until(new RegExp(`Word for ${region}`))
+    screen.type('please\r')
+  }
+  await screen.ended
+  expect(screen.text().match(/Stop applications\nWord for \S+ please\n {2}✔ Set/g)).toHaveLength(2)
+  expect(JSON.parse(await site.read('out.json')).outcome).toBe('done')
+})
+
+async function show(site: Site, line: string): Promise<string> {
+  const screen = lockstepOnScreen(line.split(' '), site.host())
+  await screen.ended
+  return screen.text()
+}
