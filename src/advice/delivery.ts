@@ -27,8 +27,11 @@ export function deliveryStep(family: OpenFamily, status: Status): Step | undefin
     generation: status.desired?.id,
     to: `file:${status.family}-password`,
   }
+  const which = flags.user
+    ? `the password of each of ${formatList(users.map(({ name }) => name))}`
+    : 'this password'
   return {
-    instruction: `Give the applications in ${formatList(changed)} this password, or they lock their user:`,
+    instruction: `Give the applications of ${status.family} in ${formatList(changed)} ${which}, or they lock their user:`,
     command: family.command('password get', flags),
   }
 }

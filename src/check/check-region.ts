@@ -195,7 +195,7 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
   const inFlight =
     document.changing &&
     (unlessExpired(document.lease, now) ?? unlessExpired(document.inFlight, now))
-  return inFlight && `An earlier command may arrive until ${formatMinute(inFlight.until)}.`
+  return inFlight && `After an interrupted run, checks wait until ${formatMinute(inFlight.until)}.`
 }
 
 /**

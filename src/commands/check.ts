@@ -8,6 +8,7 @@ import { formatMinute } from '../common/text.js'
 import { BaseCommand } from '../ui/base-command.js'
 import {
   familiesArg,
+  needlessAllFlag,
   outFlag,
   retryFlag,
   settingsFlags,
@@ -51,6 +52,7 @@ export default class Check extends BaseCommand {
     })(),
     out: outFlag,
     skip: skipFlag,
+    all: needlessAllFlag,
     ...settingsFlags,
     verbose: verboseFlag,
     transcript: transcriptFlag,

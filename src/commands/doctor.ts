@@ -2,7 +2,13 @@ import { EXIT } from '../common/errors.js'
 import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
 import { hasSettingsFile } from '../family/yaml/settings-file.js'
 import { BaseCommand } from '../ui/base-command.js'
-import { familiesArg, settingsFlags, transcriptFlag, verboseFlag } from '../ui/flags.js'
+import {
+  familiesArg,
+  needlessAllFlag,
+  settingsFlags,
+  transcriptFlag,
+  verboseFlag,
+} from '../ui/flags.js'
 import { renderDiagnosis } from '../ui/views/doctor.js'
 
 export default class Doctor extends BaseCommand {
@@ -11,7 +17,12 @@ export default class Doctor extends BaseCommand {
     'It also finds missing secrets. It logs in to no HSM, and changes nothing.'
   static override examples = ['lockstep doctor', 'lockstep doctor payments']
   static override args = { family: familiesArg }
-  static override flags = { ...settingsFlags, verbose: verboseFlag, transcript: transcriptFlag }
+  static override flags = {
+    all: needlessAllFlag,
+    ...settingsFlags,
+    verbose: verboseFlag,
+    transcript: transcriptFlag,
+  }
 
   async run(): Promise<Diagnosis> {
     const { args, flags } = await this.parse(Doctor)

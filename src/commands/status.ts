@@ -3,7 +3,7 @@ import { readStatusReport } from '../check/status-report.js'
 import { EXIT, exitCodeOf } from '../common/errors.js'
 import { BaseCommand } from '../ui/base-command.js'
 import { renderError } from '../ui/errors.js'
-import { familiesArg, settingsFlags, skipFlag, verboseFlag } from '../ui/flags.js'
+import { familiesArg, needlessAllFlag, settingsFlags, skipFlag, verboseFlag } from '../ui/flags.js'
 import { renderStatus } from '../ui/views/status.js'
 
 export default class ShowStatus extends BaseCommand {
@@ -13,6 +13,7 @@ export default class ShowStatus extends BaseCommand {
   static override args = { family: familiesArg }
   static override flags = {
     skip: skipFlag,
+    all: needlessAllFlag,
     ...settingsFlags,
     verbose: verboseFlag,
   }

@@ -32,6 +32,8 @@ export interface Operator {
    * output is dropped.
    */
   showHookOutput?(text: Uint8Array | string): void
+  /** Waits until the events so far are on the screen, before a hook may write to it. It never waits for a person. */
+  flush?(): Promise<void>
   /**
    * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A flag
    * whose value is false is removed.
@@ -123,7 +125,7 @@ export type RunEvent =
       readonly stage: number
       readonly regions: readonly RegionName[]
       /** Those of `regions` that weren't stopped or refusing before, so that any downtime begins here. */
-      readonly working: readonly RegionName[]
+      readonly runningBefore: readonly RegionName[]
       readonly later: readonly (readonly RegionName[])[]
     }
   /** The stage has failed with this error. The phases that follow bring the old password back. */
@@ -132,7 +134,8 @@ export type RunEvent =
   | { readonly type: 'stage-ended'; readonly undone: boolean }
   /** The change has ended or paused, and has given up its leases. */
   | { readonly type: 'change-ended' }
-  | ({ readonly type: 'phase-started' | 'phase-ended' | 'phase-failed' } & PhaseScope)
+  | ({ readonly type: 'phase-started' | 'phase-ended' } & PhaseScope)
+  | ({ readonly type: 'phase-failed'; readonly isCanceled: boolean } & PhaseScope)
   /** The utility's command, such as `syncUser 6 1`, is being sent. */
   | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
   /**

@@ -63,6 +63,7 @@ export function withShield(operator: Operator): ShieldedOperator {
     askSecret: (question, options) => operator.askSecret(question, options),
     askYesNo: async (question) => (await operator.askYesNo?.(question)) ?? false,
     showHookOutput: (text) => operator.showHookOutput?.(text),
+    flush: async () => operator.flush?.(),
     rerun: (added) => operator.rerun?.(added),
   }
 }

@@ -124,7 +124,7 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
     'BEHIND',
     `Applications in ${name} need the password from before the unfinished change, or they lock their user`,
     {
-      instruction: 'Write it to a file:',
+      instruction: `Give that password to the applications in ${name}:`,
       command: family.command('password get', { region: name, to: 'file:app-password' }),
     },
   )

@@ -290,6 +290,7 @@ export class OpenFamily {
       LOCKSTEP_USERS: users.map(formatUser).join(' '),
       LOCKSTEP_GENERATION: generation,
     }
+    await this.operator.flush?.()
     const { hookTimeoutMs } = this.settings
     const mayAskPerson = !isJob && hasControllingTerminal()
     const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)

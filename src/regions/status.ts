@@ -147,7 +147,7 @@ interface LeaseStatus {
 type RecordedStatus = Omit<RegionStatus, 'condition' | 'secretErrors'>
 
 /** What was last seen on a cluster. */
-export interface ClusterStatus {
+interface ClusterStatus {
   readonly clusterId: ClusterId
   readonly role: Member['role']
   /** The HSMs that AWS lists now. A cold cluster has none. */

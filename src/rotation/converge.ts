@@ -170,10 +170,16 @@ async function carryOut(run: Run): Promise<void> {
     const regions = regionNames(goals)
     if (index > 0) requireNoPause(run, goals)
     const later = stages.slice(index + 1).map(regionNames)
-    const working = regionNames(
+    const runningBefore = regionNames(
       goals.filter((goal) => goal.clusters.length > 0 && !goal.wasRefusing && !wasStopped(goal)),
     )
-    family.operator.report({ type: 'stage-started', stage: index + 1, regions, working, later })
+    family.operator.report({
+      type: 'stage-started',
+      stage: index + 1,
+      regions,
+      runningBefore,
+      later,
+    })
     const stage = beginStage(run, goals)
     if (index > 0) await prepareLaterStage(stage)
 

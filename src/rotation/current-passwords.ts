@@ -179,7 +179,7 @@ export function currentRefusedError(
     ? rerunStep(family.operator, 'Type the password again')
     : rerunStep(family.operator, 'Try the same password once more', { retry: true })
   const Refusal = isTyped ? MistypedPassword : LockstepError
-  const warning = 'No password has changed, but about five failed logins lock a user.'
+  const warning = 'Check the password, since about five failed logins lock a user.'
   // A person has had a second try by then, so a command that needs no further one is better.
   return new Refusal('LOGIN_REFUSED', message, warning)
     .withRemedy(otherWay)

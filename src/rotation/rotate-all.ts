@@ -15,7 +15,7 @@ import type { ChangeRequest, ChangeResult } from './change.js'
 import { applyInTurn, confirmJointly, planJointly } from './joint-plan.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
-import { planChange } from './run-change.js'
+import { planChange, runChange } from './run-change.js'
 import { rotateIfDue } from './schedule.js'
 
 /** What `rotate start --all` was asked to do. */
@@ -44,12 +44,14 @@ export async function rotateAll(
   families: Families,
   { onEnd, due, ...request }: AllRequest,
 ): Promise<(Ending | ChangeResult)[]> {
-  if (!due)
+  // While a family is stopped, no other will begin, so no plan may tell a person to stop applications.
+  if (!due && ![...(await readBlockers(families)).values()].some(Boolean))
     return changeJointly(families, request, onEnd, (family, skip) =>
       planChange(family, rotationKind(), { ...request, skip }),
     )
   return changeAll(families, onEnd, async (family, own) => {
     const { name, everyMs } = family.settings
+    if (!due) return runChange(family, rotationKind(), { ...request, ...own })
     if (everyMs) return rotateIfDue(family, { ...request, ...own })
     return { ...unchanged(name, 'unscheduled'), reason: 'its settings have no "every"' }
   })
@@ -81,7 +83,7 @@ async function changeJointly(
   const isConfirmed = await confirmJointly(joint, request)
   return changeAll(families, onEnd, async (family, own) => {
     const result = await applyInTurn(joint, family, isConfirmed, own)
-    const reason = 'there is nothing to resume'
+    const reason = 'there is nothing to do'
     return result ?? { ...unchanged(family.settings.name, 'up-to-date'), reason }
   })
 }
@@ -91,11 +93,7 @@ async function changeAll(
   onEnd: AllRequest['onEnd'],
   changeOne: (family: OpenFamily, own: OwnRequest) => Promise<Ending | ChangeResult>,
 ): Promise<(Ending | ChangeResult)[]> {
-  // A family that an earlier run has left stopped holds back those before it in the file too.
-  const blockers = new Map<OpenFamily, string | null>()
-  await families.readEach(async (family, skip) => {
-    blockers.set(family, describeStopped(family, await findStopped(family, skip, null)))
-  })
+  const blockers = await readBlockers(families)
   const ends = await families.changeEach(async (family, skip) => {
     const blockerElsewhere = () =>
       [...blockers].find(([other, blocker]) => other !== family && blocker)?.[1] ?? null
@@ -106,6 +104,15 @@ async function changeAll(
     return result
   })
   return ends.map(endingOf)
+}
+
+/** A family that an earlier run has left stopped holds back those before it in the file too. */
+async function readBlockers(families: Families): Promise<Map<OpenFamily, string | null>> {
+  const blockers = new Map<OpenFamily, string | null>()
+  await families.readEach(async (family, skip) => {
+    blockers.set(family, describeStopped(family, await findStopped(family, skip, null)))
+  })
+  return blockers
 }
 
 /** Returns why no other family may be stopped now that this one has ended, or null. */

@@ -147,7 +147,9 @@ function stepAfterInit(family: OpenFamily, [error]: readonly LockstepError[]): S
     }
   if (error.remedy?.command) return error.remedy
   const wasStopped = hasCode(error, 'INTERRUPTED', 'SECRET_UNUSABLE')
-  const when = wasStopped ? 'Finish' : 'Once you have fixed that, finish'
+  const when = wasStopped
+    ? 'Correct any wrong name in lockstep.yaml, and finish'
+    : 'Once you have fixed that, finish'
   return {
     instruction: `${when} setting up the secrets:`,
     command: family.command('init'),

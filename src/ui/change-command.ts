@@ -34,7 +34,7 @@ export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof change
 
 /**
  * The base class of commands that change passwords or copy keys. Such a command shows its plan, asks for
- * confirmation, shows progress, and ends with the family's status.
+ * confirmation, shows progress, and ends with a verdict.
  */
 export abstract class ChangeCommand extends BaseCommand {
   #recorder: Recorder | null = null
@@ -121,8 +121,8 @@ export abstract class ChangeCommand extends BaseCommand {
   }
 
   /**
-   * Ends the command: shows its last screen with the next step, sets the exit code, sends each
-   * family's notification, and writes the record.
+   * Ends the command: writes the record, shows the last screen, sets the exit code, and sends each
+   * family's notification.
    * @returns the record, if the command keeps one
    */
   protected async finish<Result extends Ending>(

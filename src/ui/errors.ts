@@ -15,17 +15,17 @@ import { renderSteps } from './views/step.js'
 /** Words that people type for a command, in lower case. Most are AWS's own commands. */
 const SYNONYMS = new Map([
   ['syncuser', 'users sync --help'],
-  ['replicate', 'users sync --help'],
+  ['user replicate', 'users sync --help'],
   ['listusers', 'users list'],
   ['changepswd', 'users set-password --help'],
   ['change-password', 'users set-password --help'],
   ['loginhsm', 'users verify --help'],
   ['login', 'users verify --help'],
   ['synckey', 'keys sync'],
-  ['key', 'keys sync'],
-  ['keys', 'keys sync'],
+  ['key replicate', 'keys sync'],
   ['describe-clusters', 'clusters list'],
-  ['rotate', 'rotate start'],
+  ['undo', 'rotate rollback'],
+  ['continue', 'rotate resume'],
 ])
 
 /** An error as `--json` prints it. */
@@ -86,7 +86,7 @@ export function usageError(error: Error, command: Command.Class): LockstepError 
     return new LockstepError('USAGE', message, error.remedy ?? help)
   if (!/^Missing|Missing required flag/.test(error.message))
     return new LockstepError('USAGE', message, help)
-  const example = helpStep('Follow this example:', exampleOf(command))
+  const example = helpStep('Put your own values into this example:', exampleOf(command))
   return new LockstepError('USAGE', message, { ...example, alternative: help })
 }
 
@@ -103,7 +103,7 @@ function helpStep(instruction: string, words: string): Step {
 function exampleOf({ examples }: Command.Class): string {
   return String(examples[0])
     .replace('lockstep ', '')
-    .replace(/(?<=--(lost|to) )[a-z]+-[a-z]+-\d/, 'REGION')
+    .replace(/(?<=--(lost|from|to) )[a-z]+-[a-z]+-\d/g, 'REGION')
 }
 
 function describeMistake(error: Error, { flags = {}, args }: Command.Class): string | Message {
@@ -153,30 +153,33 @@ export function unknownCommand(
   families: readonly string[] = [],
 ): LockstepError {
   const names = config.commandIDs.map((id) => id.replace(':', ' '))
+  const isTopic = names.some((name) => name.startsWith(`${first} `))
+  const typed = isTopic && /^\w/.test(second) ? [first, second] : [first]
+  const last = typed.at(-1) ?? ''
+  const words = [...names.flatMap((name) => name.split(' ')), ...SYNONYMS.keys()]
+  const shown = families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
+
+  const family = families.includes(second) ? ` ${second}` : ''
+  const meant = guessCommand(first, family || second.startsWith('-') ? '' : second, names)
+  const step = helpStep('Try this instead:', meant.endsWith('--help') ? meant : meant + family)
+  return new LockstepError('USAGE', `unknown command${shown}`, step)
+}
+
+/** Returns the words after "lockstep" that a person has probably meant, or else those for the help. */
+function guessCommand(first: string, second: string, names: readonly string[]): string {
+  const both = `${first} ${second}`
+  const [synonym] = [both, first, second].flatMap(
+    (words) => SYNONYMS.get(words.toLowerCase()) ?? [],
+  )
+  if (synonym) return synonym
   const inTopic = names.flatMap((name) =>
     name.startsWith(`${first} `) ? name.slice(first.length + 1) : [],
   )
-  const typed = inTopic.length > 0 && /^\w/.test(second) ? [first, second] : [first]
-  const last = typed.at(-1) ?? ''
-  const words = [...names.flatMap((name) => name.split(' ')), ...SYNONYMS.keys()]
-  const family = families.includes(second) ? ` ${second}` : ''
-  const shown = families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
-
-  const synonym = [first, second].map((word) => SYNONYMS.get(word.toLowerCase())).find(Boolean)
+  if (inTopic.length === 0) return nearest(both, names)[0] ?? mostSimilar(first, names) ?? '--help'
+  if (first === 'rotate' && second === '') return 'rotate start'
   // In `rotate status`, the second word is a command of its own, and no misspelled `start`.
-  const inOwnTopic = family || names.includes(second) ? undefined : mostSimilar(last, inTopic)
-  const anywhere =
-    inTopic.length > 1
-      ? `${first} --help`
-      : (nearest(`${first} ${second}`, names)[0] ?? mostSimilar(first, names))
-  const similar = inOwnTopic
-    ? `${first} ${inOwnTopic}`
-    : (names.find((name) => name === last) ?? synonym ?? anywhere ?? '--help')
-  const step = helpStep(
-    'Try this instead:',
-    similar.endsWith('--help') ? similar : similar + family,
-  )
-  return new LockstepError('USAGE', `unknown command${shown}`, step)
+  if (names.includes(second)) return second
+  return `${first} ${mostSimilar(second, inTopic) ?? '--help'}`
 }
 
 /** Finds the name with the closest spelling, or else the one with the most words in `typed`. */

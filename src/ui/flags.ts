@@ -163,6 +163,9 @@ export const changeFlags = {
 
 export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
 
+/** For commands that take all families anyway. People type it there too, as they do for a change. */
+export const needlessAllFlag = Flags.boolean({ hidden: true })
+
 export const exceptFlag = Flags.string({
   summary: "Don't copy the keys with this label or reference",
   helpValue: 'KEY',

@@ -81,7 +81,7 @@ details[open] { margin-bottom: 1.5rem; }
   h2 { margin-bottom: .4rem; }
   a { text-decoration: none; }
   h2, h2 + p, h3, thead, p:has(+ pre) { break-after: avoid; }
-  tr, li, pre, dl, .problem, .runbook table { break-inside: avoid; }
+  tr, li, pre, dl, .problem, table:not(:has(tr:nth-child(9))) { break-inside: avoid; }
   th, td { padding-block: .25rem; }
   .runbook hr { break-after: page; visibility: hidden; margin: 0; }
   .runbook { line-height: 1.35; }

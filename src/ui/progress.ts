@@ -6,6 +6,7 @@ import { userName } from '../common/hsm-user.js'
 import { groupBy } from '../common/maps.js'
 import type { KeyEvent, Phase, PhaseScope, RunEvent, UserOnHsms } from '../common/operator.js'
 import { formatDuration, formatList, shortenList } from '../common/text.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
 import { countTargets, formatLocation } from '../hsm/target.js'
 import type { PlanSummary } from '../rotation/change.js'
 import type { Block } from './blocks.js'
@@ -13,6 +14,7 @@ import { Hanging, indented, Marked } from './blocks.js'
 import type { Tone, Verdict } from './style.js'
 import { paint } from './style.js'
 
+/** The title of each phase, in the order in which they run. */
 const TITLES: Record<Phase, string> = {
   prepare: 'Check the current passwords',
   'before-change': 'Stop applications',
@@ -147,14 +149,14 @@ export class Progress {
       case 'stage-started':
         return stageTitles(event)[0] ?? null
       case 'undo-started':
-        return `Undoing this stage: ${event.message.headline}`
+        return `Undoing this stage${event.code === 'INTERRUPTED' ? '' : `: ${event.message.headline}`}`
       case 'phase-started':
         // Most repairs and failovers have nothing to publish.
         return event.phase === 'publish' ? null : this.#title()
       case 'phase-ended':
         return event.phase === 'login-again' ? this.#describeSuccess() : null
       case 'phase-failed':
-        return `${this.#title()}: failed`
+        return `${this.#title()}: ${event.isCanceled ? 'canceled' : 'failed'}`
       case 'wait-started':
         return describeWait({ ...event, since: Date.now() })
       case 'key':
@@ -164,7 +166,10 @@ export class Progress {
       case 'published':
         return `Published the password to ${event.secret} in ${event.region}`
     }
-    if (!('hsmIds' in event)) return null
+    return 'hsmIds' in event ? this.#logLineOfTarget(event, verbose) : null
+  }
+
+  #logLineOfTarget(event: HsmEvent, verbose: boolean): string | null {
     if (event.type === 'logged-in')
       return verbose ? `${formatLocation(event)}: logged in as ${userName(event.user)}` : null
     if (event.type === 'write') return verbose ? this.#describe(event, 'sent') : null
@@ -178,7 +183,8 @@ export class Progress {
     const sent =
       this.#isInPhase && !this.prefix ? writes.map((one) => this.#describe(one, 'sent')) : []
     const lines = [...phase, ...sent, ...[...this.#keys.values()].map(drawBar), ...this.waitLines()]
-    if (lines.length === 0 && this.plan && this.hasBegun) lines.push(`Working${this.#downFor()}`)
+    if (lines.length === 0 && this.plan && this.hasBegun)
+      lines.push(`Prepare the next step${this.#downFor()}`)
     if (lines.length === 0)
       return { running: [], waiting: this.prefix && this.plan ? [this.plan.family] : [] }
     if (this.prefix) return { running: [[this.prefix + lines.join('. ')]], waiting: [] }
@@ -199,7 +205,7 @@ export class Progress {
     this.#published.clear()
     // If a Region didn't work before its stage, this run can't know for how long it has been down.
     const { phase, region } = scope
-    if (phase === 'before-change' && region && this.#stage?.working.includes(region))
+    if (phase === 'before-change' && region && this.#stage?.runningBefore.includes(region))
       this.#downtimes.set(region, { from: Date.now() })
   }
 
@@ -211,7 +217,10 @@ export class Progress {
       case 'phase-failed':
         // Nothing else happens before the error of `prepare` is shown.
         if (phase === 'prepare') return []
-        return [...this.#linesOfTargets(), ...this.#marked('failed', this.logLine(event, false))]
+        return [
+          ...this.#linesOfTargets(),
+          ...this.#marked(event.isCanceled ? 'warning' : 'failed', this.logLine(event, false)),
+        ]
       case 'phase-ended':
         return this.#linesOfSuccess()
       case 'undo-started':
@@ -232,10 +241,12 @@ export class Progress {
   }
 
   #linesOfSuccess(): Block[] {
-    const isUnusual = [...this.#targets.values()].some(
-      ({ type }) => type === 'refused' || type === 'accepted',
-    )
-    if (isUnusual) return this.#linesOfTargets('warning')
+    // A refusal is no failure if the run goes on, since it then sets that password.
+    const refused = [...this.#targets.values()].filter(({ type }) => type === 'refused')
+    if (refused.length > 0)
+      return refused.flatMap((event) =>
+        this.#marked('warning', this.#describe(event, "can't log in yet")),
+      )
     const isMinor = ['prepare', 'publish'].includes(this.#scope.phase)
     return this.prefix && isMinor ? [] : this.#marked('ok', this.#describeSuccess())
   }
@@ -249,10 +260,12 @@ export class Progress {
         return null
       case 'set':
         if (targets.length === 0) return null
-        return this.prefix ? this.#title() : `${this.#title()}: ${describeCommands(targets)}`
+        return this.prefix || !this.plan
+          ? this.#title()
+          : `${this.#title()}: ${describeCommands(targets, this.plan)}`
       case 'publish':
         return this.#published.size > 0
-          ? `Publish the password to ${shortenList([...this.#published])}`
+          ? `Published the password to ${shortenList([...this.#published])}`
           : null
       case 'login-again': {
         const regions = [...new Set(targets.map(({ region }) => region))].map((region) => {
@@ -302,12 +315,11 @@ export class Progress {
     return `, down for ${formatDowntime(Date.now() - downtime.from)}`
   }
 
-  /** @param refusal the tone of a refused login, which is no failure if the run goes on to cure it */
-  #linesOfTargets(refusal: Tone = 'failed'): Block[] {
-    return [...this.#targets.values()].map((event) => {
-      const tone = event.type === 'refused' ? refusal : RESULTS[event.type].tone
-      return new Marked(tone, this.prefix + this.#describe(event), quotedIn(event))
-    })
+  #linesOfTargets(): Block[] {
+    return [...this.#targets.values()].map(
+      (event) =>
+        new Marked(RESULTS[event.type].tone, this.prefix + this.#describe(event), quotedIn(event)),
+    )
   }
 
   #describe(event: HsmEvent, result = RESULTS[event.type].text): string {
@@ -344,11 +356,15 @@ function stageTitles({ stage, regions, later }: StageEvent): string[] {
 }
 
 /** Writes `changePswd on hsm-a, syncUser on 2 HSMs`. */
-function describeCommands(targets: readonly (UserOnHsms & { command?: string })[]): string {
-  const byCommand = groupBy(targets, ({ command = 'not needed' }) => command.replace(/ \d.*/, ''))
+function describeCommands(
+  targets: readonly (HsmEvent & { command?: string })[],
+  { utility }: PlanSummary,
+): string {
+  const isForClusters = capabilitiesOf(utility).target === 'cluster'
+  const byCommand = groupBy(targets, ({ type, command }) =>
+    command && type !== 'accepted' ? command.replace(/ \d.*/, '') : 'it already works',
+  )
   const phrases = [...byCommand].map(([command, alike]) => {
-    // CloudHSM CLI's commands begin with "user", and reach a whole cluster.
-    const isForClusters = command.startsWith('user ')
     const ids = [
       ...new Set(
         alike.flatMap((one): readonly string[] => (isForClusters ? [one.clusterId] : one.hsmIds)),

@@ -7,7 +7,8 @@ import { printable } from '../common/printable.js'
 import { NO_REPEATED_FLAGS } from '../common/repeated-flags.js'
 import { Secret } from '../common/secret.js'
 import { formatFor } from './lines.js'
-import { canRedraw } from './style.js'
+import { canRedraw, widthOf } from './style.js'
+import { wrap } from './table.js'
 
 /** Tells whether lockstep can ask questions, which needs a terminal on both stdin and stderr. */
 export function hasTerminal(): boolean {
@@ -23,7 +24,8 @@ export async function askYesNo(question: string, signal: AbortSignal): Promise<b
   requireTerminal(message, 'To go on without the question, add --yes.')
   const { default: confirm } = await import('@inquirer/confirm')
   return ask(signal, async (context) => {
-    if (canRedraw(context.output)) return confirm({ message, default: false }, context)
+    if (canRedraw(context.output))
+      return confirm({ message: wrapped(message), default: false }, context)
     return /^y/i.test(await readLine(`${message} (y/N)`, context, { isHidden: false }))
   })
 }
@@ -61,9 +63,18 @@ export async function askSecret(
 async function askHidden(message: string, signal: AbortSignal): Promise<string> {
   const { default: password } = await import('@inquirer/password')
   return ask(signal, (context) => {
-    if (canRedraw(context.output)) return password({ message, toggleMask: false }, context)
+    if (canRedraw(context.output))
+      return password(
+        { message: wrapped(message), toggleMask: false, theme: { style: { maskedText: '' } } },
+        context,
+      )
     return readLine(message, context, { isHidden: true })
   })
+}
+
+/** inquirer would break a long question within a word. It adds "? " before it, and " (y/N) " after it. */
+function wrapped(question: string): string {
+  return wrap(question, widthOf(process.stderr) - '?  (y/N) '.length).join('\n  ')
 }
 
 function requireTerminal(question: string, remedy: string): void {

@@ -48,6 +48,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   #pleaseWaitTimer: NodeJS.Timeout | undefined
   /** The timer that repeats the waits in a log. */
   #reminder: NodeJS.Timeout | undefined
+  #openQuestions = 0
   #mustEraseLine = false
   #isInParagraph = false
 
@@ -128,6 +129,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     return {
       signal: this.signal,
       rerun: this.rerun,
+      flush: () => this.flush(),
       showHookOutput: (chunk) => this.showHookOutput(chunk, hookOutput),
       askSecret: (question, options) => this.askSecret(question, options),
       report: (event) => this.report(event, family),
@@ -145,6 +147,11 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     if (text === '') return
     this.#openLine = text.endsWith('\n') ? null : { hook, isAtStart: text.endsWith('\r') }
     void this.#inTurn(async () => process.stderr.write(text))
+  }
+
+  async flush(): Promise<void> {
+    // Applications must not stay stopped until a person answers another family's question.
+    if (this.#openQuestions === 0) await this.#queue
   }
 
   /** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
@@ -166,8 +173,10 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   write(stream: NodeJS.WriteStream, text: string): void {
     // Empty text only redraws the task list. If there is no list to draw, "Working..." stays.
     if (text !== '' || this.#isAnimated) this.#endPleaseWait()
-    if (text !== '') this.#endOpenLine()
-    if (text !== '') this.#isInParagraph = text !== '\n' && !text.endsWith('\n\n')
+    if (text !== '') {
+      this.#endOpenLine()
+      this.#isInParagraph = text !== '\n' && !text.endsWith('\n\n')
+    }
     void this.#inTurn(async () => stream.write(text))
   }
 
@@ -181,11 +190,14 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
   }
 
   async #ask<T>(question: string, prompt: () => Promise<T>): Promise<T> {
+    if (this.isJob && hasTerminal()) {
+      const remedy = "With --due, add --yes, and don't take a password from a prompt."
+      throw new LockstepError('USAGE', `a job can't ask "${question}"`, remedy)
+    }
     this.#endOpenLine()
-    this.#isInParagraph = true
-    if (!this.isJob || !hasTerminal()) return this.#inTurn(prompt)
-    const remedy = "With --due, add --yes, and don't take a password from a prompt."
-    throw new LockstepError('USAGE', `a job can't ask "${question}"`, remedy)
+    this.#isInParagraph ||= hasTerminal()
+    this.#openQuestions += 1
+    return this.#inTurn(prompt).finally(() => this.#openQuestions--)
   }
 
   #remindOfWaits(): void {

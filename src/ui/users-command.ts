@@ -34,7 +34,7 @@ export const passwordFlag = Flags.custom<PasswordSource>({
 /** The flags of the commands that change a user. */
 export const userChangeFlags = {
   to: Flags.string({
-    summary: 'Change only this Region, cluster, HSM or server ID; by default all',
+    summary: 'Change only this Region, cluster, HSM or server ID',
     helpValue: 'PLACE',
     multiple: true,
     multipleNonGreedy: true,

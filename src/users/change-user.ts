@@ -42,6 +42,8 @@ interface PlanContext {
   /** The AWS account of the first target, or null if STS didn't say. */
   readonly account: string | null
   readonly simulated: boolean
+  /** Whether a lockstep.yaml was at hand, to check that no family rotates this user. */
+  readonly hasSettings: boolean
   readonly notes: readonly string[]
 }
 
@@ -164,13 +166,13 @@ export async function planContext(
   notes: readonly string[],
 ): Promise<PlanContext> {
   const scope = admins.clusterOf(first)
-  const unchecked = "With no lockstep.yaml, lockstep can't tell if it rotates this user."
   return {
     serverIds: Object.fromEntries(targets.map((target) => [target.id, serverIdOf(host, target)])),
     clientConfig: host.path,
     account: accountOf(await findCaller(aws, scope)),
     simulated: await aws.isSimulated(scope),
-    notes: families.length === 0 ? [...notes, unchecked] : notes,
+    notes,
+    hasSettings: families.length > 0,
   }
 }
 

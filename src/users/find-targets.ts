@@ -1,6 +1,7 @@
 // Resolves the `--from`, `--to` and `--user` flags of the `users` commands to targets and a user.
 
 import { LockstepCommand } from '../advice/command.js'
+import { userFlagOf } from '../advice/user-steps.js'
 import { LOCATIONS } from '../client-config/installation.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.js'
 import { Listing, LockstepError, Message } from '../common/errors.js'
@@ -123,6 +124,13 @@ export function findOrigin(
 }
 
 function notFound(listings: readonly UserListing[], user: HsmUserRef): LockstepError {
+  const withId = listings[0]?.users.find(({ userId }) => String(userId) === user.name)
+  if (withId)
+    return new LockstepError(
+      'USAGE',
+      "this command needs the user's name",
+      `ID ${user.name} is ${userFlagOf(withId)} on ${listings[0]?.target.id}.`,
+    )
   return new LockstepError(
     'USER_NOT_FOUND',
     `found no user ${formatUser(user)} on ${formatList(targetIdsOf(listings))}`,

@@ -6,6 +6,7 @@ import {
   stepAfterFailedWrite,
   stepsForUser,
   userFlagOf,
+  verifyStep,
   withSameSecret,
 } from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
@@ -24,7 +25,7 @@ import {
   isRefusedAsLoggedIn,
   readListings,
 } from '../hsm/hsm-client.js'
-import { isLocked, lacksUser, requireRotatable } from '../hsm/listed-users.js'
+import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target } from '../hsm/target.js'
 import { requireNoAdminPassword } from '../regions/logins/admin-state.js'
@@ -89,6 +90,25 @@ export async function setPassword(
   return { ...result, outcome, next }
 }
 
+/**
+ * Returns the targets that list a user as locked. An unlock leaves the others alone, so that a wrong
+ * password can't replace one that works.
+ * @throws {LockstepError} if a target doesn't answer, or none has locked the user
+ */
+export async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<string[]> {
+  const {
+    listings,
+    errors: [error],
+  } = await listEachTarget(clones)
+  if (error)
+    throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, {}, error)) : error
+  const row = requireUser(listings, user)
+  const locked = listings.filter(({ users }) => isLocked(findUser(users, row)))
+  if (locked.length > 0) return targetIdsOf(locked)
+  const step = verifyStep(clones, row, 'Find out which HSMs accept its password')
+  throw new LockstepError('USER_NOT_ROTATABLE', `no HSM lists ${row.name} as locked`, step)
+}
+
 /** Asks a person if a target that `--to` leaves out refuses the password, and throws unless they agree. */
 async function confirmSplit(
   clones: OpenClones,
@@ -98,8 +118,14 @@ async function confirmSplit(
   const refusing = await tryOneLeftOut(clones, plan, passwordOf)
   if (refusing === null) return
   const { name } = plan.user
-  const refusal = `${formatTarget(refusing)} refuses this password or has locked ${name}, and --to leaves it out`
-  if (await personAgrees(clones.operator, `${refusal}. Give ${name} two passwords?`)) return
+  const refusal = `${formatTarget(refusing)} doesn't accept this password, and isn't being changed`
+  if (
+    await personAgrees(
+      clones.operator,
+      `${refusal}. Set it anyway, so that ${name} may have two passwords?`,
+    )
+  )
+    return
   throw new LockstepError(
     'APPROVAL_NEEDED',
     refusal,
@@ -175,7 +201,7 @@ async function planWrites(
     signers.push(...admins.requireAdmin(listing, quorum.change, user, having))
   }
   await admins.checkStates(writtenTargets({ to }))
-  const stopFirst = `To change the password, first stop the applications of ${user.name}. They block the change, and would lock the user with another password.`
+  const stopFirst = `Stop applications that have another password, or they lock ${user.name}`
   const notes = [
     ...(user.type === 'CU' ? [stopFirst] : []),
     ...describeAdminSource(clones, user, writtenTargets({ to })),
@@ -210,7 +236,7 @@ function describeAdminSource(
 /** Offers to go on without HSMs that don't answer, or without their Region if that is all of a cluster. */
 function skipStep(
   { operator, targets }: OpenClones,
-  { to }: SetPasswordRequest,
+  { to }: Pick<SetPasswordRequest, 'to'>,
   { code, where }: HsmFailure,
 ): Step | null {
   const { region, clusterId, hsmIds } = where

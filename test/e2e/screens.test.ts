@@ -12,7 +12,7 @@ test('a hook that fails keeps all its lines under its step, and the pause fits t
   const shown = await show(site, ROTATE)
   const lines = Array.from({ length: 200 }, (_, at) => `    | ${at + 1}\n`).join('')
   expect(shown).toContain(`❯ Stage 2 of 2: eu-west-1\n  ❯ Stop applications\n${lines}  ✖ Stop`)
-  expect(shown).toMatch(/✔ Set .*\n.*Publish .*\n.*Start .*\n {4}\| started\n.*s of downtime/)
+  expect(shown).toMatch(/✔ Set .*\n.*Published .*\n.*Start .*\n {4}\| started\n.*s of downtime/)
   expect(shown).not.toContain('◼')
   expectAtAGlance(shown, /! Paused/)
 })

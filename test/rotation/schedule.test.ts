@@ -10,7 +10,7 @@ import { renderEndings } from '../../src/ui/views/ending.js'
 import { renderPlans } from '../../src/ui/views/plan.js'
 import { changeView } from '../../src/ui/views/results.js'
 import { errorOf } from '../helpers/errors.js'
-import { expectScreen } from '../helpers/screens.js'
+import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import {
   ADMIN,
@@ -258,7 +258,9 @@ describe('--all', () => {
     world.calls.all.length = 0
     expect(outcomesOf(await run({ due: true }))).toEqual(['paused', 'blocked'])
     // Without --due, the first family fails at its unfinished change, and does nothing.
+    world.plans.length = 0
     expect(outcomesOf(await run())).toEqual(['failed', 'blocked'])
+    expect(world.plans.map(({ family }) => family)).toEqual(['a'])
     expect(world.calls.hsmWrites.map(({ user }) => user)).toEqual(['a'])
     expect(outcomesOf(await run({ due: true }))).toEqual(['done', 'done'])
   })
@@ -334,7 +336,10 @@ describe('--all', () => {
     await run({}, ['signing'])
     world.calls.at({ name: 'setPassword', user: 'billing' }, 'deny')
     const results = await run({ due: true }, ['broken', ...Object.keys(clusters)])
-    expectScreen('rotate-all.txt', renderEndings(results, changeView()))
+    expectScreen(
+      'rotate-all.txt',
+      textOf(renderEndings(results, changeView())).replace(/\d{8}-\w+/, 'ID'),
+    )
   })
 })
 

@@ -388,7 +388,7 @@ describe('a typo', () => {
   test('in a flag or a command is named, with the nearest one', async () => {
     expect((await run('repair --dryrun')).stderr).toMatch(/--dryrun.*--dry-run/)
     expect((await lockstep(['rotate', 'strat'])).stderr).toMatch(/rotate strat.*rotate start\n$/s)
-    expect((await lockstep(['users', 'change-password'])).stderr).toMatch(/set-password\n$/)
+    expect((await lockstep(['users', 'change-password'])).stderr).toMatch(/set-password --help\n$/)
   })
 
   test("in the admin's stored password gets the whole command, unless that may have a password", async () => {

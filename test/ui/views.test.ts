@@ -20,7 +20,7 @@ import { renderEndings } from '../../src/ui/views/ending.js'
 import { renderHistory } from '../../src/ui/views/history.js'
 import { renderPlan } from '../../src/ui/views/plan.js'
 import { planHeadline, questionAbout } from '../../src/ui/views/plan-wording.js'
-import { changeView } from '../../src/ui/views/results.js'
+import { changeView, stepsToStart } from '../../src/ui/views/results.js'
 import { renderStatus } from '../../src/ui/views/status.js'
 import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
@@ -46,6 +46,15 @@ describe('screens', () => {
     const world = new World()
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     expectScreen('rotate-paused.txt', screenOfRun(world, await world.change('rotate')))
+  })
+
+  test('without hooks, the end of a rollback says to start what the rotation had a person stop', async () => {
+    const world = new World()
+    world.calls.at({ name: 'setPassword' }, 'deny')
+    expect(stepsToStart(await world.change('rotate'))).toEqual([])
+    expect(stepsToStart(await world.change('rollback'))[0]?.instruction).toContain(
+      `${EU} and ${AP}`,
+    )
   })
 
   test("a plan with blockers names each Region's", async () => {

@@ -67,10 +67,22 @@ test("users verify exits with 6 at a refusal and with 3 if it couldn't tell, and
   expect((await run(verify)).exitCode).toBe(3)
 })
 
-test("the step of users unlock skips an HSM that doesn't answer", async () => {
-  await start(CMU, { 0: [CHANGED] })
+test('users unlock replaces no password where the user can log in', async () => {
+  await start(CMU, { 0: [LOCKED], 3: [CHANGED] })
+  expect((await run(`users:list ${CLUSTERS}`)).exitCode).toBe(6)
+  await lockstep(`users unlock --user app ${CLUSTERS}`)
+  expect((await run(`users:list ${CLUSTERS}`)).exitCode).toBe(0)
+  expect((await run(`users:unlock --user app ${CLUSTERS}`)).exitCode).toBe(3)
+  expect(await wrongHsms()).toEqual([HSMS[3]])
+})
+
+test.each([
+  'unlock',
+  'set-password',
+])("the step of users %s skips an HSM that doesn't answer", async (name) => {
+  await start(CMU, { 0: [{ ...CHANGED, failures: 5 }] })
   await fleet.fault('unreachable', `--hsm=${HSMS[3]}`)
-  await lockstep(onlyCommandOf((await run(`users:unlock --user app ${CLUSTERS}`)).stderr))
+  await lockstep(onlyCommandOf((await run(`users:${name} --user app ${CLUSTERS}`)).stderr))
   expect(await wrongHsms()).not.toContain(HSMS[0])
 })
 
@@ -79,7 +91,7 @@ test.each([
 ])("after %i failed logins, --yes doesn't answer the question before the admin's next one", async (failures) => {
   await start(CMU, { 0: [{ ...ADMIN, password: 'TEST-outdated-1', failures }] })
   askYesNo.mockResolvedValueOnce(false)
-  const { exitCode } = await run(`users:unlock --user app --yes ${CLUSTERS}`)
+  const { exitCode } = await run(`users:set-password --user app --yes ${CLUSTERS}`)
   expect(askYesNo.mock.calls).toEqual([[expect.stringContaining('may lock admin')]])
   const { hsms } = await fleet.state()
   const admin = hsms[0]?.users.find(({ name }) => name === 'admin')
@@ -90,7 +102,7 @@ test("a step that names another admin doesn't repeat the usual admin's password"
   const second = { type: 'CO', name: 'second', password: 'TEST-second-1' }
   const locked = { ...ADMIN, failures: 5 }
   await start(CLI, { 0: [locked, second], 1: [locked, second], 2: [second], 3: [second] })
-  const { stderr } = await run(`users:unlock --user app --admin-password prompt ${CLUSTERS}`)
+  const { stderr } = await run(`users:set-password --user app --admin-password prompt ${CLUSTERS}`)
   expect(onlyCommandOf(stderr)).toMatch(/--admin second$/)
   expect(onlyCommandOf(stderr)).not.toContain('--admin-password')
 })

@@ -1,6 +1,6 @@
 import { buildRunbook } from '../../dr/runbook.js'
 import { BaseCommand } from '../../ui/base-command.js'
-import { familiesArg, outFlag, settingsFlags } from '../../ui/flags.js'
+import { familiesArg, needlessAllFlag, outFlag, settingsFlags } from '../../ui/flags.js'
 import { renderRunbookPage } from '../../ui/views/runbook-page.js'
 
 export default class Runbook extends BaseCommand {
@@ -12,7 +12,7 @@ export default class Runbook extends BaseCommand {
     'lockstep dr runbook payments --out runbook.md',
   ]
   static override args = { family: familiesArg }
-  static override flags = { out: outFlag, ...settingsFlags }
+  static override flags = { out: outFlag, all: needlessAllFlag, ...settingsFlags }
 
   protected override readonly formats = ['html', 'markdown'] as const
 

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core'
 import type { Ending } from '../../advice/ending.js'
 import type { ChangeResult } from '../../rotation/change.js'
-import { repairKind } from '../../rotation/kinds/repair.js'
+import { resumeKind } from '../../rotation/kinds/repair.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
@@ -28,7 +28,7 @@ export default class Resume extends ChangeCommand {
 
   async run(): Promise<ChangeResult | { families: Ending[] }> {
     const { args, flags } = await this.parse(Resume)
-    if (!flags.all) return this.change(args.family, flags, repairKind())
+    if (!flags.all) return this.change(args.family, flags, resumeKind())
 
     const { families: chosen, request } = await this.prepareChange(args.family, flags)
     const families = await resumeAll(chosen, {

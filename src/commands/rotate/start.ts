@@ -1,6 +1,7 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import type { FlagValues, LockstepCommand } from '../../advice/command.js'
 import type { Ending } from '../../advice/ending.js'
+import { LockstepError } from '../../common/errors.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
@@ -89,6 +90,9 @@ export default class Start extends ChangeCommand {
   }
 
   async #rotateAll(name: string | undefined, flags: StartFlags): Promise<{ families: Ending[] }> {
+    // Otherwise a job that lacks --yes would pass its trial, and fail on the day on which it's due.
+    if (flags.due && !flags.yes && !flags['dry-run'])
+      throw new LockstepError('USAGE', '--all with --due needs --yes or --dry-run')
     const { families: chosen, request } = await this.prepareChange(name, flags)
     const families = await rotateAll(chosen, {
       ...request,

@@ -8,7 +8,7 @@ import { listUsers, type UserReport } from '../../users/list-users.js'
 export default class UsersList extends UsersCommand {
   static override summary = 'List the users, and show who is out of sync (listUsers).'
   static override description =
-    'It ends with a command for each user who is missing or locked. It needs no login and no lockstep.yaml, and changes nothing.'
+    'It ends with a command for each user who is missing or locked, and then exits with 6. It needs no login and no lockstep.yaml, and changes nothing.'
   static override examples = [
     'lockstep users list payments',
     'lockstep users list --cluster us-east-1/cluster-aaaaaaaaaaa',
@@ -25,7 +25,7 @@ export default class UsersList extends UsersCommand {
     const { args, flags } = await this.parse(UsersList)
     const report = await listUsers(await this.openClones(args.family, flags))
     this.print(...renderUsers(report))
-    if (report.errors.length > 0) process.exitCode = EXIT.doneWithIssues
+    if (report.errors.length + report.steps.length > 0) process.exitCode = EXIT.doneWithIssues
     return report
   }
 }

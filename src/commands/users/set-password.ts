@@ -1,8 +1,10 @@
+import type { HsmUserRef } from '../../common/hsm-user.js'
 import { PROMPT } from '../../family/password-source.js'
 import { clusterFlags } from '../../ui/clusters-command.js'
 import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../ui/flags.js'
 import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../ui/users-command.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../ui/views/user-change.js'
+import type { OpenClones } from '../../users/clones.js'
 import { setPassword } from '../../users/set-password.js'
 
 const VIEWS = {
@@ -14,7 +16,7 @@ const VIEWS = {
 export default class UsersSetPassword extends UsersCommand {
   static override summary = "Set a user's password on every HSM (changePswd)."
   static override description =
-    "It runs changePswd or user change-password as an admin, and verifies each write by a login. To only unlock a user, give the password that its applications use. It creates no user, stores no password, and needs no lockstep.yaml. If lockstep rotates the user's password, use lockstep repair instead."
+    "It runs changePswd or user change-password as an admin, and verifies each write by a login. It creates no user, stores no password, and needs no lockstep.yaml. If lockstep rotates the user's password, use lockstep repair instead."
   static override examples = [
     'lockstep users set-password --user app_batch',
     'lockstep users set-password --user CO:admin --to eu-west-1 --admin second_officer',
@@ -35,14 +37,22 @@ export default class UsersSetPassword extends UsersCommand {
     const {
       user,
       password = PROMPT,
-      to,
       admin,
       'admin-password': adminPasswords,
       'dry-run': dryRun,
     } = flags
     const clones = await this.openClones(args.family, flags, { changesUser: true })
+    const to = flags.to ?? (await this.defaultTargets(clones, user))
     return this.changeUser(clones, VIEWS, (confirm) =>
       setPassword(clones, { user, password, to, admin, adminPasswords, dryRun, confirm }),
     )
+  }
+
+  /** Returns the targets to change without `--to`, or undefined for all. */
+  protected async defaultTargets(
+    _clones: OpenClones,
+    _user: HsmUserRef,
+  ): Promise<string[] | undefined> {
+    return undefined
   }
 }

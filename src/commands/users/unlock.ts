@@ -1,6 +1,11 @@
+import { findLocked } from '../../users/set-password.js'
 import UsersSetPassword from './set-password.js'
 
 export default class UsersUnlock extends UsersSetPassword {
   static override summary = 'Unlock a user, by setting its password again.'
+  static override description =
+    'It works like users set-password, but without --to it changes only the HSMs that list the user as locked. Give the password that your applications use.'
   static override examples = ['lockstep users unlock --user app_batch']
+
+  protected override defaultTargets = findLocked
 }

@@ -10,7 +10,13 @@ import {
   includesCredential,
   oneForEachSlot,
 } from '../../regions/slots.js'
-import { desiredGeneration, generationWith, isKnown, newGeneration } from '../../state/history.js'
+import {
+  desiredGeneration,
+  generationWith,
+  isKnown,
+  isUnfinished,
+  newGeneration,
+} from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
   currentRefusedError,
@@ -38,6 +44,16 @@ const SURE =
 
 export interface RepairOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
+}
+
+/** A resume is a repair. But a person who has lost their terminal must learn that its change has ended. */
+export function resumeKind(): ChangeKind {
+  const note = 'No change is unfinished, so this is only a repair'
+  return {
+    ...repairKind(),
+    notes: ({ regions }) =>
+      regions.some(({ region }) => isUnfinished(region.state.document)) ? [] : [note],
+  }
 }
 
 export function repairKind({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {

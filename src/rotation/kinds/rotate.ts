@@ -204,7 +204,7 @@ function notesOnRollback(
   const current = credentialsInUse(situation, placeholders.current)
   if (emptySlots(situation.family.settings, current).length > 0)
     return [
-      "You won't be able to roll back, because lockstep doesn't know the current password. To give it, add --current-password.",
+      "You won't be able to roll back, unless you rotate this family by itself with --current-password",
     ]
   if (sources.current.some(({ mayBeEmpty }) => mayBeEmpty))
     return ["lockstep will ask for the current password. Without it, you can't roll back."]

@@ -20,6 +20,8 @@ const LONGEST_PAUSE_MS = 15_000
 export class Retries {
   readonly #regions = new Set<RegionName>()
 
+  #hasAdvised = false
+
   constructor(private readonly family: OpenFamily) {}
 
   /** From now on, repeats the work in these Regions, since stopped applications are waiting for it. */
@@ -64,10 +66,16 @@ export class Retries {
    * Tells the operator that another try follows, and waits until then.
    * @throws {LockstepError} `INTERRUPTED`
    */
-  async pauseAfter({ text }: LockstepError, pauseMs: number): Promise<void> {
+  async pauseAfter({ code, text }: LockstepError, pauseMs: number): Promise<void> {
     const { clock, operator } = this.family
     const message = `${text.headline}. lockstep tries again in ${formatDuration(pauseMs)}.`
-    operator.report({ type: 'warning', message })
+    const remedy = {
+      instruction: `That can go on for ${formatDuration(KEEP_TRYING_MS)} or more. If the Region is lost, don't wait. In another terminal, this shows how to fail over:`,
+      command: this.family.command('status'),
+    }
+    const advises = code === 'AWS_UNREACHABLE' && !this.#hasAdvised
+    this.#hasAdvised ||= advises
+    operator.report({ type: 'warning', message, ...(advises && { remedy }) })
     await clock.wait(pauseMs, operator.signal)
     throwIfInterrupted(operator.signal)
   }

@@ -103,7 +103,11 @@ export async function inPhase<T>(
 ): Promise<T> {
   family.operator.report({ type: 'phase-started', ...scope })
   const result = await work().catch((error) => {
-    family.operator.report({ type: 'phase-failed', ...scope })
+    family.operator.report({
+      type: 'phase-failed',
+      isCanceled: family.operator.signal.aborted,
+      ...scope,
+    })
     throw error
   })
   family.operator.report({ type: 'phase-ended', ...scope })

@@ -1,4 +1,4 @@
-// The readiness page for auditors. It begins with an overview, and then has each family's screen.
+// The readiness page for auditors. It begins with an overview, and has the blocks of the screen below that.
 
 import type { FamilyCheck } from '../../check/check-family.js'
 import { userName } from '../../common/hsm-user.js'
@@ -9,9 +9,17 @@ import { Facts, Table } from '../blocks.js'
 import { renderReport, section, toHtml } from '../html.js'
 import { paint } from '../style.js'
 import type { CheckReport } from './check.js'
-import { LOGIN_CELLS, READINESS, renderFamilyCheck, verdictOnChecks, worstLast } from './check.js'
+import {
+  checkedRegionsTable,
+  LOGIN_CELLS,
+  READINESS,
+  renderProblems,
+  verdictOnChecks,
+  worstLast,
+} from './check.js'
 import { historyTable } from './history.js'
-import { renderSteps } from './step.js'
+import { describePasswordAge } from './status.js'
+import { lastStep, renderSteps } from './step.js'
 
 const TERMS = new Facts(
   [
@@ -51,22 +59,22 @@ export function renderCheckPage(
       sorted.flatMap((family) => standbyRows(family, checkedAt)),
     ),
   ]
+  const findings = [...renderProblems(sorted, true), ...renderSteps(lastStep(worstLast(families)))]
   const details = sorted.map((check) => {
-    const [verdict = '', ...screen] = renderFamilyCheck(check, true)
-    return section(
-      families.length > 1 ? verdict : 'Regions',
-      [
-        `Users: ${check.users.map(userName).join(', ') || 'not known'}`,
-        ...screen,
-        ...renderSteps(check.next),
-        historyTable(check.history, true),
-      ],
-      repeated,
-    )
+    return section(families.length > 1 ? verdictOnChecks([check]) : 'Regions and history', [
+      `Users: ${check.users.map(userName).join(', ') || 'not known'}`,
+      checkedRegionsTable(check, true),
+      check.password ? describePasswordAge(check.password) : '',
+      historyTable(check.history, true),
+    ])
   })
   const simulated = families.some((family) => family.simulated)
   const about = { kind: 'readiness check', names: all('family'), at: checkedAt, simulated }
-  return renderReport(about, [toHtml(overview), details], TERMS)
+  return renderReport(
+    about,
+    [toHtml(overview), section('Findings and notes', findings, repeated), details],
+    TERMS,
+  )
 }
 
 /** Every Region but the source's is a standby. */

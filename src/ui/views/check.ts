@@ -7,7 +7,7 @@ import { formatList } from '../../common/text.js'
 import { countTargets } from '../../hsm/target.js'
 import type { Condition } from '../../regions/condition.js'
 import type { Block } from '../blocks.js'
-import { Headline, paragraphs, Table } from '../blocks.js'
+import { Headline, paragraphs, problem, Table } from '../blocks.js'
 import type { Text, Verdict } from '../style.js'
 import { cellOf, paint, timeText } from '../style.js'
 import { countNotes, listProblems, problemsOf } from './findings.js'
@@ -51,20 +51,31 @@ export function renderCheck({ families }: CheckReport, verbose = false): Block[]
   // The worst families come last, because the first rows of a long table scroll off the screen.
   const rows = worstLast(families).map((check) => [
     check.family,
-    cellOf(READINESS[check.state]),
-    listWorkingRegions(check) || '-',
+    check.outage ? paint('warning', 'failed over') : cellOf(READINESS[check.state]),
+    listWorkingRegions(check) || paint('unknown', 'none verified'),
+    check.regions.flatMap(({ region, hsms }) => (hsms === 0 ? region : [])).join(', '),
   ])
   return paragraphs(
     verdictOnChecks(families),
-    new Table(['Family', 'State', 'Logins work in'], rows),
+    new Table(['Family', 'State', 'Logins work in', 'Cold'], rows),
     renderProblems(families, false),
     step,
   )
 }
 
 /** Renders one family without its next step. */
-export function renderFamilyCheck(check: FamilyCheck, verbose: boolean): Block[] {
-  const { state, regions, password, notChecked, outage } = check
+function renderFamilyCheck(check: FamilyCheck, verbose: boolean): Block[] {
+  const { state, password } = check
+  return paragraphs(
+    verdictOnChecks([check]),
+    checkedRegionsTable(check, verbose),
+    password !== null && (state === 'ready' || verbose) && describePasswordAge(password),
+    renderProblems([check], verbose),
+  )
+}
+
+/** Returns a row for each of a family's Regions. */
+export function checkedRegionsTable({ regions, outage }: FamilyCheck, verbose: boolean): Table {
   const rows = regions.map(({ region, clusters, hsms, condition, keys, backupAt }) => [
     region,
     (verbose && clusters.join(' ')) || '-',
@@ -73,19 +84,20 @@ export function renderFamilyCheck(check: FamilyCheck, verbose: boolean): Block[]
     String(keys ?? '-'),
     backupAt ? timeText(backupAt) : '-',
   ])
-  return paragraphs(
-    verdictOnChecks([check]),
-    new Table(['Region', 'Cluster', 'HSMs', 'Login', 'Keys', 'Last backup'], rows),
-    password !== null && (state === 'ready' || verbose) && describePasswordAge(password),
-    renderProblems([check], verbose),
-    verbose && notChecked.length > 0 && `Not checked: ${notChecked.join(', ')}`,
-  )
+  return new Table(['Region', 'Cluster', 'HSMs', 'Login', 'Keys', 'Last backup'], rows)
 }
 
 /** Says in one line whether the families are ready. */
 export function verdictOnChecks(families: readonly FamilyCheck[]): Headline {
   const { tone } = READINESS[readinessOf(families.flatMap(({ findings }) => findings))]
   const [first, second] = families
+  if (families.every(({ outage }) => outage)) {
+    const subject = second ? `${families.length} families are` : `${first?.family} is`
+    const isUp = families.every((one) => listWorkingRegions(one) && !one.needsAttention)
+    return isUp
+      ? new Headline('warning', `${subject} failed over, so not ready until you fail back`)
+      : new Headline('failed', `${subject} failed over, with problems`)
+  }
   if (first && !second) return new Headline(tone, describeReadiness(first))
   const ready = families.filter(({ state }) => state === 'ready').length
   return new Headline(
@@ -95,8 +107,7 @@ export function verdictOnChecks(families: readonly FamilyCheck[]): Headline {
 }
 
 /** Names the Regions that are in the family's state, unless all of them are. */
-function describeReadiness({ family, state, regions, outage, accepted }: FamilyCheck): string {
-  if (outage) return `${family} is failed over, and isn't ready until you fail back`
+function describeReadiness({ family, state, regions, accepted }: FamilyCheck): string {
   const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
   const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
   if (state === 'unknown') return `Can't tell whether ${family} is ready${where}`
@@ -104,12 +115,14 @@ function describeReadiness({ family, state, regions, outage, accepted }: FamilyC
   return `${family} is ready${where}: logins work on ${countTargets(accepted)}`
 }
 
-function renderProblems(families: readonly FamilyCheck[], verbose: boolean): Block[] {
+/** Lists the families' findings. `verbose` adds the notes, and what wasn't checked. */
+export function renderProblems(families: readonly FamilyCheck[], verbose: boolean): Block[] {
   const isHidden = ({ severity, code }: Finding) =>
     severity === 'note' && !verbose && !SHOWN_NOTES.includes(code)
-  const problems = listProblems(families, ({ findings, next, outage }) => {
+  const problems = listProblems(families, ({ findings, next, outage, notChecked }) => {
     const shown = findings.filter((one) => !isHidden(one) && one.code !== 'FAILED_OVER')
-    return [...renderOutage(outage), ...problemsOf(shown, next, verbose)]
+    const gaps = verbose ? notChecked.map((what) => problem('warning', `Not checked: ${what}`)) : []
+    return [...renderOutage(outage), ...problemsOf(shown, next, verbose), ...gaps]
   })
   const { length } = listProblems(families, ({ findings }) =>
     problemsOf(findings.filter(isHidden), null),

@@ -45,7 +45,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
   return paragraphs(
     failed.length > 0
       ? new Headline('failed', `Found ${counted(failed.length, 'problem')}`)
-      : new Headline('ok', 'Found no problem on this host'),
+      : new Headline('ok', 'Found no problem with the utility, the routes or the access to AWS'),
     new Table(['Region', ...TOPICS.map(capitalized)], rows),
     new Facts(...distinctBy(facts, String)),
     [

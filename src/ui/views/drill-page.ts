@@ -65,8 +65,9 @@ export function renderDrillPage(record: DrillRecord): string {
   const runs = runsOf(record)
   const families = resultsByFamily(runs)
   const names = namesOf(runs.flatMap((run) => run.families))
-  const troubles = [...families.keys()].flatMap((family) =>
-    troublesOf(family, runs).map((text) => problem('warning', `${family}: ${text}`)),
+  const troubles = listProblems(
+    [...families.keys()].map((family) => ({ family })),
+    ({ family }) => troublesOf(family, runs).map((text) => problem('warning', text)),
   )
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
@@ -76,8 +77,8 @@ export function renderDrillPage(record: DrillRecord): string {
     { kind: 'disaster recovery record', names, at, simulated },
     [
       toHtml([verdictHeading([...families.values()]), factsOf(runs)]),
-      section('What went wrong', troubles),
       failoverSection(runs),
+      section('What needed attention', troubles),
       failbackSection([...families.values()].flat().filter(hasEndedOutage)),
       limitsSection(runs),
       section('Commands', runs.map(runDetails)),

@@ -24,7 +24,7 @@ export interface EndingView<Result extends Ending> {
   details?(result: Result): Block[]
   /** Returns what is wrong, or needs attention. */
   problems(result: Result): Marked[]
-  /** Returns what a person must do before the next step. */
+  /** Returns what a person must do after the ending's `delivery`, and before its next step. */
   firstSteps?(result: Result): readonly Step[]
 }
 
@@ -41,15 +41,21 @@ export function renderEndings<Result extends Ending>(
   const [first, ...others] = results
   const { tone, text }: Verdict = first
     ? view.verdict([first, ...others], endings.length)
-    : { tone: 'failed', text: 'The command failed for every family' }
+    : {
+        tone: 'failed',
+        text: endings.some(({ changed }) => changed)
+          ? 'No family was finished'
+          : "Couldn't begin, so no HSM has changed",
+      }
   const rows = endings.map((one) => [
     one.family,
     ...(one instanceof Failure ? [paint('failed', 'failed')] : view.cells(one)),
   ])
+  const hasNews = results.some(({ outcome }) => outcome !== 'up-to-date')
   const unplanned = endings.filter(({ outcome }) => outcome !== 'planned')
   return paragraphs(
     new Headline(tone, text),
-    (only && view.details?.(only)) ?? new Table(['Family', ...view.columns], rows),
+    hasNews && ((only && view.details?.(only)) ?? new Table(['Family', ...view.columns], rows)),
     listProblems(endings, (one) =>
       one instanceof Failure ? [errorProblem(one.error)] : view.problems(one),
     ),
@@ -76,7 +82,8 @@ export function countDone(
       ? `Would change ${planned} of ${count} families`
       : `${verb} ${done.length} of ${count} families`
   if (results.length < count || results.some(({ error }) => error)) return { tone: 'failed', text }
-  return { tone: results.some(exitCodeFor) ? 'warning' : 'ok', text }
+  if (planned > 0 || results.some(exitCodeFor)) return { tone: 'warning', text }
+  return { tone: 'ok', text: `${verb} ${done.length} ${done.length === 1 ? 'family' : 'families'}` }
 }
 
 /** Builds a family's notification, which says what its own screen would. Null if it gets none. */

@@ -14,7 +14,7 @@ import type { EndingView } from './ending.js'
 import { countDone } from './ending.js'
 import { problemsOf } from './findings.js'
 import { countByRegion } from './keys.js'
-import { warnOfStopped } from './results.js'
+import { stepsToStart, warnOfStopped } from './results.js'
 
 /** Whether applications can use a Region, in words that follow its name. */
 const REMAINING: Record<Condition, Verdict> = {
@@ -46,8 +46,14 @@ export function failoverView(verbose = false): EndingView<Failover> {
       const shown = findings.filter(({ code }) => code !== error?.code)
       return [...(error ? [errorProblem(error)] : []), ...problemsOf(shown, next, verbose)]
     },
-    firstSteps: ({ needsCluster, regions }) =>
-      needsCluster || verbose ? regions.flatMap(({ create }) => create) : [],
+    firstSteps: ({ needsCluster, regions, findings, change }) => [
+      ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
+      // This note says that applications need a password which no secret gives them.
+      ...findings.flatMap(
+        ({ code, severity, remedy }) => (code === 'BEHIND' && severity === 'note' && remedy) || [],
+      ),
+      ...(change ? stepsToStart(change) : []),
+    ],
   }
 }
 

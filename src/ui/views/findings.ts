@@ -49,11 +49,11 @@ export function listProblems<One extends { readonly family: string }>(
   const distinct = [...groupBy(all, ({ shown }) => JSON.stringify(shown)).values()].map((alike) => {
     const { tone, text, details } = alike[0].shown
     const names = [...new Set(alike.map(({ family }) => family))]
-    return {
+    return new Marked(
       tone,
+      names.length < count ? joinText([`${shortenList(names)}:`, text]) : text,
       details,
-      text: names.length < count ? joinText([`${shortenList(names)}:`, text]) : text,
-    }
+    )
   })
   return withoutRepeats(sortByTone(distinct))
 }

@@ -3,25 +3,37 @@
 
 import { parseArn } from '../../aws/arn.js'
 import { Message } from '../../common/errors.js'
-import { userName } from '../../common/hsm-user.js'
+import { summarizeUsers, userName } from '../../common/hsm-user.js'
 import { groupBy } from '../../common/maps.js'
 import { formatDuration, formatList, shortenList } from '../../common/text.js'
 import type { StartPlan } from '../../dr/start-plan.js'
 import type { PlanSummary, StageRegion } from '../../rotation/change.js'
 import type { Block, Fact, Row } from '../blocks.js'
 import { Facts, Headline, type Marked, paragraphs, problem, Table } from '../blocks.js'
-import type { Text } from '../style.js'
 import { joinText, paint, timeText } from '../style.js'
 import { listProblems } from './findings.js'
 import { shortName } from './history.js'
-import { actionOf, jointHeadline, planHeadline, startAction } from './plan-wording.js'
+import {
+  actionOf,
+  jointHeadline,
+  planHeadline,
+  questionAbout,
+  startAction,
+} from './plan-wording.js'
 
 /** A plan makes no login, so it can't know whether a person has changed the password. */
 const REPLACES_BY_HAND =
-  'This replaces any password set by hand, and stops a Region that refuses logins'
+  'This replaces any password set by hand, with downtime where a login fails.'
 
-/** The downtime of a Region whose applications a person has to stop. */
-const BY_HAND = 'you must stop applications'
+/** What a plan says about a Region's applications. */
+const DOWNTIMES = {
+  none: 'none',
+  restart: 'restart only',
+  'by-hook': 'stop, then restart',
+  'maybe-by-hook': 'stop if needed',
+  'by-hand': paint('warning', 'you must stop applications'),
+  'maybe-by-hand': paint('warning', 'you must stop applications that lack this password'),
+}
 
 /** Renders one family's plan, with a row for each Region. With `verbose`, it names every HSM. */
 export function renderPlan(plan: PlanSummary, verbose = false): Block[] {
@@ -35,7 +47,7 @@ export function renderPlan(plan: PlanSummary, verbose = false): Block[] {
         region,
         String(hsms || 'cold'),
         commands.join(', ') || '-',
-        downtimeOf(change, plan),
+        DOWNTIMES[downtimeOf(change, plan)],
       ]
     }),
   )
@@ -47,7 +59,7 @@ export function renderPlan(plan: PlanSummary, verbose = false): Block[] {
       verbose && ['State', plan.storedIn],
       ...sharedFacts([plan]),
     ),
-    warningsOn(plan),
+    [...warningsOn(plan), ...noteReplacing([plan])],
   )
 }
 
@@ -65,6 +77,8 @@ export function renderPlans(
 }
 
 function renderJointPlan(plans: readonly PlanSummary[], starts: readonly StartPlan[]): Block[] {
+  // If nothing can be done, the last screen says why.
+  if (questionAbout(plans, starts) === null) return []
   const rows = [
     ...plans.flatMap(jointRows),
     ...starts.map((start) => [start.family, start.cluster.region, startAction(start)]),
@@ -73,9 +87,12 @@ function renderJointPlan(plans: readonly PlanSummary[], starts: readonly StartPl
     [new Headline(null, jointHeadline(plans)), ...listProblems(plans, describeRisk)],
     new Table(['Family', 'Region', 'What', 'Downtime'], rows),
     new Facts(...sharedFacts(plans, starts)),
-    listProblems([...plans, ...starts], (one) =>
-      'cluster' in one ? warningsOnStart(one) : warningsOn(one),
-    ),
+    [
+      ...listProblems([...plans, ...starts], (one) =>
+        'cluster' in one ? warningsOnStart(one) : warningsOn(one),
+      ),
+      ...noteReplacing(plans),
+    ],
   )
 }
 
@@ -84,14 +101,21 @@ function jointRows(plan: PlanSummary): Row[] {
   const { family, stages, returning, blocker } = plan
   if (blocker) return [[family, '-', paint('failed', `nothing: ${blocker.text.headline}`)]]
   if (stages.length === 0) return [[family, returning.join(', ') || '-', actionOf(plan), 'none']]
-  return [...groupBy(stages.flat(), (change) => String(downtimeOf(change, plan))).values()].map(
-    (alike, at) => [
-      at === 0 ? family : '',
-      alike.map(({ region }) => region).join(', '),
-      at === 0 ? actionOf(plan) : '',
-      downtimeOf(alike[0], plan),
-    ],
-  )
+  const action = plan.kind === 'rotate' ? `rotate ${summarizeUsers(plan.users)}` : actionOf(plan)
+  const downtimes = groupBy(stages.flat(), (change) => downtimeOf(change, plan))
+  return [...downtimes].map(([downtime, alike], at) => {
+    const names = stages.map((stage) =>
+      stage
+        .filter((change) => alike.includes(change))
+        .map(({ region, clusters }) => (clusters.length > 0 ? region : `${region} (cold)`)),
+    )
+    const order = names.flatMap((stage) => formatList(stage) || []).join(', then ')
+    return [at === 0 ? family : '', order, at === 0 ? action : '', DOWNTIMES[downtime]]
+  })
+}
+
+function noteReplacing(plans: readonly PlanSummary[]): Block[] {
+  return plans.some((plan) => plan.setsKnownPassword) ? [REPLACES_BY_HAND] : []
 }
 
 function describeRisk({ risk }: PlanSummary): Marked[] {
@@ -102,16 +126,19 @@ function describeRisk({ risk }: PlanSummary): Marked[] {
   return [problem('warning', `${text} For a while, you may have no Region that works.`)]
 }
 
-function downtimeOf(change: StageRegion, { hooks, password, restartsAll }: PlanSummary): Text {
+function downtimeOf(
+  change: StageRegion,
+  { hooks, password, restartsAll }: PlanSummary,
+): keyof typeof DOWNTIMES {
   const { clusters, stops, publishes, isDegraded } = change
   const canStop = hooks.includes('before-change')
   // A repair reads `--current-password` only after the plan, so it can't know which Regions have it already.
-  if (stops && password === 'current' && !restartsAll) return 'stop if needed'
-  if (stops && canStop) return 'stop, then restart'
-  if (stops && clusters.length > 0) return paint('warning', BY_HAND)
-  if (isDegraded && canStop) return 'stop if needed'
+  const isUnsure = password === 'current' && !restartsAll
+  if (stops && canStop) return isUnsure ? 'maybe-by-hook' : 'by-hook'
+  if (stops && clusters.length > 0) return isUnsure ? 'maybe-by-hand' : 'by-hand'
+  if (isDegraded && canStop) return 'maybe-by-hook'
   return (restartsAll || publishes.length > 0) && hooks.includes('after-change')
-    ? 'restart only'
+    ? 'restart'
     : 'none'
 }
 
@@ -181,10 +208,9 @@ function warningsOn(plan: PlanSummary): Marked[] {
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
     takesOver.length + killedRuns.length > 0 &&
       hooks.includes('before-change') &&
-      "The other run's before-change may still stop applications",
+      "An earlier run's before-change may still stop applications",
     describeManualStop(plan),
     !plan.hasApplications && "Don't log in as either admin until this has ended",
-    plan.setsKnownPassword && REPLACES_BY_HAND,
   ]
   return warnings.flatMap((text) => (text ? problem('warning', text) : []))
 }
@@ -195,9 +221,7 @@ function describeManualStop(plan: PlanSummary): Message | null {
   const pause = stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))
   const toStop = stages
     .slice(0, pause < 0 ? undefined : pause)
-    .map((stage) =>
-      stage.flatMap((one) => (String(downtimeOf(one, plan)) === BY_HAND ? one.region : [])),
-    )
+    .map((stage) => stage.flatMap((one) => (downtimeOf(one, plan) === 'by-hand' ? one.region : [])))
     .filter((stage) => stage.length > 0)
   if (toStop.length === 0) return null
   const [, second] = toStop
@@ -214,7 +238,7 @@ function warningsOnStart({ cluster, creates, restores, backupAt }: StartPlan): M
   const warnings = [
     restores && backupAt === null && 'lockstep found no backup, so AWS will probably refuse',
     creates > 0 && 'AWS charges for new HSMs by the hour, until you delete them',
-    restores && "Setting the current password needs the backup's admin password",
+    restores && "Newer keys will be missing, and the admin has the backup's password",
     `Keep applications in ${cluster.region} stopped until it works`,
   ]
   return warnings.flatMap((text) => (text ? problem('warning', text) : []))

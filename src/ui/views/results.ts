@@ -50,7 +50,7 @@ export function changeView(verb = 'Rotated'): EndingView<Ending | ChangeResult> 
     columns: ['Result', 'Detail'],
     cells(result) {
       const outcome = result.outcome.replaceAll('-', ' ')
-      const detail = result.reason ?? (wasApplied(result) ? verdictOnChange(result).text : '')
+      const detail = result.reason ?? (wasApplied(result) ? describeBriefly(result) : '')
       return [
         exitCodeFor(result) ? paint(result.error ? 'failed' : 'warning', outcome) : outcome,
         detail,
@@ -63,13 +63,17 @@ export function changeView(verb = 'Rotated'): EndingView<Ending | ChangeResult> 
       const isScheduled = status.dueAt && kindOf(plan) === 'rotate' && plan.hasApplications
       return isScheduled ? [`The next rotation is due on ${formatDay(status.dueAt)}.`] : []
     },
-    firstSteps: (result) => (wasApplied(result) ? stepsToStart(result) : []),
+    firstSteps: stepsToStart,
     problems(result) {
       if (!('status' in result)) return []
       const { outcome, error, status, findings, next } = result
       if (error) return isDeliberate(error) ? [] : [errorProblem(error, error.remedy)]
       if (outcome === 'blocked') return warnOfStopped(status)
-      return result.changed ? [...problemsOf(findings, next), ...problemsOfStatus(status)] : []
+      if (!result.changed) return []
+      const behind = status.regions.flatMap(({ region, state }) =>
+        state === 'behind' ? problem('warning', `Logins in ${region} may fail until a repair`) : [],
+      )
+      return [...problemsOf(findings, next), ...behind, ...problemsOfStatus(status)]
     },
   }
 }
@@ -78,18 +82,38 @@ export function changeView(verb = 'Rotated'): EndingView<Ending | ChangeResult> 
 export function warnOfStopped({ regions }: Status): Marked[] {
   const stopped = formatList(regions.flatMap(({ region, stopped }) => (stopped ? region : [])))
   return stopped
-    ? [problem('failed', `Applications in ${stopped} may be down until the change is finished`)]
+    ? [
+        problem(
+          'failed',
+          `Applications in ${stopped} may be down. Keep them stopped until the change is finished.`,
+        ),
+      ]
     : []
 }
 
-/** Without hooks, a person has stopped the applications, and must start those that can work again. */
-function stepsToStart({ plan, converged, undone, working }: Applied): Step[] {
-  const regions = plan.stages
-    .flat()
-    .flatMap(({ region, stops }) => (stops && working.includes(region) ? region : []))
-    .filter((region) => [...converged, ...undone].includes(region))
-  if (plan.hooks.length > 0 || regions.length === 0) return []
-  return [{ instruction: `Start the applications of ${plan.family} in ${formatList(regions)}` }]
+/**
+ * Without hooks, a person has stopped applications, perhaps for an earlier run. After a pause, this leaves
+ * out the Regions that have yet to change, since their applications would be in the way of a resume.
+ */
+export function stepsToStart(result: Ending | ChangeResult): Step[] {
+  if (!wasApplied(result)) return []
+  const { plan, status, converged, error } = result
+  const regions = status.regions
+    .filter(({ condition, state }) => condition === 'works' && state !== 'behind')
+    .flatMap(({ region }) => (error === null || converged.includes(region) ? region : []))
+  const mayBeStopped = plan.kind === 'rollback' || plan.stages.flat().some(({ stops }) => stops)
+  if (plan.hooks.length > 0 || !mayBeStopped || regions.length === 0) return []
+  return [
+    { instruction: `Start any stopped applications of ${plan.family} in ${formatList(regions)}` },
+  ]
+}
+
+/** One of several families has only a cell, which after a pause must tell what its table of Regions would. */
+function describeBriefly(result: Applied): string {
+  if (result.error === null) return verdictOnChange(result).text
+  return result.status.regions
+    .map((region) => `${region.region}: ${applicationsCell(region, result)}`)
+    .join('; ')
 }
 
 function wasApplied(result: Ending | ChangeResult): result is Applied {
@@ -138,7 +162,9 @@ function verdictOnPause({ family, plan, stopped, status }: Applied, error: Locks
     return { tone: 'failed', text: `${paused}, and ${down} may be down` }
   return {
     tone: 'warning',
-    text: isDeliberate(error) ? `${paused}: ${error.text.headline}` : paused,
+    text: isDeliberate(error)
+      ? `${paused}: ${error.code === 'INTERRUPTED' ? 'it was interrupted' : error.text.headline}`
+      : paused,
   }
 }
 

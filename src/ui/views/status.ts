@@ -2,7 +2,7 @@
 
 import type { FamilyCheck } from '../../check/check-family.js'
 import type { StatusWithStep } from '../../check/status-report.js'
-import { summarizeUsers } from '../../common/hsm-user.js'
+import { Message, Quotation } from '../../common/errors.js'
 import { distinctBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
 import { formatList } from '../../common/text.js'
@@ -28,12 +28,13 @@ export const CHANGE_NAMES: Record<ChangingKind, string> = {
 /** Renders the Regions of all families in one table. `verbose` adds their clusters, and names a killed run. */
 export function renderStatus(families: readonly StatusWithStep[], verbose = false): Block[] {
   const only = families.length === 1 ? families[0] : undefined
+  const isAnyStopped = families.some(({ regions }) => regions.some(({ stopped }) => stopped))
   const rows = families.flatMap((status) =>
     status.regions.map((region, at) => [
       only || at > 0 ? '' : status.family,
       region.region,
       verbose ? region.clusters.map(({ clusterId }) => clusterId).join(' ') : '',
-      ...cellsOfRegion(region, status),
+      ...cellsOfRegion(region, status, isAnyStopped),
     ]),
   )
   const [verdict, ...others] = verdictsOn(families)
@@ -62,7 +63,7 @@ function verdictsOn(families: readonly Status[]): [Verdict, ...Verdict[]] {
     const hold = failedOver.some(({ dueAt }) => dueAt) ? '. Scheduled rotations are on hold.' : ''
     all.unshift({ tone: 'warning', text: `${subjectOf(failedOver)} failed over${hold}` })
   }
-  const [worst, ...others] = sortByTone(all)
+  const [worst, ...others] = sortByTone(distinctBy(all, ({ text }) => text))
   return [worst ?? { tone: 'ok', text: `${subjectOf(families)} up to date` }, ...others]
 }
 
@@ -91,8 +92,7 @@ export function findTrouble(status: Status): Verdict | null {
   const stopped = where((region) => region.stopped)
   const change = `The ${CHANGE_NAMES[unfinished ?? 'repair']} of ${family} ${describeRun(regions)}`
   if (stopped) return { tone: 'failed', text: `${change}, and ${stopped} may be down` }
-  if (state === 'unknown')
-    return { tone: 'unknown', text: `Can't read the status of ${family} in ${worst}` }
+  if (state === 'unknown') return { tone: 'unknown', text: `Can't read the status in ${worst}` }
   const refusing = where(({ condition }) => isRefusing(condition))
   if (refusing) return { tone: 'failed', text: `A login of ${family} was refused in ${refusing}` }
   if (unfinished) return warning(change)
@@ -122,17 +122,9 @@ export function renderOutage(outage: OutageStatus | null): Marked[] {
   const { at, by, lost, reason, answering } = outage
   // Cut to the minute, so that the families of one failover share this line.
   const when = timeText(`${at.slice(0, 16)}Z`)
-  const text = joinText(
-    [
-      `${formatList(lost)}: declared lost `,
-      when,
-      ` by ${shortName(by)}`,
-      reason ? ` (${reason})` : '',
-    ],
-    '',
-  )
+  const text = joinText([`${formatList(lost)}: declared lost `, when, ` by ${shortName(by)}`], '')
   const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
-  return [new Marked('warning', text, details)]
+  return [new Marked('warning', text, [...(reason ? [new Quotation(reason)] : []), ...details])]
 }
 
 /** Says when the password was made, and when the next one is due. */
@@ -140,16 +132,16 @@ export function describePasswordAge({
   createdAt,
   dueAt,
 }: NonNullable<FamilyCheck['password']>): Text {
-  const due = dueAt === null ? [] : [', and the next is due ', timeText(dueAt)]
-  return joinText(['The password was stored ', timeText(createdAt), ...due, '.'], '')
+  const due = dueAt === null ? [] : [', and the next rotation is due ', timeText(dueAt)]
+  return joinText(['The password is from ', timeText(createdAt), ...due, '.'], '')
 }
 
-function cellsOfRegion(region: RegionStatus, status: Status): Text[] {
+/** @param isAnyStopped whether the column about applications takes the place of the times */
+function cellsOfRegion(region: RegionStatus, status: Status, isAnyStopped: boolean): Text[] {
   const { state, clusters, stopped } = region
   const isRead = !['lost', 'skipped', 'unknown'].includes(state)
   const running = clusters.filter(({ hsms }) => hsms.length > 0)
   const [verifiedAt] = running.map(({ verified }) => verified?.at ?? '').sort()
-  const isAnyStopped = status.regions.some((one) => one.stopped)
   const unstopped = isAnyStopped && running.length > 0 ? 'not stopped' : '-'
   return [
     isRead ? String(running.flatMap(({ hsms }) => hsms).length || 'cold') : '-',
@@ -166,7 +158,7 @@ export function passwordCell({ state, clusters, condition }: RegionStatus, statu
   const cells = clusters
     .filter(({ hsms }) => hsms.length > 0)
     .map(({ verified, refused }) => {
-      if (refused.length > 0) return paint('failed', `refused for ${summarizeUsers(refused)}`)
+      if (isRefusing(condition) && refused.length > 0) return paint('failed', 'refused')
       if (verified === null)
         return state === 'pending' ? 'not changed' : paint('unknown', 'unknown')
       const name = nameOf(verified.generation, status)
@@ -193,18 +185,24 @@ export function problemsOfStatus(status: Status, verbose = false): Marked[] {
   ]
 }
 
-function warningsOn(one: RegionStatus, { unfinished }: Status, verbose: boolean): string[] {
+function warningsOn(
+  one: RegionStatus,
+  { unfinished, desired }: Status,
+  verbose: boolean,
+): (string | Message)[] {
   const { region, published, pausedBy, inUse, killed, clusters } = one
-  const warnings: string[] = []
-  if (inUse) warnings.push(`In use by ${inUse.holder}`)
-  else if (killed && (verbose || !unfinished)) warnings.push(`A run was killed (${killed.holder})`)
+  const warnings: (string | Message)[] = []
+  if (inUse) warnings.push(new Message('In use by this run:', new Quotation(inUse.holder)))
+  else if (killed && (verbose || !unfinished))
+    warnings.push(new Message('This run was killed:', new Quotation(killed.holder)))
   else if (pausedBy && !['INTERRUPTED', 'PAUSE_REQUESTED'].includes(pausedBy))
     warnings.push(`The change paused in ${region} with the error ${pausedBy}`)
 
-  if (published === 'other')
+  if (published === 'other' && desired)
     warnings.push(`The secret in ${region} has a password that lockstep didn't set`)
   else if (
     published &&
+    published !== 'other' &&
     clusters.some(
       ({ verified, hsms }) =>
         hsms.length > 0 && verified && verified.generation.id !== published.id,

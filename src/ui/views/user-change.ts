@@ -63,7 +63,7 @@ export function renderPasswordPlan(plan: UserPlan): Block[] {
   return paragraphs(
     new Headline(null, `Set the password of ${plan.user.name} on ${countWritten(plan)}`),
     targetTable(plan, 'What', ({ action }) =>
-      action === 'keep' ? PASSED_OVER : 'overwrite and unlock',
+      action === 'keep' ? PASSED_OVER : 'overwrite the password',
     ),
     renderFacts(plan),
   )
@@ -101,6 +101,7 @@ function renderFacts(plan: UserPlan, ...first: Fact[]): Block[] {
       ...first,
       ['Command', command],
       hasServerIds && ['Server IDs', `as in ${clientConfig}`],
+      !plan.hasSettings && ['Not checked', 'whether lockstep rotates this user (no lockstep.yaml)'],
       accountFact(simulated, [account ?? 'not known']),
     ),
     (overwrites ? [NO_ROLLBACK, ...notes] : notes).map((note) => problem('warning', note)),

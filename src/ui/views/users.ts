@@ -119,11 +119,14 @@ function renderErrors(errors: readonly LockstepError[]): Block[] {
   return withoutRepeats(errors.map(({ text, remedy }) => problem('failed', text, remedy)))
 }
 
-function verdictOnUsers({ listings, differing, errors }: UserReport, count: number): Headline {
+function verdictOnUsers(
+  { listings, differing, errors, steps }: UserReport,
+  count: number,
+): Headline {
   const users = counted(count, 'user')
   if (differing.length > 0)
     return new Headline(
-      'failed',
+      steps.length > 0 ? 'failed' : 'warning',
       `${differing.length} of ${users} ${differing.length === 1 ? 'is' : 'are'} out of sync or locked`,
     )
   const text = `Found the same ${users} on ${counted(hsmNames(listings).length, 'HSM')}`
