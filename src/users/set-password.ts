@@ -51,6 +51,8 @@ export interface SetPasswordRequest extends UserRequest {
   readonly password: PasswordSource
   /** Regions or clusters, or with CMU also HSMs or server IDs. Defaults to all targets. */
   readonly to?: readonly string[] | undefined
+  /** Whether `to` defaults to the targets that have locked the user instead. */
+  readonly unlocks?: boolean
 }
 
 /**
@@ -62,8 +64,9 @@ export async function setPassword(
   clones: OpenClones,
   request: SetPasswordRequest,
 ): Promise<UserResult> {
+  const to = request.to ?? (request.unlocks ? await findLocked(clones, request.user) : undefined)
   const result = await changeUser(clones, request, {
-    plan: (sessions, admins) => planWrites(clones, request, sessions, admins),
+    plan: (sessions, admins) => planWrites(clones, request, to, sessions, admins),
     async prepare(plan, admins) {
       const { user } = plan
       const label = `the password to set for ${user.name}`
@@ -95,7 +98,7 @@ export async function setPassword(
  * password can't replace one that works.
  * @throws {LockstepError} if a target doesn't answer, or none has locked the user
  */
-export async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<string[]> {
+async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<string[]> {
   const {
     listings,
     errors: [error],
@@ -106,7 +109,7 @@ export async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<
   const locked = listings.filter(({ users }) => isLocked(findUser(users, row)))
   if (locked.length > 0) return targetIdsOf(locked)
   const step = verifyStep(clones, row, 'Find out which HSMs accept its password')
-  throw new LockstepError('USER_NOT_ROTATABLE', `no HSM lists ${row.name} as locked`, step)
+  throw new LockstepError('USER_NOT_ROTATABLE', `found no HSM that has locked ${row.name}`, step)
 }
 
 /** Asks a person if a target that `--to` leaves out refuses the password, and throws unless they agree. */
@@ -167,10 +170,11 @@ async function tryOneLeftOut(
 async function planWrites(
   clones: OpenClones,
   request: SetPasswordRequest,
+  places: readonly string[] | undefined,
   sessions: SessionPool,
   admins: ActingAdmins,
 ): Promise<{ plan: UserPlan; session: HsmSession }> {
-  const named = request.to?.flatMap((name) => findTargets(clones, name))
+  const named = places?.flatMap((name) => findTargets(clones, name))
   const targets = clones.targets.filter((target) => named?.includes(target) ?? true)
   for (const cluster of clones.clusters) {
     if (named?.some(({ clusterId }) => clusterId === cluster.clusterId) ?? true)
@@ -201,7 +205,7 @@ async function planWrites(
     signers.push(...admins.requireAdmin(listing, quorum.change, user, having))
   }
   await admins.checkStates(writtenTargets({ to }))
-  const stopFirst = `Stop applications that have another password, or they lock ${user.name}`
+  const stopFirst = `Stop the applications of ${user.name} first: they block this, or lock the user`
   const notes = [
     ...(user.type === 'CU' ? [stopFirst] : []),
     ...describeAdminSource(clones, user, writtenTargets({ to })),
@@ -302,7 +306,7 @@ async function setAndVerify(
 
 async function stepAfterWrites(
   clones: OpenClones,
-  { admin, to }: SetPasswordRequest,
+  { admin, to, unlocks }: SetPasswordRequest,
   result: Omit<UserResult, 'next'>,
 ): Promise<Step | null> {
   const { plan, error } = result
@@ -316,6 +320,11 @@ async function stepAfterWrites(
       targetsLeft(result, 'verified', 'accepted'),
     )
   if (to === undefined && skip.length > 0) {
+    if (unlocks)
+      return {
+        instruction: `When you can use ${formatList(skip)} again, see whether the user is locked there:`,
+        command: clones.command('users list'),
+      }
     return {
       instruction: `When you can use ${formatList(skip)} again, set the same password everywhere:`,
       command: clones.command('users set-password', { user: userFlagOf(user), admin: admin?.name }),

@@ -67,6 +67,21 @@ test("users verify exits with 6 at a refusal and with 3 if it couldn't tell, and
   expect((await run(verify)).exitCode).toBe(3)
 })
 
+test('an unlock that skips a Region exits with 6', async () => {
+  await start(CMU, { 0: [LOCKED], 3: [LOCKED] })
+  expect((await run(`users:unlock --user app --skip ${EU} ${CLUSTERS}`)).exitCode).toBe(6)
+})
+
+test('a repair copies a user that one HSM has lost, so that it keeps its ID', async () => {
+  await start(CMU, {})
+  await lockstep(`init main --user app ${CLUSTERS}`)
+  await lockstep('repair --current-password prompt')
+  await fleet.fault('missing-user', '--user', 'CU:app', `--hsm=${HSMS[1]}`)
+  const { exitCode, stderr } = await run('repair')
+  expect([exitCode, await wrongHsms()]).toEqual([0, []])
+  expect(stderr).toMatch(new RegExp(`${HSMS[1]} .*: syncUser .*login succeeded`))
+})
+
 test('users unlock replaces no password where the user can log in', async () => {
   await start(CMU, { 0: [LOCKED], 3: [CHANGED] })
   expect((await run(`users:list ${CLUSTERS}`)).exitCode).toBe(6)

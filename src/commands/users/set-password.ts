@@ -1,10 +1,8 @@
-import type { HsmUserRef } from '../../common/hsm-user.js'
 import { PROMPT } from '../../family/password-source.js'
 import { clusterFlags } from '../../ui/clusters-command.js'
 import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../ui/flags.js'
 import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../ui/users-command.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../ui/views/user-change.js'
-import type { OpenClones } from '../../users/clones.js'
 import { setPassword } from '../../users/set-password.js'
 
 const VIEWS = {
@@ -32,27 +30,22 @@ export default class UsersSetPassword extends UsersCommand {
     transcript: transcriptFlag,
   }
 
+  protected readonly unlocks: boolean = false
+
   async run(): Promise<object> {
     const { args, flags } = await this.parse(UsersSetPassword)
     const {
       user,
       password = PROMPT,
+      to,
       admin,
       'admin-password': adminPasswords,
       'dry-run': dryRun,
     } = flags
     const clones = await this.openClones(args.family, flags, { changesUser: true })
-    const to = flags.to ?? (await this.defaultTargets(clones, user))
+    const { unlocks } = this
     return this.changeUser(clones, VIEWS, (confirm) =>
-      setPassword(clones, { user, password, to, admin, adminPasswords, dryRun, confirm }),
+      setPassword(clones, { user, password, to, unlocks, admin, adminPasswords, dryRun, confirm }),
     )
-  }
-
-  /** Returns the targets to change without `--to`, or undefined for all. */
-  protected async defaultTargets(
-    _clones: OpenClones,
-    _user: HsmUserRef,
-  ): Promise<string[] | undefined> {
-    return undefined
   }
 }

@@ -1,4 +1,3 @@
-import { findLocked } from '../../users/set-password.js'
 import UsersSetPassword from './set-password.js'
 
 export default class UsersUnlock extends UsersSetPassword {
@@ -7,5 +6,5 @@ export default class UsersUnlock extends UsersSetPassword {
     'It works like users set-password, but without --to it changes only the HSMs that list the user as locked. Give the password that your applications use.'
   static override examples = ['lockstep users unlock --user app_batch']
 
-  protected override defaultTargets = findLocked
+  protected override readonly unlocks = true
 }

@@ -250,14 +250,16 @@ export class HsmWriter {
     const [from] = this.#syncSourceOf(cluster).targets
     if (!this.#mayCopy || from === target || this.verifiedAt([from]) === null) return false
     // `syncUser` may report success and copy nothing. If this user was refused here before, don't
-    // risk it: each run would add a failed login, until the user is locked.
-    if (userRecord(cluster.state.document, cluster.clusterId, credential.user).refused.length > 0)
-      return false
+    // risk it: each run would add a failed login, until the user is locked. But a user who is missing
+    // can't be locked, and keeps its ID only if it's copied.
+    const users = await session.listUsers(target)
+    const { refused } = userRecord(cluster.state.document, cluster.clusterId, credential.user)
+    if (refused.length > 0 && !lacksUser(users, credential.user)) return false
     // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
     const quorum = await session.quorum(target)
     if (quorum.change > 1 || quorum.replicate > 1) return false
     const row = findUser(await session.listUsers(from), credential.user)
-    if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return false
+    if (row === undefined || !canSyncUser(row, users)) return false
     const failure = await this.#send(write, [target.region, from.region], (options) =>
       session.replicate(from, target, row, options),
     )
