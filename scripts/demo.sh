@@ -27,6 +27,6 @@ run 'lockstep dr failover payments --lost us-east-1 --yes'
 
 say '5. The Region is back. Fail back.'
 run 'lockstep-sim fault --dir sim region-lost --region us-east-1 --off > /dev/null'
-run 'lockstep dr failback payments --yes 2>&1 | tail -n 6'
+run 'lockstep dr failback payments --yes'
 
 say 'To try it yourself, see docs/practice.md.'

@@ -1,9 +1,8 @@
 // The next step after a failback that has run, whether it has ended the outage or has paused.
 
 import { LockstepError, type Message } from '../common/errors.js'
-import { uncapitalized } from '../common/text.js'
 import type { Status } from '../regions/status.js'
-import { canRotate, rotate } from './changes.js'
+import { afterTraffic, canRotate, rotate } from './changes.js'
 import { LockstepCommand } from './command.js'
 import type { Ending } from './ending.js'
 import type { StepInputs } from './facts.js'
@@ -54,9 +53,10 @@ export function stepAfterFailback(
       : next
   // Only a switch of alternating users has findings about one Region, and they are about its keys.
   const lacksKeys = findings.some(({ region }) => region !== null)
-  const mayStop = command.name === 'repair' || command.name.startsWith('rotate')
+  // The step of a resume waits for the traffic already.
+  const mayStop = command.name === 'repair' || command.name === 'rotate start'
   if (status.outage || lacksKeys || !mayStop) return step
-  return { ...step, instruction: `When the traffic is back, ${uncapitalized(step.instruction)}` }
+  return { ...step, instruction: afterTraffic(step.instruction) }
 }
 
 /** A rotation gives the inactive user a password, which the next failback brings to the other Regions. */

@@ -3,7 +3,7 @@
 
 import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
 import { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
+import { formatList, uncapitalized } from '../common/text.js'
 import { isLockedEverywhere } from '../hsm/listed-users.js'
 import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
 import type { Region } from '../regions/region.js'
@@ -77,12 +77,20 @@ export function failbackStep(
   return { instruction, command: family.command('dr failback', { ...own, ...flags }) }
 }
 
+/** Lets an instruction wait until the traffic has moved back after an outage. */
+export function afterTraffic(instruction: string): string {
+  return `When the traffic is back, ${uncapitalized(instruction)}`
+}
+
 /** Resumes a rotation or a rollback that is unfinished. */
 export function finishChange(inputs: StepInputs): ChangeStep | null {
-  const { regions, history } = inputs
+  const { regions, history, status, isAnyBroken } = inputs
   const last = history.decisions.at(-1)
   if (!last || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
-  const resume = changeStep(inputs, FINISH[last.kind], 'rotate resume')
+  // After a failback, the Regions that are left to change may still have all the traffic.
+  const mustWait = status.history[0]?.kind === 'failback' && !isAnyBroken
+  const finish = FINISH[last.kind]
+  const resume = changeStep(inputs, mustWait ? afterTraffic(finish) : finish, 'rotate resume')
   if (rollbackToSuggest(history) === undefined) return resume
   const back = 'Go back to the previous password:'
   return { ...resume, alternative: changeStep(inputs, back, 'rotate rollback') }

@@ -1,6 +1,7 @@
 import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Status } from '../regions/status.js'
+import type { LockstepCommand } from './command.js'
 import type { Step } from './step.js'
 
 /**
@@ -8,7 +9,7 @@ import type { Step } from './step.js'
  * `after-change` hook. In that case, the operator has to give the password to the applications.
  */
 export function deliveryStep(family: OpenFamily, status: Status): Step | undefined {
-  const { secret, hooks, users, alternate } = family.settings
+  const { secret, hooks } = family.settings
   // A Region that is still `changing` counts too if the new password is already the one that its
   // applications must use.
   const changed = status.regions
@@ -20,18 +21,31 @@ export function deliveryStep(family: OpenFamily, status: Status): Step | undefin
     .map(({ region }) => region)
   if (secret !== undefined || hooks['after-change'] !== undefined || changed.length === 0)
     return undefined
-  const flags = {
-    region: changed[0] !== status.regions[0]?.region && changed[0],
-    user: users.length > 1 && !alternate && users[0].name,
-    // For a few seconds after a change, a read without this may still return the old password.
-    generation: status.desired?.id,
-    to: `file:${status.family}-password`,
-  }
-  const which = flags.user
-    ? `the password of each of ${formatList(users.map(({ name }) => name))}`
-    : 'this password'
+  // For a few seconds after a change, a read without the generation may still return the old password.
+  return deliverPasswordStep(family, changed, status.desired?.id)
+}
+
+/** Each family and user gets a file of its own, since a screen may have several of these steps. */
+export function deliverPasswordStep(
+  family: OpenFamily,
+  regions: readonly string[],
+  generation?: string,
+): Step<LockstepCommand<'password get'>> {
+  const {
+    name,
+    users,
+    alternate,
+    regions: [source],
+  } = family.settings
+  const user = users.length > 1 && !alternate && users[0].name
+  const repeat = user ? '. Repeat this for each user' : ''
   return {
-    instruction: `Give the applications of ${status.family} in ${formatList(changed)} ${which}, or they lock their user:`,
-    command: family.command('password get', flags),
+    instruction: `Give the applications of ${name} in ${formatList(regions)} this password, or they lock their user${repeat}:`,
+    command: family.command('password get', {
+      region: regions[0] !== source && regions[0],
+      user,
+      generation,
+      to: `file:${user ? `${name}-${user}` : name}-password`,
+    }),
   }
 }

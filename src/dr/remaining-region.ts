@@ -1,5 +1,6 @@
 // What a failover finds out about one Region that is neither lost nor skipped.
 
+import { deliverPasswordStep } from '../advice/delivery.js'
 import { type Finding, worstFirst } from '../advice/findings.js'
 import type { Step } from '../advice/step.js'
 import { describeCaller } from '../aws/aws.js'
@@ -122,11 +123,8 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
   if (region === null || !isPending(region.state.document) || family.settings.secret) return
   findings.note(
     'BEHIND',
-    `Applications in ${name} need the password from before the unfinished change, or they lock their user`,
-    {
-      instruction: `Give that password to the applications in ${name}:`,
-      command: family.command('password get', { region: name, to: 'file:app-password' }),
-    },
+    `${name} still has the password from before the unfinished change`,
+    deliverPasswordStep(family, [name]),
   )
 }
 

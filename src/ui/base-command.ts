@@ -364,7 +364,7 @@ export abstract class BaseCommand extends Command {
     void this.operator.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
-    if (hasBegun) this.operator.note(...this.ctrlCTexts.exited)
+    if (hasBegun) this.operator.note('', ...this.ctrlCTexts.exited)
     await this.operator.endProgress()
     process.exit()
   }

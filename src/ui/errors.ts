@@ -15,6 +15,7 @@ import { renderSteps } from './views/step.js'
 /** Words that people type for a command, in lower case. Most are AWS's own commands. */
 const SYNONYMS = new Map([
   ['syncuser', 'users sync --help'],
+  ['users replicate', 'users sync --help'],
   ['user replicate', 'users sync --help'],
   ['listusers', 'users list'],
   ['changepswd', 'users set-password --help'],
@@ -22,10 +23,11 @@ const SYNONYMS = new Map([
   ['loginhsm', 'users verify --help'],
   ['login', 'users verify --help'],
   ['synckey', 'keys sync'],
+  ['keys replicate', 'keys sync'],
   ['key replicate', 'keys sync'],
   ['describe-clusters', 'clusters list'],
-  ['undo', 'rotate rollback'],
-  ['continue', 'rotate resume'],
+  ['rotate undo', 'rotate rollback'],
+  ['rotate continue', 'rotate resume'],
 ])
 
 /** An error as `--json` prints it. */

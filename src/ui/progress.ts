@@ -362,7 +362,7 @@ function describeCommands(
 ): string {
   const isForClusters = capabilitiesOf(utility).target === 'cluster'
   const byCommand = groupBy(targets, ({ type, command }) =>
-    command && type !== 'accepted' ? command.replace(/ \d.*/, '') : 'it already works',
+    command && type !== 'accepted' ? command.replace(/ \d.*/, '') : 'not needed',
   )
   const phrases = [...byCommand].map(([command, alike]) => {
     const ids = [

@@ -99,6 +99,7 @@ test("the runbook's two commands take three families through an outage, and no a
 
   expectAtAGlance(back.screen, /✔ Failed back/)
   expect(back.screen).toContain('when the traffic is back')
+  expect((await runOnFleet(host, 'status')).stdout).toContain('when the traffic is back')
   const [resume = ''] = /lockstep rotate resume.*/.exec(back.screen) ?? []
   expect(await paste(resume, host)).toMatchObject({ exitCode: 0, questions: 1 })
   expect(hooks).toEqual([`stop payments in ${EU}`, `start payments in ${EU} with 27 keys`])

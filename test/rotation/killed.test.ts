@@ -38,7 +38,7 @@ test("a person isn't asked to take over, but still waits for a write in flight",
   const plans = world.plans.slice(-1)
   expect(plans[0]?.wait).not.toBeNull()
   expect(questionAbout(plans)).not.toMatch(/take over/i)
-  expect(textOf(renderPlans(plans).flat())).toMatch(/before-change may still stop/)
+  expect(textOf(renderPlans(plans).flat())).toMatch(/before-change is still running/)
 })
 
 test('a job waits until the lease has expired', async () => {

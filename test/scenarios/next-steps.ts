@@ -225,7 +225,7 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
   const lost = byHand.find(
     (credential) => !includesCredential(typed, credential) && !isAt(scenario, credential),
   )
-  if (lost && !/Rotate the password of|replaces any password set by hand/.test(said))
+  if (lost && !/Rotate the password of|Replaces +any password set by hand/.test(said))
     checker.fail(
       10,
       `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,

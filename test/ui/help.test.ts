@@ -29,6 +29,7 @@ test.each([
   ['rotate TEST-secret', 'rotate --help'],
   ['rotate cancel payments', 'rotate --help'],
   ['rotate undo', 'rotate rollback'],
+  ['dr undo', 'dr --help'],
   ['keys list', 'keys --help'],
   ['rotate status', 'status'],
   ['rotate resum', 'rotate resume'],

@@ -129,6 +129,6 @@ export function requireNoAdminPassword(
   throw new LockstepError(
     'PASSWORD_UNUSABLE',
     `you gave the admin's password for ${mistaken.user.name}`,
-    "Give the user another password. If it really has the admin's now, a rotation works without the current one.",
+    "Run this again with the user's own password. If the two really are the same, rotate without giving the current one.",
   )
 }

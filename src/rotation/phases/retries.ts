@@ -1,5 +1,5 @@
 import { isTransient } from '../../aws/errors.js'
-import { LockstepError, orError, throwIfInterrupted } from '../../common/errors.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatDuration } from '../../common/text.js'
 import type { OpenFamily } from '../../family/family.js'
@@ -19,8 +19,6 @@ const LONGEST_PAUSE_MS = 15_000
  */
 export class Retries {
   readonly #regions = new Set<RegionName>()
-
-  #hasAdvised = false
 
   constructor(private readonly family: OpenFamily) {}
 
@@ -68,14 +66,12 @@ export class Retries {
    */
   async pauseAfter({ code, text }: LockstepError, pauseMs: number): Promise<void> {
     const { clock, operator } = this.family
-    const message = `${text.headline}. lockstep tries again in ${formatDuration(pauseMs)}.`
-    const remedy = {
-      instruction: `That can go on for ${formatDuration(KEEP_TRYING_MS)} or more. If the Region is lost, don't wait. In another terminal, this shows how to fail over:`,
-      command: this.family.command('status'),
-    }
-    const advises = code === 'AWS_UNREACHABLE' && !this.#hasAdvised
-    this.#hasAdvised ||= advises
-    operator.report({ type: 'warning', message, ...(advises && { remedy }) })
+    const message = new Message(
+      `${text.headline}. lockstep tries again in ${formatDuration(pauseMs)}.`,
+      code === 'AWS_UNREACHABLE' &&
+        "If the Region is lost, don't wait: fail over from another terminal.",
+    )
+    operator.report({ type: 'warning', message })
     await clock.wait(pauseMs, operator.signal)
     throwIfInterrupted(operator.signal)
   }

@@ -102,10 +102,14 @@ export async function inPhase<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   family.operator.report({ type: 'phase-started', ...scope })
+  const { wasInterrupted } = family.operator
   const result = await work().catch((error) => {
+    // Ctrl-C ends a hook even while the run holds that signal back.
+    const isCanceled =
+      family.operator.signal.aborted || family.operator.wasInterrupted !== wasInterrupted
     family.operator.report({
       type: 'phase-failed',
-      isCanceled: family.operator.signal.aborted,
+      isCanceled,
       ...scope,
     })
     throw error

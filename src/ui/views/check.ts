@@ -111,7 +111,10 @@ function describeReadiness({ family, state, regions, accepted }: FamilyCheck): s
   const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
   const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
   if (state === 'unknown') return `Can't tell whether ${family} is ready${where}`
-  if (state === 'not-ready') return `${family} isn't ready${where}`
+  if (state === 'not-ready') {
+    const allWork = accepted.length > 0 && regions.every(({ works, hsms }) => works || hsms === 0)
+    return `${family} isn't ready${where}${allWork ? ', although logins work' : ''}`
+  }
   return `${family} is ready${where}: logins work on ${countTargets(accepted)}`
 }
 

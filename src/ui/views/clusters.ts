@@ -76,8 +76,10 @@ function stepAfterSearch({ groups }: Discovery, knownIds: readonly string[]): St
   if (largest === undefined) return null
   const name = largest.clusters[0]?.nameTag ?? 'main'
   return {
-    instruction: 'If you want to rotate their passwords, write them to lockstep.yaml:',
-    command: new LockstepCommand('init', flagsForClones(largest.clusters), [name]),
+    instruction: 'To rotate the password of USER, write these clusters to lockstep.yaml:',
+    command: new LockstepCommand('init', { ...flagsForClones(largest.clusters), user: 'USER' }, [
+      name,
+    ]),
   }
 }
 

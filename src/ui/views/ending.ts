@@ -83,6 +83,7 @@ export function countDone(
       : `${verb} ${done.length} of ${count} families`
   if (results.length < count || results.some(({ error }) => error)) return { tone: 'failed', text }
   if (planned > 0 || results.some(exitCodeFor)) return { tone: 'warning', text }
+  if (done.length === 0) return { tone: 'ok', text: 'There was nothing to do' }
   return { tone: 'ok', text: `${verb} ${done.length} ${done.length === 1 ? 'family' : 'families'}` }
 }
 

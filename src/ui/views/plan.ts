@@ -22,8 +22,7 @@ import {
 } from './plan-wording.js'
 
 /** A plan makes no login, so it can't know whether a person has changed the password. */
-const REPLACES_BY_HAND =
-  'This replaces any password set by hand, with downtime where a login fails.'
+const REPLACES_BY_HAND = 'any password set by hand, with downtime only where a login fails'
 
 /** What a plan says about a Region's applications. */
 const DOWNTIMES = {
@@ -59,7 +58,7 @@ export function renderPlan(plan: PlanSummary, verbose = false): Block[] {
       verbose && ['State', plan.storedIn],
       ...sharedFacts([plan]),
     ),
-    [...warningsOn(plan), ...noteReplacing([plan])],
+    warningsOn(plan),
   )
 }
 
@@ -87,12 +86,9 @@ function renderJointPlan(plans: readonly PlanSummary[], starts: readonly StartPl
     [new Headline(null, jointHeadline(plans)), ...listProblems(plans, describeRisk)],
     new Table(['Family', 'Region', 'What', 'Downtime'], rows),
     new Facts(...sharedFacts(plans, starts)),
-    [
-      ...listProblems([...plans, ...starts], (one) =>
-        'cluster' in one ? warningsOnStart(one) : warningsOn(one),
-      ),
-      ...noteReplacing(plans),
-    ],
+    listProblems([...plans, ...starts], (one) =>
+      'cluster' in one ? warningsOnStart(one) : warningsOn(one),
+    ),
   )
 }
 
@@ -112,10 +108,6 @@ function jointRows(plan: PlanSummary): Row[] {
     const order = names.flatMap((stage) => formatList(stage) || []).join(', then ')
     return [at === 0 ? family : '', order, at === 0 ? action : '', DOWNTIMES[downtime]]
   })
-}
-
-function noteReplacing(plans: readonly PlanSummary[]): Block[] {
-  return plans.some((plan) => plan.setsKnownPassword) ? [REPLACES_BY_HAND] : []
 }
 
 function describeRisk({ risk }: PlanSummary): Marked[] {
@@ -172,6 +164,7 @@ function sharedFacts(
   const accounts = plans.flatMap(({ regions }) => regions.flatMap(({ account }) => account ?? []))
   const callers = plans.flatMap(({ by }) => (parseArn(by) ? `as ${shortName(by)}` : []))
   return [
+    plans.some((plan) => plan.setsKnownPassword) && ['Replaces', REPLACES_BY_HAND],
     ['Left out', [...new Set(leftOut)].join(', ')],
     plans.some(({ copiesKeys }) => copiesKeys) && [
       'Keys',
@@ -206,9 +199,9 @@ function warningsOn(plan: PlanSummary): Marked[] {
     ...notes,
     wait,
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
-    takesOver.length + killedRuns.length > 0 &&
+    (takesOver.length > 0 || (killedRuns.length > 0 && plan.stages.length > 0)) &&
       hooks.includes('before-change') &&
-      "An earlier run's before-change may still stop applications",
+      "If the earlier run's before-change is still running, end it first",
     describeManualStop(plan),
     !plan.hasApplications && "Don't log in as either admin until this has ended",
   ]
@@ -230,7 +223,7 @@ function describeManualStop(plan: PlanSummary): Message | null {
     kind === 'rotate' &&
       pause < 0 &&
       second !== undefined &&
-      `To stop one Region at a time, rotate with --pause-before ${second[0]}.`,
+      `For one Region at a time, rotate one family with --pause-before ${second[0]}.`,
   )
 }
 

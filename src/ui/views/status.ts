@@ -37,7 +37,7 @@ export function renderStatus(families: readonly StatusWithStep[], verbose = fals
       ...cellsOfRegion(region, status, isAnyStopped),
     ]),
   )
-  const [verdict, ...others] = verdictsOn(families)
+  const [verdict, ...others] = verdictsOn(byUrgency(families).reverse())
   return paragraphs(
     new Headline(verdict.tone, verdict.text),
     new Table(
@@ -45,7 +45,10 @@ export function renderStatus(families: readonly StatusWithStep[], verbose = fals
       rows,
     ),
     only?.passwordSince && only.state === 'current' && !only.outage
-      ? describePasswordAge({ createdAt: only.passwordSince, dueAt: only.dueAt })
+      ? describePasswordAge({
+          createdAt: only.passwordSince,
+          dueAt: wasRolledBack(only) ? null : only.dueAt,
+        })
       : false,
     [
       ...others.map(({ tone, text }) => problem(tone, text)),
@@ -106,9 +109,13 @@ export function findTrouble(status: Status): Verdict | null {
   if (clusters.some(({ joined }) => joined.length > 0))
     return warning(`${family} has new HSMs that lockstep hasn't verified`)
   if (clusters.every(({ hsms }) => hsms.length === 0)) return warning(`${family} has no HSMs`)
-  if (status.history.find(({ generation }) => generation)?.kind === 'rollback')
-    return warning(`${family} was rolled back, so no scheduled job rotates it`)
+  if (wasRolledBack(status))
+    return warning(`${family} was rolled back. Scheduled rotations wait until you rotate by hand.`)
   return status.isOverdue ? warning(`The rotation of ${family} is overdue`) : null
+}
+
+function wasRolledBack({ history }: Status): boolean {
+  return history.find(({ generation }) => generation)?.kind === 'rollback'
 }
 
 function describeRun(regions: readonly RegionStatus[]): string {
@@ -124,7 +131,12 @@ export function renderOutage(outage: OutageStatus | null): Marked[] {
   const when = timeText(`${at.slice(0, 16)}Z`)
   const text = joinText([`${formatList(lost)}: declared lost `, when, ` by ${shortName(by)}`], '')
   const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
-  return [new Marked('warning', text, [...(reason ? [new Quotation(reason)] : []), ...details])]
+  return [
+    new Marked('warning', text, [
+      ...(reason ? [new Quotation(`Reason: ${reason}`)] : []),
+      ...details,
+    ]),
+  ]
 }
 
 /** Says when the password was made, and when the next one is due. */

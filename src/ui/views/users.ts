@@ -2,7 +2,13 @@
 
 import type { LockstepError } from '../../common/errors.js'
 import type { HsmUser } from '../../common/hsm-user.js'
-import { canonicalUser, findUser, formatUser, userName } from '../../common/hsm-user.js'
+import {
+  canonicalUser,
+  findUser,
+  formatUser,
+  summarizeUsers,
+  userName,
+} from '../../common/hsm-user.js'
 import { distinctBy, groupBy } from '../../common/maps.js'
 import { counted, shortenList } from '../../common/text.js'
 import { isLocked, LOCKING_FAILURES, rowsByUser } from '../../hsm/listed-users.js'
@@ -124,11 +130,13 @@ function verdictOnUsers(
   count: number,
 ): Headline {
   const users = counted(count, 'user')
-  if (differing.length > 0)
+  if (steps.length > 0)
     return new Headline(
-      steps.length > 0 ? 'failed' : 'warning',
-      `${differing.length} of ${users} ${differing.length === 1 ? 'is' : 'are'} out of sync or locked`,
+      'failed',
+      `${steps.length} of ${users} ${steps.length === 1 ? 'is' : 'are'} out of sync: missing or locked`,
     )
+  if (differing.length > 0)
+    return new Headline('warning', `The HSMs list ${summarizeUsers(differing)} differently`)
   const text = `Found the same ${users} on ${counted(hsmNames(listings).length, 'HSM')}`
   return errors.length > 0
     ? new Headline('unknown', `${text}, but couldn't list the others`)
@@ -143,9 +151,20 @@ function describeCluster(cluster: Listings): Map<string, Text> {
     const agree =
       rows.length === cluster.length &&
       rows.every((row) => String(describeUser(row)) === String(text))
-    cells.set(canonicalUser(rows[0]), agree ? text : paint('warning', 'HSMs differ'))
+    cells.set(canonicalUser(rows[0]), agree ? text : describeDifference(rows, cluster.length))
   }
   return cells
+}
+
+/** Says in a cell what is worst about a user on whom a cluster's HSMs disagree. */
+function describeDifference(rows: readonly HsmUser[], hsms: number): Text {
+  const locked = rows.filter(isLocked).length
+  if (rows.length < hsms) return paint('failed', `missing on ${hsms - rows.length} of ${hsms}`)
+  if (locked > 0) return paint('failed', `probably locked on ${locked} of ${hsms}`)
+  return paint(
+    'warning',
+    rows.some((row) => row.loginFailureCount) ? 'failed logins' : 'HSMs differ',
+  )
 }
 
 /**
