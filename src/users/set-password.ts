@@ -322,8 +322,8 @@ async function stepAfterWrites(
   if (to === undefined && skip.length > 0) {
     if (unlocks)
       return {
-        instruction: `When you can use ${formatList(skip)} again, see whether the user is locked there:`,
-        command: clones.command('users list'),
+        instruction: `When you can use ${formatList(skip)} again, try the same password everywhere:`,
+        command: clones.command('users verify', { user: userFlagOf(user) }),
       }
     return {
       instruction: `When you can use ${formatList(skip)} again, set the same password everywhere:`,

@@ -56,6 +56,7 @@ test("with --cluster, a family's user still gets the family's step", async () =>
   await lockstep('repair --current-password prompt')
   await fleet.fault('missing-user', '--user', 'CU:app', '--region', EU)
   expect(onlyCommandOf(await lockstep(`users list ${CLUSTERS}`))).toBe('repair main')
+  expect(await lockstep('repair --dry-run')).toMatch(/may lose its keys.*syncUser/)
 })
 
 test("users verify exits with 6 at a refusal and with 3 if it couldn't tell, and shows no password", async () => {
@@ -69,17 +70,28 @@ test("users verify exits with 6 at a refusal and with 3 if it couldn't tell, and
 
 test('an unlock that skips a Region exits with 6', async () => {
   await start(CMU, { 0: [LOCKED], 3: [LOCKED] })
-  expect((await run(`users:unlock --user app --skip ${EU} ${CLUSTERS}`)).exitCode).toBe(6)
+  const { exitCode, stdout } = await run(`users:unlock --user app --skip ${EU} ${CLUSTERS}`)
+  expect(exitCode).toBe(6)
+  expect(stdout).toContain('lockstep users verify')
 })
 
-test('a repair copies a user that one HSM has lost, so that it keeps its ID', async () => {
-  await start(CMU, {})
+test.each(HSMS)('a repair keeps the ID of a user that %s has lost, or it fails', async (hsm) => {
+  // With a later user, `createUser` would give another ID.
+  const later = [{ ...APP, name: 'later' }]
+  await start(CMU, { 0: later, 1: later, 2: later, 3: later })
   await lockstep(`init main --user app ${CLUSTERS}`)
   await lockstep('repair --current-password prompt')
-  await fleet.fault('missing-user', '--user', 'CU:app', `--hsm=${HSMS[1]}`)
-  const { exitCode, stderr } = await run('repair')
-  expect([exitCode, await wrongHsms()]).toEqual([0, []])
-  expect(stderr).toMatch(new RegExp(`${HSMS[1]} .*: syncUser .*login succeeded`))
+  await fleet.fault('missing-user', '--user', 'CU:app', `--hsm=${hsm}`)
+  expect(await lockstep('repair --dry-run')).toContain(`will copy app to ${hsm}`)
+  const refusal = ['--operation', 'insert', `--hsm=${hsm}`]
+  await fleet.fault('refuse', ...refusal)
+  expect((await run('repair')).exitCode).toBe(4)
+  await fleet.fault('refuse', ...refusal, '--off')
+  await fleet.fault('drop', '--operation', 'change', '--nth', '1', `--hsm=${hsm}`)
+  expect([(await run('repair')).exitCode, await wrongHsms()]).toEqual([0, []])
+  const { hsms } = await fleet.state()
+  const ids = hsms.map(({ users }) => users.find(({ name }) => name === 'app')?.id)
+  expect(ids).toEqual([3, 3, 3, 3])
 })
 
 test('users unlock replaces no password where the user can log in', async () => {

@@ -98,7 +98,7 @@ export class HsmWriter {
     return clusters.map((cluster) => this.#syncSourceOf(cluster).region)
   }
 
-  /** From now on, sets each password by itself, so that no write needs a second HSM. */
+  /** From now on, sets each password by itself, so that no write needs another cluster. */
   stopCopying(): void {
     this.#mayCopy = false
   }
@@ -246,24 +246,29 @@ export class HsmWriter {
    * if copying isn't safe or didn't bring the password.
    */
   async #syncUser(write: Write): Promise<boolean> {
-    const { session, cluster, target, credential } = write
+    const { cluster, credential } = write
     const [from] = this.#syncSourceOf(cluster).targets
-    if (!this.#mayCopy || from === target || this.verifiedAt([from]) === null) return false
+    if (!this.#mayCopy || this.verifiedAt([from]) === null) return false
     // `syncUser` may report success and copy nothing. If this user was refused here before, don't
-    // risk it: each run would add a failed login, until the user is locked. But a user who is missing
-    // can't be locked, and keeps its ID only if it's copied.
-    const users = await session.listUsers(target)
-    const { refused } = userRecord(cluster.state.document, cluster.clusterId, credential.user)
-    if (refused.length > 0 && !lacksUser(users, credential.user)) return false
+    // risk it: each run would add a failed login, until the user is locked.
+    if (userRecord(cluster.state.document, cluster.clusterId, credential.user).refused.length > 0)
+      return false
+    if ((await this.#copy(write, from)) !== null) return false
+    return (await this.#verify(write, 'verified')) === null
+  }
+
+  /** Sends `syncUser`, unless that isn't safe. Returns null for success. */
+  async #copy(write: Write, from: Target): Promise<WriteFailure | 'not-sent' | null> {
+    const { session, target, credential } = write
+    if (from.id === target.id) return 'not-sent'
     // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
     const quorum = await session.quorum(target)
-    if (quorum.change > 1 || quorum.replicate > 1) return false
+    if (quorum.change > 1 || quorum.replicate > 1) return 'not-sent'
     const row = findUser(await session.listUsers(from), credential.user)
-    if (row === undefined || !canSyncUser(row, users)) return false
-    const failure = await this.#send(write, [target.region, from.region], (options) =>
+    if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return 'not-sent'
+    return this.#send(write, [target.region, from.region], (options) =>
       session.replicate(from, target, row, options),
     )
-    return failure === null && (await this.#verify(write, 'verified')) === null
   }
 
   /** Sets a password, and returns only if the target has then accepted a login with it. */
@@ -304,10 +309,17 @@ export class HsmWriter {
 
   /** Sets the password, and creates the user if the target lacks it. Returns null for success. */
   async #setOrCreate(write: Write): Promise<WriteFailure | null> {
-    const { session, target, credential } = write
+    const { session, cluster, target, credential } = write
     const failure = await this.#sendPassword(write, 'setPassword')
     if (failure === null || !lacksUser(await session.listUsers(target), credential.user))
       return failure
+    // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if possible.
+    const [source] = this.#syncSourceOf(cluster).targets
+    const others = credential.user.type === 'CU' ? new Set([...cluster.targets, source]) : []
+    for (const from of others) {
+      const notCopied = await this.#copy(write, from)
+      if (notCopied !== 'not-sent') return notCopied ?? this.#sendPassword(write, 'setPassword')
+    }
     const notCreated = await this.#sendPassword(write, 'createUser')
     // Some of the cluster's HSMs may have had the user already. Creating it doesn't change the
     // password there, so set the password again.

@@ -1,10 +1,11 @@
 import { accountOf } from '../../aws/arn.js'
 import { hsmIdsOf } from '../../clusters/cluster.js'
-import { formatUser } from '../../common/hsm-user.js'
+import { findUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { RegionName } from '../../common/ids.js'
 import { formatDuration, formatList } from '../../common/text.js'
 import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
+import { canSyncUser } from '../../hsm/copy-rules.js'
 import { lacksUser } from '../../hsm/listed-users.js'
 import { formatTarget } from '../../hsm/target.js'
 import { isStopped } from '../../regions/condition.js'
@@ -169,12 +170,15 @@ function usualCommands(plan: Plan, planned: RegionPlan, isFirst: boolean): strin
   if (!copyReplacesPassword) return [setPassword]
   const isKept = includesCredentials(publishedCredentials(settings, region), expected)
   if (isKept && !isStopped(planned)) return [`${setPassword} where needed`]
-  const hasQuorum = listings.some(({ requiredSigners }) =>
-    requiredSigners.some(({ kind }) => kind === 'quorum'),
-  )
-  if (hasQuorum || !plan.kind.Writer.copiesUsers) return [setPassword]
+  if (hasQuorum(planned) || !plan.kind.Writer.copiesUsers) return [setPassword]
   if (!isFirst) return [copyUser]
   return listings.length > 1 ? [setPassword, copyUser] : [setPassword]
+}
+
+function hasQuorum({ listings }: RegionPlan): boolean {
+  return listings.some(({ requiredSigners }) =>
+    requiredSigners.some(({ kind }) => kind === 'quorum'),
+  )
 }
 
 /** @param changed the Regions of all stages */
@@ -233,21 +237,35 @@ function notesOnSigners(regions: readonly RegionPlan[]): string[] {
   )
 }
 
-function notesOnRegion({ family }: Plan, planned: RegionPlan): string[] {
-  const { region, clusters, listings, expected } = planned
+function notesOnRegion(plan: Plan, planned: RegionPlan): string[] {
+  const { region, clusters, expected } = planned
   const notes: string[] = []
   if (region.state.damage) notes.push(`lockstep will replace its damaged state in ${region.name}.`)
   for (const secret of region.secrets) {
-    const outside = secret.describeOutsideReplicas(family.settings)
+    const outside = secret.describeOutsideReplicas(plan.family.settings)
     if (outside) notes.push(`${outside}.`)
   }
   for (const { clusterId } of clusters.filter(({ isWhole }) => !isWhole))
     notes.push(`${clusterId} has a skipped HSM, so logins may fail there until a repair.`)
-  for (const { user } of expected) {
-    const lacking = listings.filter(({ users }) => lacksUser(users, user))
-    const where = formatList(lacking.map(({ target }) => formatTarget(target)))
-    const keys = user.type === 'CU' ? ' A new user has no keys.' : ''
-    if (lacking.length > 0) notes.push(`lockstep will create ${user.name} on ${where}.${keys}`)
-  }
-  return notes
+  return [...notes, ...expected.flatMap(({ user }) => noteOnMissingUser(plan, planned, user) ?? [])]
+}
+
+/** Predicts what `HsmWriter` does about a user that some of a Region's targets lack. */
+function noteOnMissingUser(plan: Plan, planned: RegionPlan, user: HsmUserRef): string | null {
+  const lacking = planned.listings.filter(({ users }) => lacksUser(users, user))
+  if (lacking.length === 0) return null
+  const where = formatList(lacking.map(({ target }) => formatTarget(target)))
+  const create = `lockstep will create ${user.name} on ${where}.`
+  if (user.type !== 'CU') return create
+  const sources = plan.regions
+    .flatMap(({ listings }) => listings)
+    .filter((source) => {
+      const row = findUser(source.users, user)
+      return row !== undefined && lacking.every(({ users }) => canSyncUser(row, users))
+    })
+  if (sources.length === 0 || hasQuorum(planned)) return `${create} A new user has no keys.`
+  const clusters = sources.map(({ target }) => target.clusterId)
+  return lacking.every(({ target }) => clusters.includes(target.clusterId))
+    ? `lockstep will copy ${user.name} to ${where}.`
+    : `${create} It may lose its keys there, unless you first copy it with syncUser in CMU.`
 }
