@@ -25,7 +25,7 @@ export function deliveryStep(family: OpenFamily, status: Status): Step | undefin
   return deliverPasswordStep(family, changed, status.desired?.id)
 }
 
-/** Each family and user gets a file of its own, since a screen may have several of these steps. */
+/** Each family, user and Region gets a file of its own, since a screen may have several of these steps. */
 export function deliverPasswordStep(
   family: OpenFamily,
   regions: readonly string[],
@@ -38,14 +38,11 @@ export function deliverPasswordStep(
     regions: [source],
   } = family.settings
   const user = users.length > 1 && !alternate && users[0].name
+  const region = regions[0] !== source && regions[0]
+  const file = [name, user, region, 'password'].filter(Boolean).join('-')
   const repeat = user ? '. Repeat this for each user' : ''
   return {
     instruction: `Give the applications of ${name} in ${formatList(regions)} this password, or they lock their user${repeat}:`,
-    command: family.command('password get', {
-      region: regions[0] !== source && regions[0],
-      user,
-      generation,
-      to: `file:${user ? `${name}-${user}` : name}-password`,
-    }),
+    command: family.command('password get', { region, user, generation, to: `file:${file}` }),
   }
 }

@@ -98,7 +98,7 @@ export class Scene implements AsyncDisposable {
 
     for (const signer of signers) signer.isBroken = true
     const rehearsal = await this.run('repair --restart --yes', 4)
-    expect(rehearsal).toMatch(/Paused: the hook after-change.*lockstep repair.* --restart/s)
+    expect(rehearsal).toMatch(/Paused.*the hook after-change.*lockstep repair.* --restart/s)
     // A rolling restart replaces a Region's instance.
     const running = Object.values(this.signers)
     expect(running.map(({ starts }) => starts).sort()).toEqual([2, 5])

@@ -83,9 +83,15 @@ describe('a change', () => {
   test('without a secret or a hook, every command that sets a password says how to deliver it', async () => {
     const file = join(fleet.dir, 'undelivered.yaml')
     await writeFile(file, SETTINGS.slice(0, SETTINGS.indexOf('    secret:')))
-    for (const command of ['rotate:start --all', 'rotate:start --skip us-east-1', 'dr:failback']) {
+    // Regions may need different passwords, so each has a file of its own.
+    for (const [command, to] of [
+      ['rotate:start --all', 'payments-password'],
+      ['rotate:start --skip us-east-1', 'payments-eu-west-1-password'],
+      ['dr:failback', 'payments-password'],
+    ]) {
       if (command === 'dr:failback') await run(`dr:failover --lost us-east-1 --file ${file}`)
-      expect((await run(`${command} -y --file ${file}`)).stdout).toContain('lockstep password get')
+      const { stdout } = await run(`${command} -y --file ${file}`)
+      expect(stdout).toMatch(new RegExp(`lockstep password get .* --to file:${to}`))
     }
   })
 

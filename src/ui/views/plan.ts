@@ -22,7 +22,7 @@ import {
 } from './plan-wording.js'
 
 /** A plan makes no login, so it can't know whether a person has changed the password. */
-const REPLACES_BY_HAND = 'any password set by hand, with downtime only where a login fails'
+const REPLACES_BY_HAND = 'any password set by hand, with downtime where a login fails'
 
 /** What a plan says about a Region's applications. */
 const DOWNTIMES = {
