@@ -83,6 +83,22 @@ export function findCallerBehindRole(aws: Aws, scope: AwsScope): Promise<string>
   return findCaller(aws, { ...scope, roleArn: undefined })
 }
 
+/** Returns each scope's caller and, if the scope has a role, the person or job that assumes it. */
+export function findCallers(
+  aws: Aws,
+  scopes: readonly AwsScope[],
+): Promise<{ arn: string; behindRole: string | null }[]> {
+  return Promise.all(
+    scopes.map(async (scope) => {
+      const [arn, behindRole] = await Promise.all([
+        findCaller(aws, scope),
+        scope.roleArn === undefined ? null : findCallerBehindRole(aws, scope),
+      ])
+      return { arn, behindRole }
+    }),
+  )
+}
+
 /** Returns who acts, for the history: the caller's ARN, followed by the role that it has assumed. */
 export async function describeCaller(aws: Aws, scope: AwsScope): Promise<string> {
   const caller = await findCallerBehindRole(aws, scope)

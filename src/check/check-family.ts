@@ -15,7 +15,7 @@ import { nextStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
 import { followedBy } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
-import { findCaller, findCallerBehindRole } from '../aws/aws.js'
+import { findCallers } from '../aws/aws.js'
 import { requireClones } from '../clusters/clones.js'
 import { formatCluster, requireDistinctAddresses } from '../clusters/cluster.js'
 import { discoverClusters, formatFailures } from '../clusters/discover.js'
@@ -163,14 +163,11 @@ export async function checkFamily(
   const scopes = results.checked
     .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
     .map(({ name }) => family.scopeOf(name))
-  const [by, arns] = await Promise.all([
-    Promise.all(scopes.map((scope) => findCallerBehindRole(family.aws, scope))),
-    Promise.all(scopes.map((scope) => findCaller(family.aws, scope))),
-  ])
+  const callers = await findCallers(family.aws, scopes)
   return {
     ...conclude(family, results, options),
-    by,
-    accounts: arns.flatMap((arn) => accountOf(arn) ?? []),
+    by: callers.map(({ arn, behindRole }) => behindRole ?? arn),
+    accounts: callers.flatMap(({ arn }) => accountOf(arn) ?? []),
   }
 }
 

@@ -4,7 +4,7 @@ import type { Ending, EndingSummary } from '../advice/ending.js'
 import { overall } from '../advice/ending.js'
 import { printedStep } from '../advice/step.js'
 import { accountOf } from '../aws/arn.js'
-import { findCaller, findCallerBehindRole } from '../aws/aws.js'
+import { findCallers } from '../aws/aws.js'
 import { withoutErrors } from '../common/errors.js'
 import { isClusterId, isRegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
@@ -50,11 +50,9 @@ const MARGIN_MS = 60_000
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
 export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Caller> {
   const scopes = includedRegions(family.settings, skip).map((region) => family.scopeOf(region))
-  const withRoles = scopes.filter(({ roleArn }) => roleArn !== undefined)
-  const [arns, behindRoles] = await Promise.all([
-    Promise.all(scopes.map((scope) => findCaller(family.aws, scope))),
-    Promise.all(withRoles.map((scope) => findCallerBehindRole(family.aws, scope))),
-  ])
+  const callers = await findCallers(family.aws, scopes)
+  const arns = callers.map(({ arn }) => arn)
+  const behindRoles = callers.flatMap(({ behindRole }) => behindRole ?? [])
   const clusters = family.settings.members
     .filter(({ region }) => !skip.regions.includes(region))
     .map(({ region, clusterId }) => ({ region, clusterId }))
