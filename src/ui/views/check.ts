@@ -44,12 +44,13 @@ const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
 
 /** Renders one family's Regions, or a row for each family. With `verbose`, each gets its whole screen. */
 export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
-  const step = renderSteps(lastStep(worstLast(families)))
+  const sorted = worstLast(families)
+  const step = renderSteps(lastStep(sorted))
   if (families.length === 1 || verbose)
-    return paragraphs(...worstLast(families).map((one) => renderFamilyCheck(one, verbose)), step)
+    return paragraphs(...sorted.map((one) => renderFamilyCheck(one, verbose)), step)
 
   // The worst families come last, because the first rows of a long table scroll off the screen.
-  const rows = worstLast(families).map((check) => [
+  const rows = sorted.map((check) => [
     check.family,
     check.outage ? paint('warning', 'failed over') : cellOf(READINESS[check.state]),
     listWorkingRegions(check) || paint('unknown', 'none verified'),

@@ -44,7 +44,7 @@ export function renderHistory(
  */
 export function historyTable(history: readonly HistoryEntry[], inFull: boolean): Table {
   const rows = history.map((entry) => [
-    formatMinute(entry.at).replace(' UTC', ''),
+    withoutZone(entry.at),
     describeEntry(entry, inFull),
     describeResult(entry, history),
     inFull ? entry.by : shortName(entry.by),
@@ -62,11 +62,12 @@ function describeResult(
   const wasInterrupted = history.some(
     (other) => other.regions && at < other.at && other.at < endedAt,
   )
-  return wasInterrupted
-    ? `done ${formatMinute(endedAt)
-        .replace(' UTC', '')
-        .replace(`${formatDay(at)} `, '')}`
-    : result
+  return wasInterrupted ? `done ${withoutZone(endedAt).replace(`${formatDay(at)} `, '')}` : result
+}
+
+/** The table's heading says that its times are UTC. */
+function withoutZone(at: string): string {
+  return formatMinute(at).replace(' UTC', '')
 }
 
 function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {

@@ -20,7 +20,7 @@ import { paint } from '../style.js'
 import type { EndingView } from './ending.js'
 import { countDone } from './ending.js'
 import { problemsOf } from './findings.js'
-import { CHANGE_NAMES, passwordCell, problemsOfStatus } from './status.js'
+import { CHANGE_NAMES, DELIBERATE_PAUSES, passwordCell, problemsOfStatus } from './status.js'
 
 /** How the verdict begins for each kind of change that has ended. */
 const VERBS: Record<ChangingKind, string> = {
@@ -128,7 +128,7 @@ function kindOf({ kind, finishes }: PlanSummary): ChangingKind {
 
 /** Tells whether a person has asked for a pause, and nothing else has gone wrong. */
 function isDeliberate(error: LockstepError): boolean {
-  return hasCode(error, 'INTERRUPTED', 'PAUSE_REQUESTED') && error.text.details.length === 0
+  return DELIBERATE_PAUSES.includes(error.code) && error.text.details.length === 0
 }
 
 function verdictOnChange(result: Ending | ChangeResult): Verdict {

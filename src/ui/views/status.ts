@@ -2,7 +2,7 @@
 
 import type { FamilyCheck } from '../../check/check-family.js'
 import type { StatusWithStep } from '../../check/status-report.js'
-import { Message, Quotation } from '../../common/errors.js'
+import { type ErrorCode, Message, Quotation } from '../../common/errors.js'
 import { distinctBy } from '../../common/maps.js'
 import { foreignText } from '../../common/printable.js'
 import { formatList } from '../../common/text.js'
@@ -24,6 +24,12 @@ export const CHANGE_NAMES: Record<ChangingKind, string> = {
   rollback: 'rollback',
   repair: 'repair',
 }
+
+/** The error codes of a pause that a person has asked for. */
+export const DELIBERATE_PAUSES: readonly string[] = [
+  'INTERRUPTED',
+  'PAUSE_REQUESTED',
+] satisfies ErrorCode[]
 
 /** Renders the Regions of all families in one table. `verbose` adds their clusters, and names a killed run. */
 export function renderStatus(families: readonly StatusWithStep[], verbose = false): Block[] {
@@ -207,7 +213,7 @@ function warningsOn(
   if (inUse) warnings.push(new Message('In use by this run:', new Quotation(inUse.holder)))
   else if (killed && (verbose || !unfinished))
     warnings.push(new Message('This run was killed:', new Quotation(killed.holder)))
-  else if (pausedBy && !['INTERRUPTED', 'PAUSE_REQUESTED'].includes(pausedBy))
+  else if (pausedBy && !DELIBERATE_PAUSES.includes(pausedBy))
     warnings.push(`The change paused in ${region} with the error ${pausedBy}`)
 
   if (published === 'other' && desired)
