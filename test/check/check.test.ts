@@ -29,6 +29,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
@@ -519,6 +520,22 @@ describe('keys', () => {
     const { NeedsAttention, KeysDiffer } = JSON.parse(line)
     return [NeedsAttention, KeysDiffer]
   }
+})
+
+test("the metrics have a failover's age, and say that lost and cold Regions aren't in service", async () => {
+  const world = await rotated({ clusters: [SOURCE, STANDBY, { region: AP, hsms: 0 }] })
+  await world.run((family) => failOverOne(family, { lost: [US], confirm: async () => true }))
+  const result = await check(world)
+  const checkedAt = isoTime(Date.parse(result.outage?.at ?? '') + DAY_MS)
+  const lines = renderEmf({ checkedAt, families: [result] })
+    .trimEnd()
+    .split('\n')
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+    { FailedOver: 1, FailoverAge: 86_400 },
+    { Region: US, RegionInService: 0 },
+    { Region: EU, RegionInService: 1 },
+    { Region: AP, RegionInService: 0 },
+  ])
 })
 
 describe('the inactive alternating user', () => {

@@ -14,8 +14,10 @@ const METRICS = {
     "1 if the family isn't ready, and no failover, difference in keys, or running or planned change explains that.",
   ],
   FailedOver: ['failed_over', '1 from a failover until its failback.'],
+  FailoverAge: ['failover_age_seconds', 'The time since the failover, or 0 after its failback.'],
   KeysDiffer: ['keys_differ', "1 if keys are missing, differ between HSMs, or couldn't be listed."],
   RegionReady: ['region_ready', "1 if the Region is ready, 0 if it isn't or couldn't be checked."],
+  RegionInService: ['region_in_service', '0 if the Region is lost or has no HSMs.'],
   RegionWorks: ['region_works', '1 if the Region accepted its password, 0 if it refused it.'],
   RegionStopped: ['region_stopped', "1 if a change has stopped the Region's applications."],
   PasswordAge: ['password_age_seconds', 'The age of the current password.'],
@@ -39,7 +41,7 @@ export function renderPrometheus({ checkedAt, families }: CheckReport): string {
     ...check.regions.map((region) => ({
       // Prometheus would rename a plain `region` if the scraped host has that label too.
       labels: `${labelOf(check)},hsm_region="${region.region}"`,
-      values: measureRegion(region),
+      values: measureRegion(region, check),
     })),
   ])
   const gauges = Object.entries(METRICS).map(([key, [name, help]]) => {
@@ -63,7 +65,7 @@ export function renderEmf({ checkedAt, families }: CheckReport): string {
     return [
       { Why, ...logEvent(checkedAt, { Family }, measureFamily(check, checkedAt)) },
       ...check.regions.map((region) =>
-        logEvent(checkedAt, { Family, Region: region.region }, measureRegion(region)),
+        logEvent(checkedAt, { Family, Region: region.region }, measureRegion(region, check)),
       ),
     ]
   })
@@ -71,13 +73,16 @@ export function renderEmf({ checkedAt, families }: CheckReport): string {
 }
 
 function measureFamily(check: FamilyCheck, checkedAt: string): Values {
-  const { state, needsAttention, password, findings, regions } = check
+  const { state, needsAttention, outage, password, findings, regions } = check
   const codes = findings.map(({ code }) => code)
   const values: Values = {
     Ready: Number(state === 'ready'),
     NeedsAttention: Number(needsAttention),
   }
-  if (state !== 'unknown') values.FailedOver = Number(check.outage !== null)
+  if (state !== 'unknown') {
+    values.FailedOver = Number(outage !== null)
+    values.FailoverAge = outage ? secondsOf(checkedAt) - secondsOf(outage.at) : 0
+  }
   const running = regions.filter(({ hsms }) => hsms !== 0)
   if (findings.some((one) => one.severity !== 'note' && isAboutKeys(one))) values.KeysDiffer = 1
   else if (running.length > 0 && running.every(({ keys }) => keys !== null)) values.KeysDiffer = 0
@@ -90,8 +95,14 @@ function measureFamily(check: FamilyCheck, checkedAt: string): Values {
   return values
 }
 
-function measureRegion({ state, works, stopped }: RegionCheck): Values {
+function measureRegion(
+  { region, state, works, stopped, hsms }: RegionCheck,
+  { outage }: FamilyCheck,
+): Values {
   const values: Values = { RegionReady: Number(state === 'ready') }
+  // Alerts keep a Region's last known values. This tells them that no newer ones will come.
+  if (outage?.lost.includes(region)) values.RegionInService = 0
+  else if (hsms !== null) values.RegionInService = Number(hsms > 0)
   // Every change stops a Region for a moment, so that has a metric of its own.
   if (works !== null && !stopped) values.RegionWorks = Number(works)
   if (stopped !== null) values.RegionStopped = Number(stopped)
