@@ -2,12 +2,15 @@
 # This folder needs lockstep's tarball. Build it with BuildKit, which is the default since Docker 23.
 
 FROM node:24-bookworm-slim AS package
-COPY cloudhsm-lockstep-*.tgz /tmp/lockstep.tgz
-RUN npm install --global --offline --ignore-scripts --prefix /opt/lockstep /tmp/lockstep.tgz
+COPY cloudhsm-lockstep-*.tgz /tmp/package/
+RUN set -- /tmp/package/*.tgz \
+ && if [ $# != 1 ] || [ ! -f "$1" ]; then echo 'Put exactly one cloudhsm-lockstep-*.tgz beside the Dockerfile.' >&2; exit 1; fi \
+ && npm install --global --offline --ignore-scripts --prefix /opt/lockstep "$1"
 
 # AWS builds CloudHSM CLI for Ubuntu, but not for Debian.
 FROM ubuntu:24.04
-# Source: https://docs.aws.amazon.com/cloudhsm/latest/userguide/latest-releases.html
+# AWS disables old links. If the download fails, take both values for Ubuntu 24.04 from this page:
+# https://docs.aws.amazon.com/cloudhsm/latest/userguide/latest-releases.html
 ARG CLI_URL=https://s3.amazonaws.com/cloudhsmv2-software/CloudHsmClient/Noble/cloudhsm-cli_5.18.1-1_u24.04_amd64.deb
 ARG CLI_SHA256=58632028fc690ef588b3893513989dc705812bcf820aa69a0db3eb3a177f62c9
 ARG DEBIAN_FRONTEND=noninteractive

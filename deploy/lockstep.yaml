@@ -7,6 +7,8 @@ defaults:
   admin-password: secretsmanager:hsm-admin/{family}
   every: 90d
   notify: [sns:lockstep]
+  # Edit this. A cluster in another account names its own role: { cluster: REGION/ID, role-arn: ARN }
+  role-arn: arn:aws:iam::111122223333:role/lockstep-rotate
 
 families:
   # Edit this: "lockstep clusters list" shows your clusters.

@@ -42,6 +42,13 @@ jobs:
       contents: read
     uses: ./.github/workflows/ci.yml
 
+  image:
+    name: Image
+    needs: guard
+    permissions:
+      contents: read
+    uses: ./.github/workflows/image.yml
+
   pack:
     name: Pack
     needs: guard
@@ -86,7 +93,7 @@ jobs:
   # Only this job can sign and write, so it runs no code from the repository or from npm.
   publish:
     name: Attest and publish
-    needs: [ci, pack]
+    needs: [ci, image, pack]
     # The job waits here until one of this environment's reviewers approves it.
     environment: release
     runs-on: ubuntu-latest

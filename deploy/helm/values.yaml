@@ -7,6 +7,8 @@ settings: ''
 caCertificate: ''
 # Required: another number from 1 to 5 in each Region, so that their jobs start at different minutes.
 slot: null
+# If your clusters enforce mutual TLS: the name of a Secret in this namespace, with tls.crt and tls.key.
+clientTlsSecret: ''
 
 image:
   # Required: the repository in this cluster's own Region.
@@ -20,7 +22,7 @@ imagePullSecrets: []
 check:
   # 10, 30 or 60. The alerts follow from it.
   intervalMinutes: 30
-  # With several accounts, the check assumes this role in the account of each role-arn.
+  # The check assumes this role in the account of each role-arn.
   roleName: lockstep-check
   # The URL of a Pushgateway in this Region. Without it, the Job fails unless every family is ready.
   pushgateway: ''
@@ -31,7 +33,7 @@ check:
     annotations: {}
 
 rotate:
-  # Set it to false once you have rehearsed the hooks. Don't patch the CronJob, or the next upgrade fails.
+  # Set it to false once you have watched a first rotation. Don't patch the CronJob, or the next upgrade fails.
   suspend: true
   # The job runs daily in this hour, and "every" in lockstep.yaml decides whether it rotates.
   hour: 3
@@ -56,9 +58,9 @@ prometheusRule:
   enabled: false
   # kube-prometheus-stack silently ignores a rule that lacks its label, such as "release: prometheus".
   labels: {}
-  # The labels of every alert, for Alertmanager's routes. LockstepKeysDiffer always has the severity "warning".
-  alertLabels:
-    severity: critical
+  # Further labels for every alert, such as a team for Alertmanager's routes. A severity here replaces
+  # "critical", so "severity: warning" keeps a test installation from paging.
+  alertLabels: {}
 
 # The rest applies to both jobs.
 nameOverride: ''

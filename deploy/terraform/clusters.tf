@@ -1,62 +1,94 @@
 # Lets lockstep reach each cluster, and watches its audit log. The clusters themselves stay yours.
 
-data "aws_cloudhsm_v2_cluster" "this" {
-  for_each = var.cluster_ids
+# An ID may not be known until the apply, so the resources here are counted. They all take their ID from
+# this one. If the list shifts, Terraform therefore deletes the old ones before it creates the new ones.
+resource "terraform_data" "cluster" {
+  count = local.create.clusters
 
-  cluster_id = each.key
+  triggers_replace = concat(var.cluster_ids, var.cold_cluster_ids)[count.index]
 }
 
-# A rule can't name a security group of another Region, so these name addresses.
-resource "aws_vpc_security_group_ingress_rule" "hsm" {
-  for_each = {
-    for pair in setproduct(var.cluster_ids, var.hsm_client_cidrs) :
-    join(" ", pair) => { cluster_id = pair[0], cidr = pair[1] }
-  }
+locals {
+  cluster_ids = terraform_data.cluster[*].triggers_replace
+}
 
-  security_group_id = data.aws_cloudhsm_v2_cluster.this[each.value.cluster_id].security_group_id
-  description       = var.name
-  cidr_ipv4         = each.value.cidr
+data "aws_cloudhsm_v2_cluster" "this" {
+  count = local.create.clusters
+
+  cluster_id = local.cluster_ids[count.index]
+}
+
+# A rule can't name a security group of another Region, so this names addresses. As a list, they don't
+# collide with a rule of your own for the same range.
+resource "aws_ec2_managed_prefix_list" "clients" {
+  count = min(local.create.clusters, 1)
+
+  name           = "${var.name}-clients"
+  address_family = "IPv4"
+  max_entries    = max(length(var.hsm_client_cidrs), 1)
+  tags           = var.tags
+
+  dynamic "entry" {
+    for_each = nonsensitive(sensitive(var.hsm_client_cidrs))
+
+    content {
+      cidr = entry.value
+    }
+  }
+}
+
+resource "aws_vpc_security_group_ingress_rule" "hsm" {
+  count = local.create.clusters
+
+  security_group_id = data.aws_cloudhsm_v2_cluster.this[count.index].security_group_id
+  prefix_list_id    = aws_ec2_managed_prefix_list.clients[0].id
   ip_protocol       = "tcp"
   from_port         = 2223
   to_port           = 2223
   tags              = var.tags
+
+  # A cluster keeps its group, so a lookup that depends_on has put off is no reason to replace the rule.
+  lifecycle {
+    ignore_changes       = [security_group_id]
+    replace_triggered_by = [terraform_data.cluster[count.index]]
+  }
 }
 
-# AWS creates these log groups. A cluster that has never had an HSM may lack its group, and gets its
-# alarm with the first apply after that.
 data "aws_cloudwatch_log_groups" "audit" {
-  log_group_name_prefix = "/aws/cloudhsm/"
-}
+  count = local.create.audit_alarms
 
-locals {
-  watched_cluster_ids = toset([
-    for id in var.cluster_ids : id
-    if contains(data.aws_cloudwatch_log_groups.audit.log_group_names, "/aws/cloudhsm/${id}")
-  ])
+  log_group_name_prefix = "/aws/cloudhsm/${local.cluster_ids[count.index]}"
 }
 
 resource "aws_cloudwatch_log_metric_filter" "refused_logins" {
-  for_each = local.watched_cluster_ids
+  count = local.create.audit_alarms
 
   name           = "${var.name}-refused-logins"
-  log_group_name = "/aws/cloudhsm/${each.key}"
+  log_group_name = "/aws/cloudhsm/${local.cluster_ids[count.index]}"
   pattern        = "RET_USER_LOGIN_FAILURE"
 
   metric_transformation {
     namespace = "Lockstep"
-    name      = "RefusedLogins-${each.key}"
+    name      = "RefusedLogins-${local.cluster_ids[count.index]}"
     value     = "1"
+  }
+
+  lifecycle {
+    precondition {
+      condition     = length(data.aws_cloudwatch_log_groups.audit[count.index].log_group_names) > 0
+      error_message = "AWS has no audit log for cluster_ids[${count.index}]. If that cluster has never had an HSM, move it to cold_cluster_ids."
+    }
   }
 }
 
 # About five refusals lock a user, so this rings at the first.
 resource "aws_cloudwatch_metric_alarm" "login_refused" {
-  for_each = local.watched_cluster_ids
+  count = local.create.audit_alarms
 
-  alarm_name          = "${var.name}-login-refused-${each.key}"
-  alarm_description   = "An HSM has refused a login, and about five refusals lock a user. Search the log group /aws/cloudhsm/${each.key} for RET_USER_LOGIN_FAILURE, and run: lockstep check"
+  alarm_name          = "${var.name}-login-refused-${local.cluster_ids[count.index]}"
+  alarm_description   = "An HSM has refused a login, and about five refusals lock a user. Search the log group /aws/cloudhsm/${local.cluster_ids[count.index]} for RET_USER_LOGIN_FAILURE, and run: lockstep check"
   namespace           = "Lockstep"
-  metric_name         = aws_cloudwatch_log_metric_filter.refused_logins[each.key].metric_transformation[0].name
+  metric_name         = aws_cloudwatch_log_metric_filter.refused_logins[count.index].metric_transformation[0].name
   statistic           = "Sum"
   period              = 60
   evaluation_periods  = 1

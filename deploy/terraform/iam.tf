@@ -1,7 +1,6 @@
 locals {
-  jobs          = toset(["check", "rotate"])
-  job_roles     = var.ecs != null || var.eks != null ? local.jobs : []
-  account_roles = length(var.deployments) > 0 && var.create_account_roles ? local.jobs : []
+  job_roles     = local.create.ecs_jobs || local.create.eks_jobs ? local.jobs : []
+  account_roles = toset(["check", "rotate", "recovery"])
 }
 
 module "policies" {
@@ -16,11 +15,12 @@ module "policies" {
   encrypts_topic     = var.topic_kms_key_arn != null
   deployments        = var.deployments
   operator_role_arns = var.operator_role_arns
+  checker_role_arns  = var.checker_role_arns
+  host_role_arns     = var.host_role_arns
+  allow_cold_start   = var.allow_cold_start
   eks                = var.eks
 }
 
-# The one for rotations also allows all that people do, except to start a cold cluster, so give it to
-# your hosts and people too.
 resource "aws_iam_policy" "job" {
   for_each = local.jobs
 
@@ -37,21 +37,20 @@ resource "aws_iam_policy" "job" {
   }
 }
 
-resource "aws_iam_policy" "cold_start" {
-  count = var.allow_cold_start ? 1 : 0
-
-  name   = "${var.name}-cold-start-${local.region}"
+# This is what the runbook needs beyond the policy for rotations. No job gets it.
+resource "aws_iam_policy" "recovery" {
+  name   = "${var.name}-recovery-${local.region}"
   path   = var.iam_path
-  policy = module.policies.cold_start_policy
+  policy = module.policies.recovery_policy
   tags   = var.tags
 }
 
 resource "aws_iam_policy" "hook" {
-  for_each = var.hook_policies
+  for_each = local.create.hook_policies
 
   name   = "${var.name}-hook-${each.key}-${local.region}"
   path   = var.iam_path
-  policy = each.value
+  policy = var.hook_policies[each.key]
   tags   = var.tags
 }
 
@@ -75,16 +74,16 @@ resource "aws_iam_role_policy_attachment" "job" {
 }
 
 resource "aws_iam_role_policy_attachment" "job_hook" {
-  for_each = length(local.job_roles) > 0 ? var.hook_policies : {}
+  for_each = length(local.job_roles) > 0 ? local.create.hook_policies : []
 
   role       = aws_iam_role.job["rotate"].name
   policy_arn = aws_iam_policy.hook[each.key].arn
 }
 
-# The roles that "role-arn" names, through which all jobs and people use this account.
+# The roles through which all jobs and people use this account.
 
 resource "aws_iam_role" "account" {
-  for_each = local.account_roles
+  for_each = local.create.account_roles ? local.account_roles : []
 
   name                 = "${var.name}-${each.key}"
   path                 = var.iam_path
@@ -94,30 +93,29 @@ resource "aws_iam_role" "account" {
 }
 
 resource "aws_iam_role_policy_attachment" "account" {
-  for_each = local.account_roles
+  for_each = local.create.account_roles ? { check = "check", rotate = "rotate", recovery = "rotate" } : {}
 
   role       = aws_iam_role.account[each.key].name
-  policy_arn = aws_iam_policy.job[each.key].arn
+  policy_arn = aws_iam_policy.job[each.value].arn
 }
 
-locals {
-  # In an account's second Region, the first has created these roles.
-  account_role_names = {
-    for job in local.jobs : job => try(aws_iam_role.account[job].name, "${var.name}-${job}")
-    if length(var.deployments) > 0
-  }
-}
+# Each Region attaches the following policies, also if another Region has created the account's roles.
 
 resource "aws_iam_role_policy_attachment" "account_hook" {
-  for_each = length(var.deployments) > 0 ? var.hook_policies : {}
+  for_each = {
+    for pair in setproduct(["rotate", "recovery"], local.create.hook_policies) :
+    join(" ", pair) => { role = pair[0], hook = pair[1] } if local.create.attachments
+  }
 
-  role       = local.account_role_names["rotate"]
-  policy_arn = aws_iam_policy.hook[each.key].arn
+  role       = "${var.name}-${each.value.role}"
+  policy_arn = aws_iam_policy.hook[each.value.hook].arn
+  depends_on = [aws_iam_role.account]
 }
 
-resource "aws_iam_role_policy_attachment" "account_cold_start" {
-  count = length(var.deployments) > 0 && var.allow_cold_start ? 1 : 0
+resource "aws_iam_role_policy_attachment" "account_recovery" {
+  count = local.create.attachments ? 1 : 0
 
-  role       = local.account_role_names["rotate"]
-  policy_arn = aws_iam_policy.cold_start[0].arn
+  role       = "${var.name}-recovery"
+  policy_arn = aws_iam_policy.recovery.arn
+  depends_on = [aws_iam_role.account]
 }

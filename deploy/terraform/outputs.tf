@@ -19,16 +19,16 @@ output "pager_filter_policy" {
 }
 
 output "policy_arns" {
-  description = "The policies check, rotate and, with allow_cold_start, cold_start. Attach the last two to the people who fail over."
+  description = "The policies check, rotate and recovery, for roles of your own. People who fail over need the last two."
   value = merge(
     { for job, policy in aws_iam_policy.job : job => policy.arn },
-    { for policy in aws_iam_policy.cold_start : "cold_start" => policy.arn },
+    { recovery = aws_iam_policy.recovery.arn },
   )
 }
 
 output "policy_documents" {
-  description = "The policies check and rotate in JSON, for a permission set or a role of your own."
-  value       = module.policies.job_policies
+  description = "The same policies in JSON, for a permission set."
+  value       = merge(module.policies.job_policies, { recovery = module.policies.recovery_policy })
 }
 
 output "job_role_arns" {
@@ -37,16 +37,17 @@ output "job_role_arns" {
 }
 
 output "account_role_arns" {
-  description = "With deployments: this account's roles check and rotate. Put the second into lockstep.yaml as role-arn."
+  description = "With deployments: this account's roles check, rotate and recovery. Put rotate into lockstep.yaml as role-arn."
   value = {
-    for job, name in local.account_role_names :
-    job => "arn:${local.partition}:iam::${local.account_id}:role${var.iam_path}${name}"
+    for role in local.account_roles :
+    role => local.create.account_roles ? aws_iam_role.account[role].arn : "arn:${local.partition}:iam::${local.account_id}:role${var.iam_path}${var.name}-${role}"
+    if local.create.attachments
   }
 }
 
-output "watched_cluster_ids" {
-  description = "The clusters that have an audit log, and therefore an alarm for refused logins."
-  value       = local.watched_cluster_ids
+output "caller_policies" {
+  description = "With deployments: the policies operator, checker and host in JSON. Each is all that such a role needs for lockstep."
+  value       = module.policies.caller_policies
 }
 
 output "run_task" {

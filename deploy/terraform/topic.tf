@@ -31,7 +31,7 @@ resource "aws_sns_topic_policy" "this" {
 }
 
 resource "aws_sns_topic_subscription" "email" {
-  for_each = var.emails
+  for_each = local.create.emails
 
   topic_arn = aws_sns_topic.this.arn
   protocol  = "email"
@@ -39,6 +39,7 @@ resource "aws_sns_topic_subscription" "email" {
 }
 
 locals {
+  # The pager gets the alarms that aren't named as warnings, and lockstep's critical notifications.
   pager_filter_policy = jsonencode({
     "$or" = [
       { NewStateValue = ["ALARM"], AlarmName = [{ anything-but = { prefix = "${var.name}-warning-" } }] },
@@ -48,12 +49,11 @@ locals {
 }
 
 resource "aws_sns_topic_subscription" "pager" {
-  # A count can't be sensitive, and nonsensitive() refuses a value that isn't, such as the default.
-  count = nonsensitive(sensitive(var.pager_url != null)) ? 1 : 0
+  count = local.create.pagers
 
   topic_arn              = aws_sns_topic.this.arn
   protocol               = "https"
-  endpoint               = var.pager_url
+  endpoint               = local.pager_urls[count.index]
   endpoint_auto_confirms = true
   filter_policy_scope    = "MessageBody"
   filter_policy          = local.pager_filter_policy

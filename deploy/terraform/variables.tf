@@ -31,6 +31,23 @@ variable "secret_names" {
   }
 }
 
+variable "secret_policies" {
+  description = "Your own statements for a secret's policy, as a policy document in JSON under that secret's name. A secret has only one policy, so an apply removes statements that were added in any other way."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = length(setsubtract(keys(var.secret_policies), var.secret_names)) == 0
+    error_message = "Each key must be one of secret_names."
+  }
+
+  validation {
+    condition     = alltrue([for policy in values(var.secret_policies) : can(jsondecode(policy).Statement)])
+    error_message = "Each value must be a policy document in JSON, with a Statement."
+  }
+}
+
 variable "other_secret_arns" {
   description = "The applications' secrets that aren't under hsm/, as arn:aws:secretsmanager:*:ACCOUNT:secret:NAME-??????."
   type        = list(string)
@@ -49,17 +66,35 @@ variable "secrets_kms_key_arn" {
   default     = null
 }
 
+variable "admin_kms_key_arn" {
+  description = "A second key for the secrets under hsm-admin/, so that applications need no access to the key of the admin's password."
+  type        = string
+  default     = null
+}
+
 # Clusters
 
 variable "cluster_ids" {
   description = "The CloudHSM clusters in this account and Region. Each gets an alarm for refused logins, and lets hsm_client_cidrs in."
-  type        = set(string)
+  type        = list(string)
   default     = []
   nullable    = false
 
   validation {
     condition     = alltrue([for id in var.cluster_ids : can(regex("^cluster-[2-7a-zA-Z]{11,16}$", id))])
     error_message = "Each ID must look like cluster-aaaaaaaaaaa, without a Region."
+  }
+}
+
+variable "cold_cluster_ids" {
+  description = "The clusters that have never had an HSM. They let hsm_client_cidrs in, but have no audit log for an alarm yet."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for id in var.cold_cluster_ids : can(regex("^cluster-[2-7a-zA-Z]{11,16}$", id)) && !contains(var.cluster_ids, id)])
+    error_message = "Each ID must look like cluster-aaaaaaaaaaa, and must not be in cluster_ids too."
   }
 }
 
@@ -85,16 +120,27 @@ variable "emails" {
 }
 
 variable "pager_url" {
-  description = "An HTTPS endpoint for SNS that gets only what a person must act on."
-  type        = string
-  default     = null
+  description = "An HTTPS endpoint for SNS that gets only what a person must act on now. It's a string, and main.tf explains its type and default."
+  type        = any
+  default     = []
+  nullable    = false
   sensitive   = true
+
+  validation {
+    condition     = alltrue([for url in flatten([var.pager_url]) : can(regex("^https://", url))])
+    error_message = "The pager_url must begin with https://."
+  }
 }
 
 variable "topic_kms_key_arn" {
   description = "Your own key for the topic. Its policy must allow cloudwatch.amazonaws.com and events.amazonaws.com, or no alarm arrives."
   type        = string
   default     = null
+
+  validation {
+    condition     = !can(regex("alias/aws/", var.topic_kms_key_arn))
+    error_message = "The topic_kms_key_arn must be a key of your own. CloudWatch can't publish with one that AWS manages, so no alarm would arrive."
+  }
 }
 
 # Roles
@@ -118,23 +164,23 @@ variable "permissions_boundary_arn" {
 }
 
 variable "hook_policies" {
-  description = "What your hooks may do, as policy documents in JSON, each under a name. The roles that rotate get them."
+  description = "What your hooks may do, as policy documents in JSON, each under a name. The roles for rotations and for recovery get them."
   type        = map(string)
   default     = {}
   nullable    = false
 }
 
 variable "allow_cold_start" {
-  description = "Whether to create the policy that \"dr failover --start\" needs in this Region. With deployments, the account's role for rotations gets it."
+  description = "Whether the policy for recovery may create clusters, open security groups, and create and delete HSMs in this Region. You need that to start a cold Region, or to restore a backup."
   type        = bool
   default     = false
   nullable    = false
 }
 
-# Several accounts
+# The account's roles
 
 variable "deployments" {
-  description = "For several accounts: every place where this module is applied, including this one. Their jobs may then assume each account's roles NAME-check and NAME-rotate."
+  description = "Every place where this module is applied, including this one. Each account then gets the roles NAME-check and NAME-rotate for all jobs, and NAME-recovery for people."
   type        = list(object({ account_id = string, region = string }))
   default     = []
   nullable    = false
@@ -145,20 +191,48 @@ variable "deployments" {
   }
 }
 
+locals {
+  role_arn_pattern = "^arn:[\\w-]+:iam::\\d{12}:role/\\S*[^*]$"
+}
+
 variable "operator_role_arns" {
-  description = "With deployments: the roles of the people and hosts that may assume both roles. For a permission set of IAM Identity Center, end the ARN in 16 question marks."
+  description = "The roles of the people who may assume all three roles. For a permission set of IAM Identity Center, end the ARN in 16 question marks."
   type        = list(string)
   default     = []
   nullable    = false
 
   validation {
-    condition     = alltrue([for arn in var.operator_role_arns : can(regex("^arn:[\\w-]+:iam::\\d{12}:role/\\S*[^*]$", arn))])
-    error_message = "Each must be the ARN of a role in one account. It can't end in *, which would also match other roles."
+    condition     = alltrue([for arn in var.operator_role_arns : can(regex(local.role_arn_pattern, arn)) && length(var.deployments) > 0])
+    error_message = "This needs deployments, and each ARN must be that of a role in one account. It can't end in *, which would also match other roles."
+  }
+}
+
+variable "checker_role_arns" {
+  description = "The roles of the people who may assume only NAME-check. That role can read the users' passwords, but not the admin's."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for arn in var.checker_role_arns : can(regex(local.role_arn_pattern, arn)) && length(var.deployments) > 0])
+    error_message = "This needs deployments, and each ARN must be that of a role in one account. It can't end in *, which would also match other roles."
+  }
+}
+
+variable "host_role_arns" {
+  description = "The roles of your own hosts that run the jobs. They may assume NAME-check and NAME-rotate."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for arn in var.host_role_arns : can(regex(local.role_arn_pattern, arn)) && length(var.deployments) > 0])
+    error_message = "This needs deployments, and each ARN must be that of a role in one account. It can't end in *, which would also match other roles."
   }
 }
 
 variable "create_account_roles" {
-  description = "With deployments: whether to create NAME-check and NAME-rotate. Roles are global, so set it to false in an account's second Region."
+  description = "With deployments: whether to create those three roles. Roles are global, so set it to false in an account's second Region."
   type        = bool
   default     = true
   nullable    = false
@@ -184,7 +258,8 @@ variable "ecs" {
     slot                   = number
     check_interval_minutes = optional(number, 30)
     rotate_hour            = optional(number)
-    cluster_arn            = optional(string)
+    client_tls             = optional(object({ certificate = string, key_secret_arn = string }))
+    cluster_arn            = optional(any, []) # a string: see main.tf
     cpu                    = optional(number, 1024)
     memory                 = optional(number, 4096)
     environment            = optional(map(string), {})
@@ -216,6 +291,11 @@ variable "ecs" {
   validation {
     condition     = var.ecs == null ? true : strcontains(var.ecs.ca_certificate, "CERTIFICATE-----") && !strcontains(var.ecs.ca_certificate, "PRIVATE KEY")
     error_message = "The ca_certificate must be the text of customerCA.crt, without a private key."
+  }
+
+  validation {
+    condition     = !can(regex("PRIVATE KEY", jsonencode(var.ecs.client_tls)))
+    error_message = "The client_tls shows in the task definition, so it must not contain the key. Put the key into the secret of key_secret_arn."
   }
 }
 

@@ -83,7 +83,11 @@ async function createHsm(family: OpenFamily, member: Member, zone: string): Prom
     family.operator.report({ type: 'hsm-created', region, clusterId, hsmId, zone })
     return hsmId
   } catch (error) {
-    throw awsError(error, `CreateHsm for ${clusterId}`, member)
+    const failure = awsError(error, `CreateHsm for ${clusterId}`, member)
+    if (failure.code !== 'AWS_DENIED' || !member.roleArn?.endsWith('/lockstep-rotate'))
+      throw failure
+    // The Terraform module keeps this permission from that role, because the jobs assume it too.
+    throw failure.withRemedy('To create HSMs, add --role-name lockstep-recovery.')
   }
 }
 

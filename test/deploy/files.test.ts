@@ -10,14 +10,9 @@ import { blockOf } from '../recipes/page.js'
 const newFolder = tempFolders()
 
 testWith('shellcheck', "shellcheck accepts the image's scripts", async () => {
-  const scripts = ['entrypoint.sh', 'cloudhsm-cli.sh', 'push-image.sh']
+  const scripts = ['entrypoint.sh', 'cloudhsm-cli.sh', 'push-image.sh', '../.ci/check-image']
   const { ended } = startBin('shellcheck', scripts, { cwd: projectPath('deploy') })
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
-})
-
-testWith('promtool', "Prometheus's alerts fire as alerts.yaml says", async () => {
-  const args = ['test', 'rules', projectPath('test/deploy/alerts.yaml')]
-  expect(await startBin('promtool', args).ended).toMatchObject({ exitCode: 0, stderr: '' })
 })
 
 testWith('systemd-analyze', "systemd accepts the jobs' units, and that of the recipe", async () => {

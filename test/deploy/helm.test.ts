@@ -2,28 +2,18 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect } from '@jest/globals'
-import { parse, parseAllDocuments } from 'yaml'
+import { parse } from 'yaml'
 import { PASSWORDS, Site } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
-import { projectPath } from '../helpers/project.js'
+import { claimAddress, startServer } from '../helpers/servers.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { ADMIN_TOKEN, KubeApi } from '../recipes/kube-api.js'
 import { blockOf } from '../recipes/page.js'
-import { CA_CERTIFICATE, readDeployFile, runJob, runTool } from './job.js'
+import { CHART, REQUIRED, render, WITH_ALERTS } from './chart.js'
+import { CA_CERTIFICATE, runJob, runTool } from './job.js'
 import { planJobs, TOFU } from './module.js'
-import { startRecorder } from './recorder.js'
 
-const CHART = projectPath('deploy/helm')
-const REQUIRED = {
-  settings: readDeployFile('lockstep.yaml'),
-  caCertificate: CA_CERTIFICATE,
-  slot: 1,
-  image: { repository: 'example.com/lockstep', digest: `sha256:${'0'.repeat(64)}` },
-}
-const WITH_ALERTS = {
-  check: { pushgateway: 'http://pushgateway:9091' },
-  prometheusRule: { enabled: true, labels: { release: 'prometheus' } },
-}
+const GUIDE = { page: 'docs/production-eks.md' }
 
 /** The Prometheus Operator's own definition isn't at hand, so this one keeps any field. */
 const RULE_DEFINITION = {
@@ -68,10 +58,14 @@ testWith(
       const args = ['upgrade', '--install', 'lockstep', CHART, '-n', 'lockstep', '--values', '-']
       return runTool('helm', args, { env, stdin: JSON.stringify({ ...REQUIRED, ...values }) })
     }
-    await install({})
+    await install({
+      ...parse(blockOf('6. Start the checks', 'yaml', GUIDE)),
+      image: REQUIRED.image,
+    })
     await install({
       ...WITH_ALERTS,
       rotate: { suspend: false, serviceAccount: { annotations: { role: 'mine' } } },
+      clientTlsSecret: 'hsm-client',
       commonLabels: { team: 'keys' },
       podLabels: { tier: 'jobs' },
       podAnnotations: { owner: 'keys' },
@@ -85,14 +79,24 @@ testWith(
     const { data } = await api.call('GET', '/api/v1/namespaces/lockstep/configmaps/lockstep')
     expect(data.LOCKSTEP_SETTINGS).toBe(REQUIRED.settings)
 
-    const rehearsal = blockOf('With Helm', 'sh', { page: 'docs/production.md', index: 1 })
-    const twice = `${rehearsal.replace(/^kubectl .*logs.*/m, '')}\n`.repeat(2)
+    const steps = ['7. Rehearse the hooks', '10. Watch the first rotation'].map((step) =>
+      blockOf(step, 'sh', GUIDE),
+    )
+    const twice = steps
+      .join('')
+      .replace(/^kubectl .*logs.*/gm, '')
+      .repeat(2)
     await runTool('bash', ['-eo', 'pipefail', '-c', twice], { env })
     const job = await api.call('GET', '/apis/batch/v1/namespaces/lockstep/jobs/rehearsal')
     expect(job.spec.template.spec).toMatchObject({
       serviceAccountName: 'lockstep-rotate',
       containers: [{ args: ['lockstep', 'repair', 'payments', '--restart', '--yes'] }],
     })
+    expect(job.spec.template.spec.containers[0].env).toMatchObject([
+      { name: 'LOCKSTEP_CLIENT_CERTIFICATE', valueFrom: { secretKeyRef: { key: 'tls.crt' } } },
+      { name: 'LOCKSTEP_CLIENT_KEY', valueFrom: { secretKeyRef: { key: 'tls.key' } } },
+      { name: 'HTTPS_PROXY' },
+    ])
   },
 )
 
@@ -136,83 +140,46 @@ testWith(
 )
 
 testWith(
-  ['helm', 'promtool'],
-  "the alerts are systemd's, and one fires if the last job has failed",
-  async () => {
-    const { rule } = await render(WITH_ALERTS)
-    const [ofChart, ofUnits] = [rule.spec, parse(readDeployFile('systemd/alerts.yaml'))].map(
-      ({ groups }) => groups[0].rules.slice(0, -1),
-    )
-    expect(ofChart).toEqual(ofUnits)
-
-    function scene(name: string, values: Record<string, string>, alerts: number) {
-      const series = Object.entries(values).map(([metric, value]) => ({
-        series: `kube_cronjob_status_${metric}{namespace="default",cronjob="lockstep-rotate"}`,
-        values: `${value}+0x20`,
-      }))
-      const expr = 'count(ALERTS{alertname="LockstepJobFailed",alertstate="firing"}) or vector(0)'
-      const expected = { expr, eval_time: '20m', exp_samples: [{ labels: '{}', value: alerts }] }
-      return { name, interval: '1m', input_series: series, promql_expr_test: [expected] }
-    }
-    const tests = [
-      scene('succeeded', { last_schedule_time: '5', last_successful_time: '6', active: '0' }, 0),
-      scene('running', { last_schedule_time: '5', last_successful_time: '1', active: '1' }, 0),
-      scene('failed', { last_schedule_time: '5', last_successful_time: '1', active: '0' }, 1),
-      scene('never succeeded', { last_schedule_time: '5', active: '0' }, 1),
-    ]
-    const cwd = await newFolder()
-    await writeFile(join(cwd, 'rules.yaml'), JSON.stringify(rule.spec))
-    await writeFile(join(cwd, 'tests.yaml'), JSON.stringify({ rule_files: ['rules.yaml'], tests }))
-    expect(await runTool('promtool', ['test', 'rules', 'tests.yaml'], { cwd })).toContain('SUCCESS')
-  },
-)
-
-testWith(
-  ['helm', 'curl', 'tini'],
-  'the jobs rotate, lose a race quietly, and push every metric of the alerts',
+  ['helm', 'curl', 'tini', 'prometheus-pushgateway'],
+  "the jobs rotate and lose a race quietly, and a Pushgateway keeps what each release's alerts select",
   async () => {
     // While the first job has the family, its hook starts a second one.
     const second = 'tini -e 5 -- lockstep rotate start --all --due --yes 2>&1 | grep "in use by"'
     await using site = await Site.open('cloudhsm-cli', { every: '90d', 'after-change': second })
-    const gateway = await startRecorder(site.fleet.ready.endpoint, '')
-    const settings = await site.read('lockstep.yaml')
-    const chart = await render({ ...WITH_ALERTS, settings, check: { pushgateway: gateway.url } })
-    const env = { ...site.fleet.env, ...chart.config.data, ADMIN: PASSWORDS.admin }
-    try {
-      for (const { spec } of [chart.rotate, chart.check]) {
-        const { command = ['entrypoint.sh'], args } =
-          spec.jobTemplate.spec.template.spec.containers[0]
-        expect(await runJob(await newFolder(), [...command, ...args], env)).toMatchObject({
-          exitCode: 0,
-        })
-      }
-    } finally {
-      gateway.stop()
+    await using address = await claimAddress()
+    const flags = [`--web.listen-address=${address.host}:9091`, '--persistence.file=']
+    await using _gateway = await startServer('prometheus-pushgateway', flags, /Listening on/)
+    const pushgateway = `http://${address.host}:9091`
+    const values = {
+      ...WITH_ALERTS,
+      settings: await site.read('lockstep.yaml'),
+      check: { pushgateway },
     }
-    expect(
-      chart.rotate.spec.jobTemplate.spec.template.spec.containers[0].command.join(' '),
-    ).toMatch(/^tini -e 5 --/)
+    const [production, staging] = [
+      await render(values, 'production'),
+      await render(values, 'staging'),
+    ]
+
+    const env = { ...site.fleet.env, ...production.config.data, ADMIN: PASSWORDS.admin }
+    const lines = [production.rotate, production.check, staging.check].map(({ spec }) => {
+      const { command = ['entrypoint.sh'], args } =
+        spec.jobTemplate.spec.template.spec.containers[0]
+      return [...command, ...args]
+    })
+    for (const line of lines)
+      expect(await runJob(await newFolder(), line, env)).toMatchObject({ exitCode: 0 })
+    expect(lines[0]?.join(' ')).toMatch(/^tini -e 5 --/)
     expect((await site.passwords()).hsms).toEqual(['other', 'other'])
-    for (const [name] of JSON.stringify(chart.rule).matchAll(/lockstep_\w+/g))
-      expect(gateway.pushes[0]).toContain(`\n${name}{family="payments"`)
+
+    const metrics = await (await fetch(`${pushgateway}/metrics`)).text()
+    const selectors: string[] = [production, staging]
+      .flatMap(({ rule }) => rule.spec.groups[0].rules)
+      .flatMap(({ expr }) => expr.match(/lockstep_\w+\{[^}]*/g) ?? [])
+    expect(new Set(selectors).size).toBe(14)
+    for (const selector of selectors)
+      expect(metrics).toContain(selector.replace('{', '{family="payments",').replace(' ', ''))
   },
 )
-
-/** Renders the chart with its required values and these, and returns its objects. */
-async function render(values: object) {
-  const stdin = JSON.stringify({ ...REQUIRED, ...values })
-  const text = await runTool('helm', ['template', 'lockstep', CHART, '--values', '-'], { stdin })
-  const objects = parseAllDocuments(text).map((document) => document.toJS())
-  function find(kind: string, name: string) {
-    return objects.find((one) => one.kind === kind && one.metadata.name === name)
-  }
-  return {
-    config: find('ConfigMap', 'lockstep'),
-    check: find('CronJob', 'lockstep-check'),
-    rotate: find('CronJob', 'lockstep-rotate'),
-    rule: find('PrometheusRule', 'lockstep'),
-  }
-}
 
 async function writeKubeconfig(folder: string): Promise<string> {
   const cluster = { server: api.url, 'certificate-authority-data': api.certificate }

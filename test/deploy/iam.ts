@@ -7,7 +7,7 @@ export interface Statement {
   readonly Action?: string | string[]
   readonly NotAction?: string | string[]
   readonly Resource?: string | string[]
-  readonly Principal?: { AWS?: string[]; Service?: string }
+  readonly Principal?: { AWS?: string | string[]; Service?: string }
   readonly Condition?: Record<string, Record<string, string | string[]>>
 }
 
@@ -17,12 +17,18 @@ export interface Access {
   readonly resource: string
 }
 
-/** Decides as IAM does whether a trust policy with one statement lets a role assume its own. */
-export function trusts([statement]: readonly Statement[], roleArn: string): boolean {
-  const account = roleArn.split(':')[4] ?? 'none'
-  const isPrincipal = statement?.Principal?.AWS?.some((principal) => principal.includes(account))
-  const callers = statement?.Condition?.['ArnLike']?.['aws:PrincipalArn'] ?? '*'
-  return Boolean(isPrincipal) && matches(callers, roleArn)
+/** Decides as IAM does whether a trust policy allows a role an action, such as `sts:AssumeRole`. */
+export function trusts(policy: readonly Statement[], roleArn: string, action: string): boolean {
+  const account = roleArn.replace(/role\/.*/, 'root')
+  const effects = policy
+    .filter(
+      ({ Action = [], Principal, Condition }) =>
+        matches(Action, action) &&
+        matches(Principal?.AWS ?? [], account) &&
+        matches(Condition?.['ArnLike']?.['aws:PrincipalArn'] ?? '*', roleArn),
+    )
+    .map(({ Effect }) => Effect)
+  return effects.includes('Allow') && !effects.includes('Deny')
 }
 
 /** Decides as IAM does for an identity's policy: it needs an Allow, and any Deny wins. */

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
@@ -7,6 +7,9 @@ import { startBin } from '../helpers/lockstep.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { CA_CERTIFICATE, readDeployFile, runJob } from './job.js'
+
+const CLIENT_KEY = CA_CERTIFICATE.replaceAll('CERTIFICATE', 'PRIVATE KEY')
+const CLIENT_TLS = { LOCKSTEP_CLIENT_CERTIFICATE: CA_CERTIFICATE, LOCKSTEP_CLIENT_KEY: CLIENT_KEY }
 
 const newFolder = tempFolders()
 
@@ -57,15 +60,7 @@ test.each([
   false,
 ])("with the image's set-up, both jobs work if cliConfigOption is %s", async (cliConfigOption) => {
   await using site = await Site.open('cloudhsm-cli', {}, { cliConfigOption })
-  function inSimulator(text: string): string {
-    return text.replaceAll(/\/opt\/cloudhsm\/(bin|etc)/g, site.fleet.dir)
-  }
-  const dockerfile = inSimulator(readDeployFile('Dockerfile'))
-  const wrapper = inSimulator(readDeployFile('cloudhsm-cli.sh'))
-  await writeFile(join(site.fleet.dir, 'cloudhsm-cli.sh'), wrapper, { mode: 0o755 })
-  execFileSync('sh', ['-c', /^RUN (.*host\.cfg.*)/m.exec(dockerfile)?.[1] ?? 'false'])
-  const variables = [...dockerfile.matchAll(/ (LOCKSTEP_\w+)=(\S+)/g)]
-  const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]))
+  const env = await setUpLikeImage(site)
 
   expect((await site.run(ROTATE, env)).exitCode).toBe(0)
   expect(await site.passwords()).toEqual({ hsms: ['new', 'new'], secrets: ['new', 'new'] })
@@ -77,3 +72,56 @@ test.each([
     { works: true, keys: 0 },
   ])
 })
+
+test('a job rotates on clusters that enforce mutual TLS, and its hooks get no variable with the key', async () => {
+  await using site = await Site.open('cloudhsm-cli', { 'after-change': '! env | grep -q PRIVATE' })
+  for (const region of ['us-east-1', 'eu-west-1'])
+    await site.fleet.fault('mtls', '--region', region)
+  const env = {
+    ...site.host(await setUpLikeImage(site)).env,
+    NEW: PASSWORDS.new,
+    LOCKSTEP_SETTINGS: await site.read('lockstep.yaml'),
+  }
+  const line = 'entrypoint.sh lockstep rotate start --yes --new-password env:NEW'.split(' ')
+  expect((await runJob(await newFolder(), line, env)).exitCode).toBe(3)
+
+  const scratch = await newFolder()
+  expect(await runJob(scratch, line, { ...env, ...CLIENT_TLS })).toMatchObject({ exitCode: 0 })
+  expect((await site.passwords()).hsms).toEqual(['new', 'new'])
+  expect((await stat(join(scratch, 'client.key'))).mode & 0o777).toBe(0o600)
+})
+
+test.each([
+  ['empty', ''],
+  ['in JSON', JSON.stringify({ key: CLIENT_KEY })],
+  ['encrypted', CLIENT_KEY.replaceAll('PRIVATE', 'ENCRYPTED PRIVATE')],
+])("a key that is %s stops the job, and isn't shown", async (_, LOCKSTEP_CLIENT_KEY) => {
+  const env = { ...CLIENT_TLS, LOCKSTEP_CLIENT_KEY }
+  expect(await runJob(await newFolder(), ['entrypoint.sh', 'echo', 'started'], env)).toEqual({
+    exitCode: 2,
+    stdout: '',
+    stderr: expect.stringMatching(/^[^-]*LOCKSTEP_CLIENT_KEY has none.\n$/),
+  })
+})
+
+test("the workflow's check of the image passes only if the utility reads descriptor 9", async () => {
+  await using site = await Site.open('cloudhsm-cli', {}, { cliConfigOption: false })
+  const host = site.host(await setUpLikeImage(site))
+  const args = [projectPath('.ci/expect-connection.mjs')]
+  expect(await startBin(process.execPath, args, host).ended).toMatchObject({ exitCode: 0 })
+  execFileSync('ln', ['-sf', 'host.cfg', 'cloudhsm-cli.cfg'], { cwd: site.fleet.dir })
+  expect(await startBin(process.execPath, args, host).ended).toMatchObject({ exitCode: 1 })
+})
+
+/** Does to the simulator's CloudHSM CLI what the Dockerfile does to AWS's, and returns its variables. */
+async function setUpLikeImage({ fleet }: Site): Promise<Record<string, string>> {
+  function inSimulator(text: string): string {
+    return text.replaceAll(/\/opt\/cloudhsm\/(bin|etc)/g, fleet.dir)
+  }
+  const dockerfile = inSimulator(readDeployFile('Dockerfile'))
+  const wrapper = inSimulator(readDeployFile('cloudhsm-cli.sh'))
+  await writeFile(join(fleet.dir, 'cloudhsm-cli.sh'), wrapper, { mode: 0o755 })
+  execFileSync('sh', ['-c', /^RUN (.*host\.cfg.*)/m.exec(dockerfile)?.[1] ?? 'false'])
+  const variables = [...dockerfile.matchAll(/ (LOCKSTEP_\w+)=(\S+)/g)]
+  return Object.fromEntries(variables.map(([, name, value]) => [name, value]))
+}

@@ -1,4 +1,4 @@
-// The jobs of deploy/ on the simulator, set up as docs/production.md says. A second family,
+// The jobs of deploy/ on the simulator, set up as docs/production-ecs.md says. A second family,
 // `signing`, is in another account, and has a secret outside hsm/. The first family's source uses the
 // job's own role, and its destination the role of the job's account.
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -13,7 +13,7 @@ import { testWith } from '../helpers/installed.js'
 import { startBin } from '../helpers/lockstep.js'
 import { accessTo, simulate } from '../helpers/simulator.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { allows, grantsOf, matches, trusts } from './iam.js'
+import { allows, grantsOf, matches } from './iam.js'
 import { readDeployFile } from './job.js'
 import { containerOf, planJobs, type Resources, readPolicies, TOFU } from './module.js'
 import { type RecordedCall, startRecorder } from './recorder.js'
@@ -31,8 +31,6 @@ const DEPLOYMENTS = [
   { account_id: HOME, region: US },
   { account_id: MEMBER, region: EU },
 ]
-const SSO = `arn:aws:iam::${HOME}:role/aws-reserved/sso.amazonaws.com`
-const PEOPLE = `${SSO}/*AWSReservedSSO_Hsm_${'?'.repeat(16)}`
 const users = [
   { type: 'CO', name: 'admin', password: ADMIN },
   { type: 'CU', name: 'app_crypto', password: OLD },
@@ -68,7 +66,8 @@ let restore: () => void
 beforeAll(async () => {
   // This takes the keys for `rotate admin` out of their comments.
   const settings = parse(readDeployFile('lockstep.yaml').replace(/# (?=[\w-]+: )/g, ''))
-  const ownRole = `arn:aws:iam::${HOME}:role/lockstep-rotate`
+  const ownRole = settings.defaults['role-arn']
+  delete settings.defaults['role-arn']
   settings.families.payments.destinations = [{ cluster: `${EU}/${B}`, 'role-arn': ownRole }]
   settings.families.signing = {
     source: `${EU}/${C}`,
@@ -100,24 +99,6 @@ afterAll(recorder.stop)
 afterAll(fleet.stop)
 
 describe('the policies', () => {
-  testWith('tofu', "an account's role for a job trusts only that job and the people", async () => {
-    const { account_trust } = await policiesIn(MEMBER)
-    const person = `${SSO}/eu-west-1/AWSReservedSSO_Hsm_0123456789abcdef`
-    for (const job of JOBS) {
-      const own = `arn:aws:iam::${HOME}:role/lockstep-${job}-${US}`
-      const callers = [
-        ...[...JOBS, 'execution', 'scheduler'].map(
-          (name) => `arn:aws:iam::${HOME}:role/lockstep-${name}-${US}`,
-        ),
-        `${own}-copy`,
-        own.replace(HOME, '999999999999'),
-        person,
-        person.replace('Hsm_', 'Hsm_ReadOnly_'),
-      ]
-      expect(callers.filter((arn) => trusts(account_trust[job], arn))).toEqual([own, person])
-    }
-  })
-
   testWith('tofu', 'both jobs may use KMS only through Secrets Manager', async () => {
     const { job_policies } = await policiesIn(HOME)
     for (const job of JOBS) {
@@ -181,9 +162,10 @@ describe('the policies', () => {
 describe("CloudWatch's alarms", () => {
   testWith(TOFU, 'each one finds its metric in a healthy check', async () => {
     const { stdout } = await succeed(await commandOf('check'))
-    expect(await seenBy('not-ready', stdout)).toEqual(['payments 0', 'signing 0'])
+    expect(await seenBy('warning-not-ready', stdout)).toEqual(['payments 0', 'signing 0'])
     expect(await seenBy('warning-keys', stdout)).toEqual(['payments 0', 'signing 0'])
-    expect(await seenBy('check-missing', stdout)).toHaveLength(2)
+    expect(await seenBy('warning-failed-over', stdout)).toEqual(['payments 0', 'signing 0'])
+    expect(await seenBy('warning-check-missing', stdout)).toHaveLength(2)
     expect(await seenBy('not-working', stdout)).toHaveLength(3)
     expect(await seenBy('stopped', stdout)).toHaveLength(3)
   })
@@ -193,21 +175,27 @@ describe("CloudWatch's alarms", () => {
     await lockUserIn(C)
     const { stdout } = await run(await commandOf('check'))
     await fleet.fault('region-lost', '--region', US, '--off')
-    expect(await seenBy('not-ready', stdout)).toEqual(['payments 1', 'signing 1'])
+    expect(await seenBy('warning-not-ready', stdout)).toEqual(['payments 1', 'signing 1'])
     expect(await seenBy('not-working', stdout)).toEqual([`payments ${EU} 1`, `signing ${EU} 0`])
   })
 
   testWith(TOFU, 'each rings for the bad value, and only check-missing for no data', async () => {
     const resources = await ecsJobs()
-    const rules = ['not-ready', 'not-working', 'stopped', 'check-missing'].map((name) => {
-      const alarm = resources[`aws_cloudwatch_metric_alarm lockstep-${name}`]
-      return [name, alarm.comparison_operator, alarm.threshold, alarm.treat_missing_data]
-    })
+    const rules = Object.values(resources)
+      .filter(({ alarm_name }) => alarm_name)
+      .map((alarm) => [
+        alarm.alarm_name,
+        alarm.comparison_operator,
+        alarm.threshold,
+        alarm.treat_missing_data,
+      ])
     expect(rules).toEqual([
-      ['not-ready', 'GreaterThanOrEqualToThreshold', 1, 'missing'],
-      ['not-working', 'LessThanThreshold', 1, 'missing'],
-      ['stopped', 'GreaterThanOrEqualToThreshold', 1, 'missing'],
-      ['check-missing', 'LessThanThreshold', 1, 'breaching'],
+      ['lockstep-not-working', 'LessThanThreshold', 1, 'ignore'],
+      ['lockstep-stopped', 'GreaterThanOrEqualToThreshold', 1, 'ignore'],
+      ['lockstep-warning-check-missing', 'LessThanThreshold', 1, 'breaching'],
+      ['lockstep-warning-failed-over', 'GreaterThanOrEqualToThreshold', 86_400, 'ignore'],
+      ['lockstep-warning-keys', 'GreaterThanOrEqualToThreshold', 1, 'ignore'],
+      ['lockstep-warning-not-ready', 'GreaterThanOrEqualToThreshold', 1, 'ignore'],
     ])
   })
 
@@ -259,7 +247,6 @@ function policiesIn(account: string, otherSecrets = OTHER_SECRETS) {
     region: account === HOME ? US : EU,
     other_secret_arns: otherSecrets,
     deployments: DEPLOYMENTS,
-    operator_role_arns: [PEOPLE],
   })
 }
 
@@ -280,8 +267,10 @@ async function compareWithPolicies(job: Job) {
       return allows(own, call)
     return call.role === `arn:aws:iam::${MEMBER}:role/lockstep-${job}` && allows(member, call)
   }
-  // Only Secrets Manager calls KMS, and only Pod Identity's sessions need TagSession.
-  const grants = grantsOf(own).filter(({ action }) => !/^kms:|TagSession/.test(action))
+  // Only Secrets Manager calls KMS, and these sessions have no tags and no source identity.
+  const grants = grantsOf(own).filter(
+    ({ action }) => !/^kms:|TagSession|SourceIdentity/.test(action),
+  )
   const { calls } = recorder
   return {
     denied: calls.filter((call) => !isAllowed(call)),

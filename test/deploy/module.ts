@@ -17,8 +17,13 @@ export type Attributes = ReturnType<typeof JSON.parse>
 /** Resources under keys such as `aws_sns_topic lockstep`, as `addressOf` makes them. */
 export type Resources = Record<string, Attributes>
 
-/** The statements of what each job may do, and of who may assume the account's role for that job. */
-type Policies = Record<'job_policies' | 'account_trust', Record<'check' | 'rotate', Statement[]>>
+/** The statements of each document in modules/policies. */
+interface Policies {
+  readonly job_policies: Record<'check' | 'rotate', Statement[]>
+  readonly account_trust: Record<'check' | 'rotate' | 'recovery', Statement[]>
+  readonly caller_policies: Record<'checker' | 'host' | 'operator', Statement[]>
+  readonly recovery: Statement[]
+}
 
 /** Evaluates modules/policies with these inputs. That needs only `tofu`, and no provider. */
 export async function readPolicies(inputs: Record<string, string | object>): Promise<Policies> {
@@ -78,7 +83,7 @@ export function containerOf(resources: Resources, job: string): Attributes {
 }
 
 /**
- * Copies deploy/ into an empty folder as docs/production.md says, and adds a folder of plugins that has the
+ * Copies deploy/ into an empty folder as docs/production-ecs.md says, and adds a folder of plugins that has the
  * installed provider.
  */
 export async function copyDeployFolder(deploy: string): Promise<string> {
@@ -109,6 +114,8 @@ function jobsCall(slot: number, interval: number): object {
   return {
     source: '../modules/ecs-jobs',
     name: 'lockstep',
+    region: 'us-east-1',
+    create_cluster: true,
     task_role_arns: { check: `${role}-check-us-east-1`, rotate: `${role}-rotate-us-east-1` },
     topic_arn: 'arn:aws:sns:us-east-1:111122223333:lockstep',
     iam_path: '/',
@@ -123,7 +130,8 @@ function jobsCall(slot: number, interval: number): object {
       ca_certificate: CA_CERTIFICATE,
       subnet_ids: ['subnet-0aaa'],
       security_group_ids: ['sg-0aaa'],
-      cluster_arn: null,
+      client_tls: null,
+      cluster_arn: [],
       cpu: 1024,
       memory: 4096,
       environment: {},

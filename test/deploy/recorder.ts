@@ -9,13 +9,11 @@ export interface RecordedCall extends Access {
 }
 
 /**
- * Starts a proxy that records the signed calls to the simulator. It also keeps what is put to
- * /metrics, as a Pushgateway does.
+ * Starts a proxy that records the signed calls to the simulator.
  * @param account is that of the job's own role
  */
 export async function startRecorder(endpoint: string, account: string) {
   const calls: RecordedCall[] = []
-  const pushes: string[] = []
   /** The ARN of the role that each session token belongs to. */
   const roles = new Map<string, string>()
 
@@ -38,11 +36,6 @@ export async function startRecorder(endpoint: string, account: string) {
   const server = createServer({ keepAliveTimeout: 0 }, async (incoming, outgoing) => {
     const { url = '', method, headers } = incoming
     const body = await text(incoming)
-    if (method === 'PUT' && url.startsWith('/metrics/job/')) {
-      pushes.push(body)
-      outgoing.end()
-      return
-    }
     record(incoming, body)
     request(endpoint + url, { method, headers, agent: false }, async (response) => {
       const answer = await text(response)
@@ -54,7 +47,7 @@ export async function startRecorder(endpoint: string, account: string) {
       .end(body)
   })
   const { url, [Symbol.dispose]: stop } = await listenOnLoopback(server)
-  return { url, calls, pushes, stop }
+  return { url, calls, stop }
 }
 
 /** STS and SNS get a form, and the other services JSON. */

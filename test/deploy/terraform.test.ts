@@ -10,13 +10,14 @@ import {
   PutSecretValueCommand,
   SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
-import { afterAll, expect, jest } from '@jest/globals'
+import { afterEach, expect, jest } from '@jest/globals'
 import { listenOnLoopback } from '../aws/stand-ins.js'
 import { callMoto, type Moto, startMoto } from '../contract/moto.js'
 import { PASSWORDS, Site } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
 import { projectPath } from '../helpers/project.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { allows } from './iam.js'
 import { readDeployFile, runJob, runTool } from './job.js'
 import {
   type Attributes,
@@ -40,7 +41,7 @@ jest.setTimeout(900_000)
 
 const newFolder = tempFolders()
 let moto: Moto | undefined
-afterAll(() => moto?.stop())
+afterEach(() => moto?.stop())
 
 testWith('tofu', 'the module is formatted', async () => {
   await runTool('tofu', ['fmt', '-check', '-recursive', projectPath('deploy/terraform')])
@@ -48,7 +49,7 @@ testWith('tofu', 'the module is formatted', async () => {
 
 testWith(
   TOFU,
-  "the module's own tests pass, and the example for EKS is valid, also in a cold Region without it",
+  "the module's own tests pass, and the examples are valid, also in a cold Region without EKS",
   async () => {
     const deploy = await copyDeployFolder(await newFolder())
     const module = await initialize(deploy, 'terraform')
@@ -57,7 +58,7 @@ testWith(
     await cp(join(deploy, 'terraform/examples/eks'), cold, { recursive: true })
     const locals = { region: 'eu-north-1', cluster_ids: [], eks_cluster: null, is_cold: true }
     await writeFile(join(cold, 'override.tf.json'), JSON.stringify({ locals }))
-    for (const example of ['eks', 'cold']) {
+    for (const example of ['eks', 'cold', 'systemd']) {
       const cwd = await initialize(deploy, `terraform/examples/${example}`)
       expect(await runTool('tofu', ['validate', '-no-color'], { cwd })).not.toContain('Warning')
     }
@@ -71,19 +72,15 @@ testWith(
     moto = await startMoto()
     await using site = await Site.open('cloudhsm-cli')
     using clusters = await startClusterStandIn()
-    const env = {
-      AWS_ACCESS_KEY_ID: 'TEST',
-      AWS_SECRET_ACCESS_KEY: 'TEST',
-      AWS_ENDPOINT_URL: moto.endpoint,
-      AWS_ENDPOINT_URL_CLOUDHSM_V2: clusters.url,
-    }
+    const env = variablesFor(clusters.url)
     const deploy = await copyDeployFolder(await newFolder())
     const roots = await Promise.all(SITES.map((one) => writeRoot(deploy, one)))
     function inEach(...args: string[]): Promise<string[]> {
       return Promise.all(roots.map((cwd) => runTool('tofu', [...args, '-no-color'], { cwd, env })))
     }
 
-    await inEach('apply', '-auto-approve')
+    // The first Region creates the account's roles.
+    for (const cwd of roots) await runTool('tofu', ['apply', '-auto-approve'], { cwd, env })
     await inEach('plan', '-detailed-exitcode')
     const states = await Promise.all(roots.map(readState))
     for (const state of states) {
@@ -135,10 +132,60 @@ testWith(
   },
 )
 
+testWith(
+  [...TOFU, 'moto_server'],
+  'the module fits a root with sensitive and unknown inputs, depends_on, and a statement for a secret',
+  async () => {
+    moto = await startMoto()
+    using clusters = await startClusterStandIn()
+    for (const id of ['cluster-aaaaaaaaaaa', 'cluster-ccccccccccc'])
+      await createCluster('us-east-1', id)
+    const deploy = await copyDeployFolder(await newFolder())
+    await cp(projectPath('test/deploy/foreign-root.tf'), join(deploy, 'root/main.tf'))
+    const cwd = await initialize(deploy, 'root')
+    function tofu(...args: string[]): Promise<string> {
+      return runTool('tofu', [...args, '-no-color'], { cwd, env: variablesFor(clusters.url) })
+    }
+    const apply = ['apply', '-auto-approve', '-target=module.lockstep']
+
+    await tofu('plan')
+    await tofu(...apply)
+    // A change to what the module depends on puts off all its lookups.
+    const second = await tofu(...apply, '-var=network=second')
+    expect(second.match(/.* be replaced.*/g)).toBeNull()
+    const command = new GetResourcePolicyCommand({ SecretId: 'hsm/payments' })
+    const { ResourcePolicy = '' } = await secretsIn('us-east-1').send(command)
+    expect(JSON.parse(ResourcePolicy).Statement).toMatchObject([
+      { Sid: 'KeepPasswords' },
+      { Sid: 'Signer' },
+    ])
+
+    const state = await readState(cwd)
+    const keys = ['hsm-admin', 'hsm'].map(
+      (prefix) => state[`aws_secretsmanager_secret ${prefix}/payments`].kms_key_id,
+    )
+    expect(keys).toEqual(allOf(state, 'aws_kms_key').map(({ arn }) => arn))
+    expect(allOf(state, 'aws_ecs_cluster')).toMatchObject([{ name: 'own' }])
+    const valueFrom = state['aws_secretsmanager_secret client-key'].arn
+    expect(containerOf(state, 'check').secrets).toEqual([
+      { name: 'LOCKSTEP_CLIENT_KEY', valueFrom },
+    ])
+    const { Statement } = JSON.parse(state['aws_iam_role_policy execution'].policy)
+    expect(
+      allows(Statement, { action: 'secretsmanager:GetSecretValue', resource: valueFrom }),
+    ).toBe(true)
+
+    // The remaining cluster moves up in the list, and must keep its rule and its alarm.
+    const fewer = ['-var=network=second', '-var=cluster_ids=["cluster-ccccccccccc"]']
+    await tofu(...apply, ...fewer)
+    await tofu('plan', '-detailed-exitcode', '-target=module.lockstep', ...fewer)
+  },
+)
+
 function expectAlarmsToNotify(state: Resources): void {
   const topic = state['aws_sns_topic lockstep'].arn
   const alarms = allOf(state, 'aws_cloudwatch_metric_alarm')
-  expect(alarms.map(({ alarm_actions }) => alarm_actions)).toEqual(Array(6).fill([topic]))
+  expect(alarms.map(({ alarm_actions }) => alarm_actions)).toEqual(Array(7).fill([topic]))
   expect(allOf(state, 'aws_cloudwatch_event_target')).toMatchObject([
     { rule: 'lockstep-job-failed', arn: topic },
   ])
@@ -162,6 +209,9 @@ function expectEachRoleToHaveItsPolicy(state: Resources): void {
   expect(attached.sort()).toEqual([
     'lockstep-check has lockstep-check-us-east-1',
     'lockstep-check-us-east-1 has lockstep-check-us-east-1',
+    'lockstep-recovery has lockstep-hook-signer-us-east-1',
+    'lockstep-recovery has lockstep-recovery-us-east-1',
+    'lockstep-recovery has lockstep-rotate-us-east-1',
     'lockstep-rotate has lockstep-hook-signer-us-east-1',
     'lockstep-rotate has lockstep-rotate-us-east-1',
     'lockstep-rotate-us-east-1 has lockstep-hook-signer-us-east-1',
@@ -186,7 +236,7 @@ async function readState(root: string): Promise<Resources> {
   )
 }
 
-/** Copies the example for a Region, gives it that Region's values, and creates its audit log. */
+/** Copies the example for a Region, gives it that Region's values, and creates its cluster. */
 async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITES)[number]) {
   const path = `terraform/regions/${region}`
   await mkdir(join(deploy, path), { recursive: true })
@@ -199,23 +249,41 @@ async function writeRoot(deploy: string, { region, cluster, slot }: (typeof SITE
     vpc_id: /<vpcId>(.+?)</.exec(vpcs)?.[1],
     image: `${ACCOUNT}.dkr.ecr.${region}.amazonaws.com/lockstep@sha256:${'0'.repeat(64)}`,
     rotate_hour: 3,
+    accounts: Object.fromEntries(SITES.map((one) => [one.region, ACCOUNT])),
+    create_account_roles: slot === 1,
   }
-  // Roles are global, so only the first Region gets those of the account.
-  const deployments = slot === 1 ? [{ account_id: ACCOUNT, region }] : []
-  const override = { locals, module: { lockstep: { deployments } } }
-  await writeFile(join(deploy, path, 'override.tf.json'), JSON.stringify(override))
-  const logGroup = JSON.stringify({ logGroupName: `/aws/cloudhsm/${cluster}` })
-  await call(region, 'logs', logGroup, 'Logs_20140328.CreateLogGroup')
+  await writeFile(join(deploy, path, 'override.tf.json'), JSON.stringify({ locals }))
+  await createCluster(region, cluster)
   return initialize(deploy, path)
 }
 
-/** moto's clusters have no security group, so this lists each cluster with its Region's default group. */
+/** Creates what AWS would create with a cluster: its audit log, and a security group of its name. */
+async function createCluster(region: string, cluster: string): Promise<void> {
+  const logGroup = JSON.stringify({ logGroupName: `/aws/cloudhsm/${cluster}` })
+  await call(region, 'logs', logGroup, 'Logs_20140328.CreateLogGroup')
+  await call(region, 'ec2', `Action=CreateSecurityGroup&GroupName=${cluster}&GroupDescription=HSMs`)
+}
+
+function variablesFor(clustersUrl: string): Record<string, string> {
+  return {
+    AWS_ACCESS_KEY_ID: 'TEST',
+    AWS_SECRET_ACCESS_KEY: 'TEST',
+    AWS_ENDPOINT_URL: moto?.endpoint ?? '',
+    AWS_ENDPOINT_URL_CLOUDHSM_V2: clustersUrl,
+  }
+}
+
+/** moto's clusters have no security group, so this lists each cluster with the group of its name. */
 function startClusterStandIn() {
   return listenOnLoopback(
     createServer(async (request, response) => {
       const [ClusterId] = JSON.parse(await text(request)).Filters.clusterIds
-      const region = SITES.find(({ cluster }) => cluster === ClusterId)?.region ?? ''
-      const groups = await call(region, 'ec2', 'Action=DescribeSecurityGroups&GroupName.1=default')
+      const region = SITES.find(({ cluster }) => cluster === ClusterId)?.region ?? 'us-east-1'
+      const groups = await call(
+        region,
+        'ec2',
+        `Action=DescribeSecurityGroups&GroupName.1=${ClusterId}`,
+      )
       const SecurityGroup = /<groupId>(.+?)</.exec(groups)?.[1]
       response.end(JSON.stringify({ Clusters: [{ ClusterId, SecurityGroup, State: 'ACTIVE' }] }))
     }),

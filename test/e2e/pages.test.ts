@@ -19,7 +19,7 @@ test("the README's path is the rotation of its picture, with four prompts and no
 })
 
 test('every link between pages leads to a file and a heading that exist', () => {
-  const pages = ['.', 'deploy/systemd', 'deploy/terraform', 'docs', 'fixtures', 'src/simulator']
+  const pages = ['.', 'deploy/terraform', 'docs', 'fixtures', 'src/simulator']
     .flatMap((folder) => readdirSync(projectPath(folder)).map((name) => projectPath(folder, name)))
     .filter((path) => path.endsWith('.md'))
   const broken = []

@@ -11,6 +11,6 @@ test('the only job of a release that can write comes after the guard, and waits 
     Object.values(jobs[name].permissions).includes('write'),
   )
   expect([on, permissions, writers]).toEqual(['workflow_dispatch', {}, ['publish']])
-  expect(jobs.publish).toMatchObject({ environment: 'release', needs: ['ci', 'pack'] })
+  expect(jobs.publish).toMatchObject({ environment: 'release', needs: ['ci', 'image', 'pack'] })
   expect(jobs.pack.needs).toBe('guard')
 })

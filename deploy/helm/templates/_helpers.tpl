@@ -49,7 +49,8 @@ restartPolicy: Never
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 volumes:
-  - { name: scratch, emptyDir: {} }
+  # This keeps the key for mutual TLS, and what hooks write, off the node's disk.
+  - { name: scratch, emptyDir: { medium: Memory } }
   {{- with .Values.volumes }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
 {{- with get $.Values $key }}
@@ -70,7 +71,14 @@ volumeMounts:
 # The image's entrypoint.sh writes these variables to files, so an upgrade can't change a running job.
 envFrom:
   - configMapRef: { name: {{ include "lockstep.fullname" . }} }
-{{- with .Values.env }}
-env: {{- toYaml . | nindent 2 }}
+{{- if or .Values.clientTlsSecret .Values.env }}
+env:
+  {{- with .Values.clientTlsSecret }}
+  - name: LOCKSTEP_CLIENT_CERTIFICATE
+    valueFrom: { secretKeyRef: { name: {{ quote . }}, key: tls.crt } }
+  - name: LOCKSTEP_CLIENT_KEY
+    valueFrom: { secretKeyRef: { name: {{ quote . }}, key: tls.key } }
+  {{- end }}
+  {{- with .Values.env }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}
 {{- end }}

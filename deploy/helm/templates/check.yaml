@@ -1,5 +1,7 @@
 {{- $check := .Values.check }}
 {{- $interval := int $check.intervalMinutes }}
+{{- /* Prometheus would rename a plain "namespace", unless it scrapes with honor_labels. */}}
+{{- $group := printf "job/lockstep/helm_namespace/%s/helm_release/%s" .Release.Namespace .Release.Name }}
 {{- /* Checks that run at the same moment would each cost a refused login, so every slot has minutes of its own. */}}
 {{- $first := mod (include "lockstep.ofSlot" (list . (list 0 12 24 6 18))) $interval -}}
 apiVersion: batch/v1
@@ -34,16 +36,16 @@ spec:
             - name: lockstep
               {{- if $check.pushgateway }}
               # The metrics report the result, so the Job fails only if there are none, or curl does.
-              # An upload replaces all earlier metrics.
+              # An upload replaces this release's earlier metrics. curl waits two minutes for a restart.
               args:
                 - sh
                 - -c
                 - |
                   lockstep check --role-name "$1" --out "$TMPDIR/check.prom"
-                  curl --fail --silent --show-error --retry 3 --upload-file "$TMPDIR/check.prom" "$2"
+                  curl --fail --silent --show-error --retry 7 --retry-connrefused --upload-file "$TMPDIR/check.prom" "$2"
                 - check
                 - {{ $check.roleName | quote }}
-                - {{ printf "%s/metrics/job/lockstep" (trimSuffix "/" $check.pushgateway) | quote }}
+                - {{ printf "%s/metrics/%s" (trimSuffix "/" $check.pushgateway) $group | quote }}
               {{- else }}
               args: [lockstep, check, --role-name, {{ $check.roleName | quote }}]
               {{- end }}

@@ -7,9 +7,6 @@ mock_provider "aws" {
   mock_data "aws_partition" {
     defaults = { partition = "aws" }
   }
-  mock_data "aws_region" {
-    defaults = { region = "us-east-1" }
-  }
   mock_data "aws_cloudwatch_log_groups" {
     defaults = { log_group_names = ["/aws/cloudhsm/cluster-aaaaaaaaaaa"] }
   }
@@ -20,7 +17,7 @@ mock_provider "aws" {
     defaults = { arn = "arn:aws:iam::111122223333:policy/mock" }
   }
   mock_resource "aws_sns_topic" {
-    defaults = { arn = "arn:aws:sns:us-east-1:111122223333:mock" }
+    defaults = { arn = "arn:aws:sns:us-east-1:111122223333:mock", region = "us-east-1" }
   }
   mock_resource "aws_ecs_cluster" {
     defaults = { arn = "arn:aws:ecs:us-east-1:111122223333:cluster/mock" }
@@ -73,22 +70,23 @@ run "pod_identity_in_several_accounts" {
   }
 
   assert {
-    condition     = [aws_iam_role_policy_attachment.account_hook["mine"].role, aws_iam_role_policy_attachment.account_cold_start[0].role] == ["hsm-rotate", "hsm-rotate"]
-    error_message = "Hooks and failovers act as the account's role, so that needs their policies."
+    condition     = [for one in aws_iam_role_policy_attachment.account_hook : one.role] == ["hsm-recovery", "hsm-rotate"]
+    error_message = "Hooks act as the account's role, also in a failover, so both roles need their policies."
   }
 }
 
-run "only_a_cluster_with_an_audit_log_is_watched" {
+run "a_cold_cluster_has_no_alarm" {
   command = plan
 
   variables {
-    cluster_ids      = ["cluster-aaaaaaaaaaa", "cluster-ccccccccccc"]
+    cluster_ids      = ["cluster-aaaaaaaaaaa"]
+    cold_cluster_ids = ["cluster-ccccccccccc"]
     hsm_client_cidrs = ["10.0.8.0/27", "10.1.8.0/27"]
   }
 
   assert {
-    condition     = keys(aws_cloudwatch_metric_alarm.login_refused) == ["cluster-aaaaaaaaaaa"] && length(aws_vpc_security_group_ingress_rule.hsm) == 4
-    error_message = "Both clusters must let both ranges in, and only the first can have an alarm."
+    condition     = one(aws_cloudwatch_metric_alarm.login_refused).alarm_name == "lockstep-login-refused-cluster-aaaaaaaaaaa" && length(aws_vpc_security_group_ingress_rule.hsm) == 2
+    error_message = "Both clusters must let the clients in, and only the first can have an alarm."
   }
 
   assert {
@@ -119,6 +117,8 @@ run "schedules_and_alarms_follow_the_interval" {
 
   variables {
     name                     = "lockstep"
+    region                   = "us-east-1"
+    create_cluster           = true
     task_role_arns           = { check = "arn:aws:iam::111122223333:role/check", rotate = "arn:aws:iam::111122223333:role/rotate" }
     topic_arn                = "arn:aws:sns:us-east-1:111122223333:lockstep"
     iam_path                 = "/"
@@ -133,7 +133,8 @@ run "schedules_and_alarms_follow_the_interval" {
       ca_certificate         = "none"
       subnet_ids             = ["subnet-0aaa"]
       security_group_ids     = ["sg-0aaa"]
-      cluster_arn            = null
+      client_tls             = null
+      cluster_arn            = []
       cpu                    = 1024
       memory                 = 4096
       environment            = {}
@@ -143,14 +144,14 @@ run "schedules_and_alarms_follow_the_interval" {
   }
 
   assert {
-    condition     = [for schedule in aws_scheduler_schedule.job : schedule.schedule_expression] == ["cron(4,14,24,34,44,54 * * * ? *)"]
+    condition     = [for schedule in aws_scheduler_schedule.job : schedule.schedule_expression if schedule.state == "ENABLED"] == ["cron(4,14,24,34,44,54 * * * ? *)"]
     error_message = "Without rotate_hour, only the check must be scheduled, in its slot's minutes."
   }
 
   assert {
     condition = {
       for name, alarm in aws_cloudwatch_metric_alarm.check : name => one(alarm.metric_query).period * alarm.evaluation_periods / 60
-    } == { check-missing = 30, not-ready = 20, not-working = 20, stopped = 40, warning-keys = 20 }
+    } == { warning-check-missing = 30, warning-not-ready = 20, warning-failed-over = 20, not-working = 20, stopped = 40, warning-keys = 20 }
     error_message = "The minutes that each alarm looks at must follow from the interval."
   }
 }
@@ -169,10 +170,23 @@ run "values_that_would_open_too_much_are_refused" {
   command = plan
 
   variables {
+    deployments        = [{ account_id = "111122223333", region = "us-east-1" }]
     secret_names       = ["prod/admin"]
     hsm_client_cidrs   = ["10.0.0.0/8"]
     operator_role_arns = ["arn:aws:iam::111122223333:role/AWSReservedSSO_Hsm_*"]
   }
 
   expect_failures = [var.secret_names, var.hsm_client_cidrs, var.operator_role_arns]
+}
+
+run "values_that_would_silently_do_nothing_are_refused" {
+  command = plan
+
+  variables {
+    topic_kms_key_arn = "alias/aws/sns"
+    secret_policies   = { "hsm/typo" = "{\"Statement\": []}" }
+    checker_role_arns = ["arn:aws:iam::111122223333:role/WithoutDeployments"]
+  }
+
+  expect_failures = [var.topic_kms_key_arn, var.secret_policies, var.checker_role_arns]
 }

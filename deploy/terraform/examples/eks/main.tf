@@ -1,5 +1,4 @@
-# One Region, for the Helm chart on EKS, with IAM Identity Center. Copy this folder for each Region, and
-# edit the locals. Move the lockstep.yaml beside this file over deploy/lockstep.yaml, and edit that.
+# One Region, for the Helm chart on EKS, with IAM Identity Center. docs/production-eks.md has the steps.
 
 locals {
   # These are the same in every copy. Regions may share an account.
@@ -8,24 +7,45 @@ locals {
     eu-west-1  = "444455556666"
     eu-north-1 = "777788889999"
   }
-  permission_set = "HsmOperator"
+  # The permission sets of the people who rotate and fail over, and of those who may only check.
+  permission_sets = { operator = "HsmOperator", checker = "HsmChecker" }
   # A role in each account that you can assume without Identity Center, which depends on one Region.
   emergency_role = "BreakGlass"
   # The subnets of the pods and of your hosts, in all Regions.
   hsm_client_cidrs = ["10.0.8.0/24", "10.1.8.0/24"]
+  secret_names     = ["lockstep/payments", "hsm-admin/payments", "hsm/payments"]
+  emails           = ["hsm-team@example.com"]
 
   # These differ.
   region      = "us-east-1"
   cluster_ids = ["cluster-aaaaaaaaaaa"]
+  # The clusters that have never had an HSM.
+  cold_cluster_ids = []
   # Null in a Region without EKS, which then runs no jobs.
   eks_cluster = "apps"
   # Whether this Region has no HSMs, so that a failover must create them.
   is_cold = false
   # Of the Regions that share an account, only one creates its roles. Apply that one first.
   create_account_roles = true
+}
 
+locals {
   account_id  = local.accounts[local.region]
   account_ids = distinct(values(local.accounts))
+
+  # The roles of a permission set end in 16 random characters. A * there would also match HsmOperator_ReadOnly.
+  people = {
+    for kind, name in local.permission_sets : kind => [
+      for id in local.account_ids : "arn:aws:iam::${id}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${name}_????????????????"
+    ]
+  }
+}
+
+variable "pager_url" {
+  description = "Your pager's HTTPS endpoint for SNS."
+  type        = string
+  default     = null
+  sensitive   = true
 }
 
 terraform {
@@ -49,24 +69,21 @@ provider "aws" {
 module "lockstep" {
   source = "../.."
 
-  secret_names     = ["lockstep/payments", "hsm-admin/payments", "hsm/payments"]
+  secret_names     = local.secret_names
   cluster_ids      = local.cluster_ids
+  cold_cluster_ids = local.cold_cluster_ids
   hsm_client_cidrs = local.hsm_client_cidrs
-  emails           = ["oncall@example.com"]
+  emails           = local.emails
+  pager_url        = var.pager_url
   eks              = local.eks_cluster == null ? null : { cluster_name = local.eks_cluster }
   allow_cold_start = local.is_cold
 
   create_account_roles = local.create_account_roles
   deployments          = [for region, id in local.accounts : { account_id = id, region = region }]
-  # The roles of a permission set end in 16 random characters. A * there would also match HsmOperator_ReadOnly.
-  operator_role_arns = flatten([
-    for id in local.account_ids : [
-      "arn:aws:iam::${id}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${local.permission_set}_????????????????",
-      "arn:aws:iam::${id}:role/${local.emergency_role}",
-    ]
-  ])
+  operator_role_arns   = concat(local.people.operator, [for id in local.account_ids : "arn:aws:iam::${id}:role/${local.emergency_role}"])
+  checker_role_arns    = local.people.checker
 
-  # The Kubernetes recipes of docs/applications.md need this policy, and the access entry below.
+  # The Kubernetes recipes of docs/applications.md need this policy, and the access entries below.
   hook_policies = local.eks_cluster == null ? {} : {
     eks = jsonencode({
       Version = "2012-10-17"
@@ -80,11 +97,11 @@ module "lockstep" {
 }
 
 resource "aws_eks_access_entry" "hooks" {
-  count = local.eks_cluster == null ? 0 : 1
+  for_each = toset(local.eks_cluster == null ? [] : ["rotate", "recovery"])
 
-  # The provider requires a name even if the count is 0.
+  # The provider requires a name even if there is no entry.
   cluster_name      = coalesce(local.eks_cluster, "none")
-  principal_arn     = module.lockstep.account_role_arns.rotate
+  principal_arn     = module.lockstep.account_role_arns[each.key]
   kubernetes_groups = ["lockstep"]
 }
 
@@ -93,19 +110,12 @@ output "repository_url" {
   value       = module.lockstep.repository_url
 }
 
-output "role_arn" {
-  description = "Put this into lockstep.yaml as role-arn."
-  value       = module.lockstep.account_role_arns.rotate
+output "operator_policy" {
+  description = "Give this to the people who rotate and fail over."
+  value       = module.lockstep.caller_policies.operator
 }
 
-output "operator_policy" {
-  description = "All that the permission set and the emergency role need for lockstep."
-  value = jsonencode({
-    Version = "2012-10-17"
-    Statement = [{
-      Effect   = "Allow"
-      Action   = ["sts:AssumeRole", "sts:TagSession"]
-      Resource = [for id in local.account_ids : "arn:aws:iam::${id}:role/lockstep-rotate"]
-    }]
-  })
+output "checker_policy" {
+  description = "Give this to the people who may only check."
+  value       = module.lockstep.caller_policies.checker
 }

@@ -17,13 +17,25 @@ locals {
   # The image's repository if that is in ECR, and otherwise the module's own.
   repository = try(
     regex("^(?P<account>\\d{12})\\.dkr\\.ecr(?:-fips)?\\.(?P<region>[^.]+)\\.[^/]+/(?P<name>[^:@]+)", var.jobs.image),
-    { account = local.account_id, region = local.region, name = var.name },
+    { account = local.account_id, region = var.region, name = var.name },
   )
+
+  read_client_key = flatten([
+    for arn in local.key_secret_arns : [
+      { Effect = "Allow", Action = "secretsmanager:GetSecretValue", Resource = arn },
+      {
+        Effect    = "Allow"
+        Action    = "kms:Decrypt"
+        Resource  = "*"
+        Condition = { StringEquals = { "kms:EncryptionContext:SecretARN" = arn } }
+      },
+    ]
+  ])
 }
 
-# ECS pulls the image and writes the logs with this role. The containers don't get it.
+# ECS pulls the image, reads the key and writes the logs with this role. The containers don't get it.
 resource "aws_iam_role" "execution" {
-  name                 = "${var.name}-execution-${local.region}"
+  name                 = "${var.name}-execution-${var.region}"
   path                 = var.iam_path
   assume_role_policy   = local.trust["ecs-tasks"]
   permissions_boundary = var.permissions_boundary_arn
@@ -35,7 +47,7 @@ resource "aws_iam_role_policy" "execution" {
   role = aws_iam_role.execution.name
   policy = jsonencode({
     Version = "2012-10-17"
-    Statement = [
+    Statement = concat(local.read_client_key, [
       { Effect = "Allow", Action = "ecr:GetAuthorizationToken", Resource = "*" },
       {
         Effect   = "Allow"
@@ -47,12 +59,12 @@ resource "aws_iam_role_policy" "execution" {
         Action   = ["logs:CreateLogStream", "logs:PutLogEvents"]
         Resource = "${aws_cloudwatch_log_group.this.arn}:*"
       },
-    ]
+    ])
   })
 }
 
 resource "aws_iam_role" "scheduler" {
-  name                 = "${var.name}-scheduler-${local.region}"
+  name                 = "${var.name}-scheduler-${var.region}"
   path                 = var.iam_path
   assume_role_policy   = local.trust["scheduler"]
   permissions_boundary = var.permissions_boundary_arn

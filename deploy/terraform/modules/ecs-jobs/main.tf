@@ -1,13 +1,12 @@
 data "aws_caller_identity" "this" {}
 data "aws_partition" "this" {}
-data "aws_region" "this" {}
 
 locals {
   account_id  = data.aws_caller_identity.this.account_id
   partition   = data.aws_partition.this.partition
-  region      = data.aws_region.this.region
-  cluster_arn = try(aws_ecs_cluster.this[0].arn, var.jobs.cluster_arn)
+  cluster_arn = one(flatten([aws_ecs_cluster.this[*].arn, var.jobs.cluster_arn]))
 
+  jobs = toset(["check", "rotate"])
   commands = {
     # CloudWatch Logs turns the output into metrics.
     check = ["lockstep", "check", "--role-name", "${var.name}-check", "--format", "emf"]
@@ -15,24 +14,27 @@ locals {
     rotate = ["timeout", "--foreground", "--kill-after=10m", "6h", "lockstep", "rotate", "start", "--all", "--due", "--yes"]
   }
 
-  environment = merge(var.jobs.environment, {
-    LOCKSTEP_SETTINGS       = var.jobs.settings
-    LOCKSTEP_CA_CERTIFICATE = var.jobs.ca_certificate
-  })
+  environment = merge(
+    var.jobs.environment,
+    { LOCKSTEP_SETTINGS = var.jobs.settings, LOCKSTEP_CA_CERTIFICATE = var.jobs.ca_certificate },
+    var.jobs.client_tls == null ? {} : { LOCKSTEP_CLIENT_CERTIFICATE = var.jobs.client_tls.certificate },
+  )
+  # The secret with the key for mutual TLS, or none. ECS reads it, so Terraform never sees the key.
+  key_secret_arns = var.jobs.client_tls[*].key_secret_arn
 
   # Checks that run at the same moment would each cost a refused login, so every slot has minutes of its own.
   interval      = var.jobs.check_interval_minutes
   check_minutes = range([0, 12, 24, 6, 18][var.jobs.slot - 1] % local.interval, 60, local.interval)
   rotate_minute = [3, 15, 27, 39, 51][var.jobs.slot - 1]
 
-  schedules = merge(
-    { check = "cron(${join(",", local.check_minutes)} * * * ? *)" },
-    var.jobs.rotate_hour == null ? {} : { rotate = "cron(${local.rotate_minute} ${var.jobs.rotate_hour} * * ? *)" },
-  )
+  schedules = {
+    check  = "cron(${join(",", local.check_minutes)} * * * ? *)"
+    rotate = "cron(${local.rotate_minute} ${coalesce(var.jobs.rotate_hour, 0)} * * ? *)"
+  }
 }
 
 resource "aws_ecs_cluster" "this" {
-  count = var.jobs.cluster_arn == null ? 1 : 0
+  count = var.create_cluster ? 1 : 0
 
   name = var.name
   tags = var.tags
@@ -48,7 +50,7 @@ resource "aws_cloudwatch_log_group" "this" {
 }
 
 resource "aws_ecs_task_definition" "job" {
-  for_each = local.commands
+  for_each = local.jobs
 
   family                   = "${var.name}-${each.key}"
   requires_compatibilities = ["FARGATE"]
@@ -63,8 +65,9 @@ resource "aws_ecs_task_definition" "job" {
     name        = "lockstep"
     image       = var.jobs.image
     essential   = true
-    command     = each.value
+    command     = local.commands[each.key]
     environment = [for name, value in local.environment : { name = name, value = value }]
+    secrets     = [for arn in local.key_secret_arns : { name = "LOCKSTEP_CLIENT_KEY", valueFrom = arn }]
     # After SIGTERM, lockstep undoes or finishes its stage. Fargate allows no more time than this.
     stopTimeout            = 120
     readonlyRootFilesystem = true
@@ -73,7 +76,7 @@ resource "aws_ecs_task_definition" "job" {
       logDriver = "awslogs"
       options = {
         awslogs-group         = aws_cloudwatch_log_group.this.name
-        awslogs-region        = local.region
+        awslogs-region        = var.region
         awslogs-stream-prefix = each.key
       }
     }
@@ -85,10 +88,11 @@ resource "aws_ecs_task_definition" "job" {
 }
 
 resource "aws_scheduler_schedule" "job" {
-  for_each = local.schedules
+  for_each = local.jobs
 
   name                = "${var.name}-${each.key}"
-  schedule_expression = each.value
+  schedule_expression = local.schedules[each.key]
+  state               = each.key == "rotate" && var.jobs.rotate_hour == null ? "DISABLED" : "ENABLED"
 
   flexible_time_window {
     mode = "OFF"

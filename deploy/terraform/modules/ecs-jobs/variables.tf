@@ -8,6 +8,16 @@ variable "jobs" {
   type        = any
 }
 
+variable "create_cluster" {
+  description = "Whether the jobs need a cluster, because they have no cluster_arn."
+  type        = bool
+}
+
+variable "region" {
+  description = "The provider's Region."
+  type        = string
+}
+
 variable "task_role_arns" {
   description = "The roles of the containers, for check and rotate."
   type        = map(string)

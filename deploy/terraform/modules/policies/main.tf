@@ -10,8 +10,9 @@ locals {
   write   = concat(local.read, ["secretsmanager:PutSecretValue"])
 
   account_ids = distinct(var.deployments[*].account_id)
-  # Pod Identity tags its sessions, and the tags pass on to the next role.
-  assume_role = ["sts:AssumeRole", "sts:TagSession"]
+  # A session passes its tags and its source identity on to the next role, and AWS refuses that role
+  # unless both sides allow it. Pod Identity sets tags, and a company's sign-in may set either.
+  assume_role = ["sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"]
 
   find_clusters = {
     Sid      = "FindClusters"
@@ -30,11 +31,11 @@ locals {
   }
 
   use_accounts = {
-    for job in local.jobs : job => {
-      Sid      = "UseAccounts"
+    for role in ["check", "rotate", "recovery"] : role => {
+      Sid      = "UseRole${title(role)}"
       Effect   = "Allow"
       Action   = local.assume_role
-      Resource = [for id in local.account_ids : "arn:${var.partition}:iam::${id}:role${var.iam_path}${var.name}-${job}"]
+      Resource = [for id in local.account_ids : "arn:${var.partition}:iam::${id}:role${var.iam_path}${var.name}-${role}"]
     }
   }
 
@@ -88,25 +89,61 @@ locals {
     ]
   }
 
-  # AWS makes the calls to EC2 with the credentials of whoever creates an HSM.
-  start_cold_clusters = {
-    Sid    = "StartColdClusters"
-    Effect = "Allow"
-    Action = [
-      "cloudhsm:CreateHsm",
-      "ec2:AuthorizeSecurityGroupEgress",
-      "ec2:AuthorizeSecurityGroupIngress",
-      "ec2:CreateNetworkInterface",
-      "ec2:CreateSecurityGroup",
-      "ec2:DeleteNetworkInterface",
-      "ec2:DescribeNetworkInterfaces",
-      "ec2:DescribeSecurityGroups",
-      "ec2:DescribeSubnets",
-      "ec2:RevokeSecurityGroupEgress",
-    ]
-    Resource  = ["*"]
-    Condition = { StringEquals = { "aws:RequestedRegion" = [var.region] } }
-  }
+  # What the runbook asks of a person, beyond what a rotation may do.
+  recovery = [
+    {
+      Sid      = "CopyBackups"
+      Effect   = "Allow"
+      Action   = ["cloudhsm:CopyBackupToRegion", "cloudhsm:ListTags", "cloudhsm:TagResource", "cloudhsm:UntagResource"]
+      Resource = ["*"]
+    },
+    {
+      Sid      = "PromoteReplicas"
+      Effect   = "Allow"
+      Action   = ["secretsmanager:StopReplicationToReplica"]
+      Resource = concat(["${local.secrets}:hsm/*"], var.other_secret_arns)
+    },
+    {
+      Sid      = "ReadAuditLogs"
+      Effect   = "Allow"
+      Action   = ["logs:FilterLogEvents"]
+      Resource = ["arn:${var.partition}:logs:${var.region}:${var.account_id}:log-group:/aws/cloudhsm/*"]
+    },
+    { Sid = "ReadCloudTrail", Effect = "Allow", Action = ["cloudtrail:LookupEvents"], Resource = ["*"] },
+    # AWS makes the calls to EC2 with the credentials of whoever creates a cluster or an HSM.
+    # Source: AWS CloudHSM User Guide, "Identity and access management", the policy for power users.
+    {
+      Sid    = "StartColdClusters"
+      Effect = "Allow"
+      Action = [
+        "cloudhsm:CreateCluster",
+        "cloudhsm:CreateHsm",
+        "cloudhsm:DeleteHsm",
+        "ec2:AuthorizeSecurityGroupEgress",
+        "ec2:AuthorizeSecurityGroupIngress",
+        "ec2:CreateNetworkInterface",
+        "ec2:CreateSecurityGroup",
+        "ec2:CreateTags",
+        "ec2:DeleteNetworkInterface",
+        "ec2:DescribeNetworkInterfaceAttribute",
+        "ec2:DescribeNetworkInterfaces",
+        "ec2:DescribeSecurityGroups",
+        "ec2:DescribeSubnets",
+        "ec2:DescribeVpcs",
+        "ec2:DetachNetworkInterface",
+        "ec2:RevokeSecurityGroupEgress",
+      ]
+      Resource  = var.allow_cold_start ? ["*"] : []
+      Condition = { StringEquals = { "aws:RequestedRegion" = [var.region] } }
+    },
+    # An account's first cluster creates the role with which CloudHSM writes audit logs.
+    {
+      Sid      = "CreateServiceRole"
+      Effect   = "Allow"
+      Action   = ["iam:CreateServiceLinkedRole"]
+      Resource = var.allow_cold_start ? ["arn:${var.partition}:iam::${var.account_id}:role/aws-service-role/cloudhsm.amazonaws.com/*"] : []
+    },
+  ]
 
   trust_ecs = {
     Effect    = "Allow"
@@ -118,7 +155,7 @@ locals {
   trust_pod = {
     for job in local.jobs : job => {
       Effect    = "Allow"
-      Action    = local.assume_role
+      Action    = ["sts:AssumeRole", "sts:TagSession"]
       Principal = { Service = "pods.eks.amazonaws.com" }
       Condition = {
         StringEquals = {
@@ -130,32 +167,57 @@ locals {
     } if var.eks != null
   }
 
-  callers = {
+  job_callers = {
     for job in local.jobs : job => concat(
       [
         for place in var.deployments :
         "arn:${var.partition}:iam::${place.account_id}:role${var.iam_path}${var.name}-${job}-${place.region}"
       ],
-      var.operator_role_arns,
+      var.host_role_arns,
     )
+  }
+
+  callers = {
+    check    = concat(local.job_callers.check, var.operator_role_arns, var.checker_role_arns)
+    rotate   = concat(local.job_callers.rotate, var.operator_role_arns)
+    recovery = var.operator_role_arns
   }
 
   # The principals are accounts, and the condition names the roles. A role as the principal would
   # have to exist first, and would lose the trust if it were created again.
   trust_callers = {
-    for job, arns in local.callers : job => {
+    for role, arns in local.callers : role => [{
       Effect    = "Allow"
       Action    = local.assume_role
       Principal = { AWS = distinct([for arn in arns : "arn:${var.partition}:iam::${split(":", arn)[4]}:root"]) }
       Condition = { ArnLike = { "aws:PrincipalArn" = arns } }
+    }] if length(arns) > 0
+  }
+
+  # This holds even if operator_role_arns matches a job's role, or a role that a job can assume.
+  refuse_jobs = {
+    Effect    = "Deny"
+    Action    = ["sts:AssumeRole"]
+    Principal = { AWS = "*" }
+    Condition = {
+      ArnLike = {
+        "aws:PrincipalArn" = distinct(flatten([for job in local.jobs : [local.job_callers[job], local.use_accounts[job].Resource]]))
+      }
     }
   }
 
   # The statements of each document. A statement without resources has nothing to allow.
   documents = {
-    job_policies  = { for job, all in local.statements : job => [for one in all : one if length(one.Resource) > 0] }
-    job_trust     = { for job in local.jobs : job => [try(local.trust_pod[job], local.trust_ecs)] }
-    account_trust = { for job, statement in local.trust_callers : job => [statement] }
-    cold_start    = [local.start_cold_clusters]
+    job_policies = { for job, all in local.statements : job => [for one in all : one if length(one.Resource) > 0] }
+    recovery     = [for one in local.recovery : one if length(one.Resource) > 0]
+    job_trust    = { for job in local.jobs : job => [try(local.trust_pod[job], local.trust_ecs)] }
+    account_trust = merge(local.trust_callers, {
+      recovery = concat(lookup(local.trust_callers, "recovery", []), [local.refuse_jobs])
+    })
+    caller_policies = {
+      checker  = [local.use_accounts.check]
+      host     = [local.use_accounts.check, local.use_accounts.rotate]
+      operator = values(local.use_accounts)
+    }
   }
 }

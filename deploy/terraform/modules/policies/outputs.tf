@@ -9,11 +9,16 @@ output "job_trust" {
 }
 
 output "account_trust" {
-  description = "Who may assume the account's role for each job, in JSON."
-  value       = { for job, list in local.documents.account_trust : job => jsonencode({ Version = "2012-10-17", Statement = list }) }
+  description = "Who may assume each of the account's roles, in JSON."
+  value       = { for role, list in local.documents.account_trust : role => jsonencode({ Version = "2012-10-17", Statement = list }) }
 }
 
-output "cold_start_policy" {
-  description = "What \"dr failover --start\" needs in addition, in JSON."
-  value       = jsonencode({ Version = "2012-10-17", Statement = local.documents.cold_start })
+output "caller_policies" {
+  description = "What each kind of caller needs to assume those roles, in JSON."
+  value       = { for caller, list in local.documents.caller_policies : caller => jsonencode({ Version = "2012-10-17", Statement = list }) }
+}
+
+output "recovery_policy" {
+  description = "What the runbook needs beyond the policy for rotations, in JSON."
+  value       = jsonencode({ Version = "2012-10-17", Statement = local.documents.recovery })
 }

@@ -47,9 +47,27 @@ variable "deployments" {
 }
 
 variable "operator_role_arns" {
-  description = "The other roles that may use this account."
+  description = "The people who may assume every role of this account."
   type        = list(string)
   default     = []
+}
+
+variable "checker_role_arns" {
+  description = "The people who may only check."
+  type        = list(string)
+  default     = []
+}
+
+variable "host_role_arns" {
+  description = "The hosts that run both jobs."
+  type        = list(string)
+  default     = []
+}
+
+variable "allow_cold_start" {
+  description = "Whether people may start cold clusters in this Region."
+  type        = bool
+  default     = false
 }
 
 variable "eks" {
