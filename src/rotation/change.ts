@@ -148,6 +148,8 @@ export interface StageRegion {
    * password turns out to be refused.
    */
   readonly stops: boolean
+  /** Whether a failed hook has left the Region stopped, although it has this password already. */
+  readonly awaitsHook: boolean
   /** Whether some HSMs refuse. Applications are then stopped if their logins block the repair. */
   readonly isDegraded: boolean
   /** The names of the secrets that get another password. */

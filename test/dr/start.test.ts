@@ -7,10 +7,20 @@ import { renderEndings } from '../../src/ui/views/ending.js'
 import { failoverView } from '../../src/ui/views/failover.js'
 import { renderPlans } from '../../src/ui/views/plan.js'
 import { errorOf } from '../helpers/errors.js'
-import { commandsIn, expectScreen } from '../helpers/screens.js'
+import { commandsIn, expectScreen, stepText } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
 import { callNumbers } from '../world/each-call.js'
-import { AP, B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../world/layout.js'
+import {
+  AP,
+  B,
+  EU,
+  FIRST_PASSWORD,
+  INACTIVE,
+  type Layout,
+  settingsOf,
+  US,
+  USER,
+} from '../world/layout.js'
 import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -105,6 +115,17 @@ describe('dr failover --start', () => {
     const { outcome, error, next } = await begin(world).result()
     expect([outcome, error?.code, world.works(EU)]).toEqual(['partial', 'AWS_DENIED', true])
     expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US} --start ${EU}`])
+  })
+
+  test("names the role for recovery if AWS refuses the jobs' role", async () => {
+    const [source, ...cold] = settingsOf(COLD).members
+    const roleArn = 'arn:aws:iam::111122223333:role/lockstep-rotate'
+    const world = await rotated({
+      ...COLD,
+      settings: { members: [source, ...cold.map((one) => ({ ...one, roleArn }))] },
+    })
+    world.calls.at({ name: 'CreateHsm' }, 'deny')
+    expect(stepText((await begin(world).result()).next)).toContain('--role-name lockstep-recovery')
   })
 
   test("goes on without an HSM that isn't ACTIVE in 30 minutes", async () => {

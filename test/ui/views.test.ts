@@ -26,7 +26,7 @@ import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { AP, B, EU } from '../world/layout.js'
+import { AP, B, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -34,6 +34,29 @@ const TERMINAL = { isTTY: true, columns: 80 }
 
 beforeEach(() => {
   Object.assign(process.env, { LC_ALL: 'C.UTF-8', TERM: 'xterm', FORCE_COLOR: '0', NO_COLOR: '' })
+})
+
+describe('with alternating users, and no before-change', () => {
+  const keys = [{ label: 'card', owner: USER }]
+
+  test.each([
+    ['repair', 'repair', 'Rehearsed the hooks'],
+    ['rotate', 'resume', 'Rotated'],
+  ] as const)("after the hook of a %s has failed, the next plan doesn't ask for a stop", async (first, next, verdict) => {
+    const world = await rotated({ alternate: true, hooks: 'only-after', keys })
+    world.calls.failAfterChange(US)
+    expect((await world.change(first, { restart: true })).outcome).toBe('paused')
+    const screen = screenOfRun(world, await world.change(next, { restart: true }))
+    expect(screen).not.toMatch(/must stop|Stop the/)
+    expect(screen).toContain(verdict)
+    expect(world.runs(US)).toBe(true)
+  })
+
+  test('storing the current password announces no switch of users', async () => {
+    const world = new World({ alternate: true, secrets: 'empty', keys })
+    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
+    expect((await world.change('repair', { currentPasswords })).plan?.notes).toEqual([])
+  })
 })
 
 describe('screens', () => {

@@ -146,7 +146,9 @@ function summarizePlannedRegion(plan: Plan, name: RegionName): RegionSummary {
 }
 
 function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): StageRegion {
-  const { region, clusters } = planned
+  const { region, clusters, expected } = planned
+  const { changing } = region.state.document
+  const published = publishedCredentials(plan.family.settings, region)
   return {
     region: region.name,
     clusters: clusters.map(({ clusterId, targets }) => ({
@@ -155,6 +157,10 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
     })),
     commands: usualCommands(plan, planned, isFirst),
     stops: stopsApplications(plan, planned),
+    awaitsHook:
+      isStopped(planned) &&
+      String(changing?.error) === 'HOOK_FAILED' &&
+      includesCredentials(published, expected),
     isDegraded: conditionInChange(plan, planned) === 'degraded',
     publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
@@ -213,9 +219,11 @@ function describeWait(plan: Plan): string | null {
   return `${note} "rotate resume" would finish that run's change without waiting.`
 }
 
-function notesOnKeys({ family }: Plan, changed: readonly RegionPlan[]): string[] {
-  const { settings } = family
-  if (!settings.alternate) return []
+function notesOnKeys(plan: Plan, changed: readonly RegionPlan[]): string[] {
+  const { settings } = plan.family
+  const isFirstRepair =
+    plan.kind.rules.password === 'stored' && storedHistory(plan).decisions.length === 0
+  if (!settings.alternate || isFirstRepair) return []
   const switching = changed.filter(
     ({ region, clusters, expected }) =>
       clusters.length > 0 &&

@@ -100,7 +100,7 @@ function measureRegion(
   { outage }: FamilyCheck,
 ): Values {
   const values: Values = { RegionReady: Number(state === 'ready') }
-  // Alerts keep a Region's last known values. This tells them that no newer ones will come.
+  // Prometheus's alerts keep a Region's last known values. This tells them that no newer ones will come.
   if (outage?.lost.includes(region)) values.RegionInService = 0
   else if (hsms !== null) values.RegionInService = Number(hsms > 0)
   // Every change stops a Region for a moment, so that has a metric of its own.

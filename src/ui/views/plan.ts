@@ -122,16 +122,16 @@ function downtimeOf(
   change: StageRegion,
   { hooks, password, restartsAll }: PlanSummary,
 ): keyof typeof DOWNTIMES {
-  const { clusters, stops, publishes, isDegraded } = change
+  const { clusters, stops, awaitsHook, publishes, isDegraded } = change
   const canStop = hooks.includes('before-change')
   // A repair reads `--current-password` only after the plan, so it can't know which Regions have it already.
   const isUnsure = password === 'current' && !restartsAll
   if (stops && canStop) return isUnsure ? 'maybe-by-hook' : 'by-hook'
+  if (awaitsHook) return 'restart'
   if (stops && clusters.length > 0) return isUnsure ? 'maybe-by-hand' : 'by-hand'
   if (isDegraded && canStop) return 'maybe-by-hook'
-  return (restartsAll || publishes.length > 0) && hooks.includes('after-change')
-    ? 'restart'
-    : 'none'
+  const restarts = restartsAll || publishes.length > 0
+  return restarts && hooks.includes('after-change') ? 'restart' : 'none'
 }
 
 function passwordFacts(plan: PlanSummary): (Fact | false)[] {

@@ -142,7 +142,7 @@ function verdictOnChange(result: Ending | ChangeResult): Verdict {
   if (error) return verdictOnPause(result, error)
 
   const { plan } = result
-  const isRehearsal = plan.restartsAll && !plan.finishes
+  const isRehearsal = plan.restartsAll && kindOf(plan) === 'repair'
   const verb = isRehearsal ? 'Rehearsed the hooks, and verified' : VERBS[kindOf(plan)]
   const verified = verifiedTargets(result)
   const where = verified.length > 0 ? ` on ${countTargets(verified)}` : ''
