@@ -3,6 +3,7 @@ version: 2
 defaults:
   # The Terraform module's policies rely on the prefixes lockstep/, hsm/ and hsm-admin/.
   state: secretsmanager:lockstep/{family}
+  # If two users alternate, leave out {user}, here and in the module's secret_names.
   secret: hsm/{family}/{user}
   admin-password: secretsmanager:hsm-admin/{family}
   every: 90d

@@ -1,6 +1,6 @@
 # Prometheus's alerts for these units, which check every 30 minutes. The Helm chart has the same.
-# Each rule takes the last value that it has seen within a day, so that an alert outlasts a reboot,
-# and a check that couldn't tell.
+# Each rule takes the last value that it has seen within a day, so that an alert outlasts a failed
+# scrape, and a check that couldn't tell.
 groups:
   - name: lockstep
     rules:

@@ -120,8 +120,8 @@ variable "emails" {
 }
 
 variable "pager_url" {
-  description = "An HTTPS endpoint for SNS that gets only what a person must act on now. It's a string, and main.tf explains its type and default."
-  type        = any
+  description = "An HTTPS endpoint for SNS that gets only what a person must act on now."
+  type        = any # a string: see main.tf
   default     = []
   nullable    = false
   sensitive   = true
@@ -171,9 +171,9 @@ variable "hook_policies" {
 }
 
 variable "allow_cold_start" {
-  description = "Whether the policy for recovery may create clusters, open security groups, and create and delete HSMs in this Region. You need that to start a cold Region, or to restore a backup."
+  description = "Whether the policy for recovery may create clusters, open security groups, and create and delete HSMs in this Region. The runbook needs that to start a cold Region, and to recover deleted keys from a backup."
   type        = bool
-  default     = false
+  default     = true
   nullable    = false
 }
 
@@ -208,7 +208,7 @@ variable "operator_role_arns" {
 }
 
 variable "checker_role_arns" {
-  description = "The roles of the people who may assume only NAME-check. That role can read the users' passwords, but not the admin's."
+  description = "The roles of the people who may assume only NAME-check. That role can't get the admin's password. But it reads and writes the state, which has the users' passwords."
   type        = list(string)
   default     = []
   nullable    = false
@@ -220,7 +220,7 @@ variable "checker_role_arns" {
 }
 
 variable "host_role_arns" {
-  description = "The roles of your own hosts that run the jobs. They may assume NAME-check and NAME-rotate."
+  description = "The roles of your own hosts that run the jobs. They may assume NAME-rotate, and never NAME-recovery, even if operator_role_arns names them too."
   type        = list(string)
   default     = []
   nullable    = false

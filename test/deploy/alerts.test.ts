@@ -126,6 +126,10 @@ const SCENES_OF_CHART: Record<string, Scene> = {
     },
     fires: [['LockstepJobFailed', 'critical', 15, 69]],
   },
+  "a CronJob that is installed again doesn't inherit the failure": {
+    series: { ...FAILED_JOB, [ofCronJob('status_last_schedule_time')]: '5x29 stale' },
+    fires: [['LockstepJobFailed', 'critical', 15, 29]],
+  },
   'a first job that fails pages until it is suspended': {
     series: { ...FAILED_JOB, [ofCronJob('spec_suspend')]: '0x29 1x29 stale' },
     fires: [['LockstepJobFailed', 'critical', 15, 29]],

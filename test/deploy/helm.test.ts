@@ -52,7 +52,7 @@ testWith(
     )
     const labels = { 'pod-security.kubernetes.io/warn': 'restricted' }
     await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'lockstep', labels } })
-    const env = { HOME: folder, KUBECONFIG: await writeKubeconfig(folder) }
+    const env = { HOME: folder, REGION: 'test', KUBECONFIG: await writeKubeconfig(folder) }
 
     function install(values: object): Promise<string> {
       const args = ['upgrade', '--install', 'lockstep', CHART, '-n', 'lockstep', '--values', '-']
@@ -82,15 +82,12 @@ testWith(
     const steps = ['7. Rehearse the hooks', '10. Watch the first rotation'].map((step) =>
       blockOf(step, 'sh', GUIDE),
     )
-    const twice = steps
-      .join('')
-      .replace(/^kubectl .*logs.*/gm, '')
-      .repeat(2)
-    await runTool('bash', ['-eo', 'pipefail', '-c', twice], { env })
-    const job = await api.call('GET', '/apis/batch/v1/namespaces/lockstep/jobs/rehearsal')
+    const script = steps.join('').replace(/kubectl .*logs.*/, '')
+    await runTool('bash', ['-eo', 'pipefail', '-c', script], { env })
+    const job = await api.call('GET', '/apis/batch/v1/namespaces/lockstep/jobs/by-hand')
     expect(job.spec.template.spec).toMatchObject({
       serviceAccountName: 'lockstep-rotate',
-      containers: [{ args: ['lockstep', 'repair', 'payments', '--restart', '--yes'] }],
+      containers: [{ args: ['lockstep', 'rotate', 'start', 'payments', '--yes'] }],
     })
     expect(job.spec.template.spec.containers[0].env).toMatchObject([
       { name: 'LOCKSTEP_CLIENT_CERTIFICATE', valueFrom: { secretKeyRef: { key: 'tls.crt' } } },

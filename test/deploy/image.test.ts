@@ -113,6 +113,16 @@ test("the workflow's check of the image passes only if the utility reads descrip
   expect(await startBin(process.execPath, args, host).ended).toMatchObject({ exitCode: 1 })
 })
 
+test('the build installs a tarball only if it has exactly one', async () => {
+  const folder = await newFolder()
+  const [step = ''] = /(?<=^RUN )set --.*?\n\n/ms.exec(readDeployFile('Dockerfile')) ?? []
+  const script = `npm() { true; }; ${step.replace('/tmp/package', folder)}`
+  for (const [count, exitCode] of [1, 0, 1].entries()) {
+    expect(await startBin('sh', ['-c', script]).ended).toMatchObject({ exitCode })
+    await writeFile(join(folder, `${count}.tgz`), '')
+  }
+})
+
 /** Does to the simulator's CloudHSM CLI what the Dockerfile does to AWS's, and returns its variables. */
 async function setUpLikeImage({ fleet }: Site): Promise<Record<string, string>> {
   function inSimulator(text: string): string {

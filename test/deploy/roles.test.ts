@@ -32,7 +32,7 @@ testWith(
     const callers: [string, Statement[], readonly string[]][] = [
       [OPERATOR, caller_policies.operator, ROLES],
       [`${HOME}/Checker`, caller_policies.checker, ['check']],
-      [`${HOME}/Host`, caller_policies.host, ['check', 'rotate']],
+      [`${HOME}/Host`, caller_policies.host, ['rotate']],
       [CHECK_JOB, job_policies.check, ['check']],
       [ROTATE_JOB, job_policies.rotate, ['rotate']],
       [OPERATOR.replace('Hsm_', 'Hsm_ReadOnly_'), [], []],
@@ -67,9 +67,9 @@ testWith(
 
 testWith(
   'tofu',
-  'the role for recovery may run every aws command of a failover and the runbook',
+  'the role for recovery has the action of every aws command in a failover and the runbook',
   async () => {
-    const { recovery, job_policies } = await readPolicies({ ...INPUTS, allow_cold_start: 'true' })
+    const { recovery, job_policies } = await readPolicies(INPUTS)
     const printed = ['templates/runbook.md', 'src/dr/start-plan.ts'].flatMap(readActions)
     expect(printed).toEqual(
       expect.arrayContaining(['cloudhsm:DeleteHsm', 'ec2:AuthorizeSecurityGroupIngress']),
@@ -79,7 +79,7 @@ testWith(
       ['cloudhsm:CreateHsm', ...printed].filter((action) => !allowed.includes(action)),
     ).toEqual([])
 
-    const elsewhere = (await readPolicies(INPUTS)).recovery
+    const elsewhere = (await readPolicies({ ...INPUTS, allow_cold_start: 'false' })).recovery
     const others = actionsOf([...job_policies.check, ...job_policies.rotate, ...elsewhere])
     expect(others.filter((action) => /^ec2:|:Create|:Delete/.test(action))).toEqual([])
   },

@@ -56,7 +56,7 @@ testWith(
     expect(await runTool('tofu', ['test', '-no-color'], { cwd: module })).toMatch(/ 0 failed/)
     const cold = join(deploy, 'terraform/examples/cold')
     await cp(join(deploy, 'terraform/examples/eks'), cold, { recursive: true })
-    const locals = { region: 'eu-north-1', cluster_ids: [], eks_cluster: null, is_cold: true }
+    const locals = { region: 'eu-north-1', cluster_ids: [], eks_cluster: null }
     await writeFile(join(cold, 'override.tf.json'), JSON.stringify({ locals }))
     for (const example of ['eks', 'cold', 'systemd']) {
       const cwd = await initialize(deploy, `terraform/examples/${example}`)

@@ -1,6 +1,8 @@
 // The rules for the text of the hooks that we print. The tests in test/recipes run those hooks.
 import { expect, test } from '@jest/globals'
-import { printedHooks } from '../recipes/page.js'
+import { parse } from 'yaml'
+import { readDeployFile } from '../deploy/job.js'
+import { blockOf, printedHooks } from '../recipes/page.js'
 
 const HOOKS = printedHooks()
 
@@ -21,4 +23,17 @@ test("each recipe's after-change ends with a health check", () => {
   ).map(({ code }) => code.trimEnd().split('\n').at(-1))
   expect(lastLines).not.toEqual([])
   for (const line of lastLines) expect(line).toMatch(HEALTH_CHECK)
+})
+
+test('the example for EKS has the recipe without downtime', () => {
+  const [recipe = '', ...objects] = [0, 1, 2].map((index) =>
+    blockOf('Kubernetes without downtime', 'yaml', { index }),
+  )
+  const hook = HOOKS.find(({ file }) => file.endsWith('eks/lockstep.yaml'))
+  expect(hook?.code).toContain(parse(recipe)['after-change'].trim())
+  expect(readDeployFile('terraform/examples/eks/application.yaml')).toContain(objects.join('---\n'))
+})
+
+test("the recipe for systemd resets the unit's start limit, which a first day would reach", () => {
+  expect(blockOf('systemd with a file', 'yaml')).toMatch(/reset-failed signer\n.* restart signer/)
 })

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parse } from 'yaml'
+import { parseAllDocuments } from 'yaml'
 import type { KubeApi } from './kube-api.js'
 import { blockOf } from './page.js'
 import { OLD_PIN, type Scene, type SceneRegion } from './scene.js'
@@ -67,8 +67,10 @@ export class KubeCluster implements AsyncDisposable {
       await api.call('DELETE', path)
     await api.call('POST', `${RBAC}/roles`, role)
     await api.call('POST', `${RBAC}/rolebindings`, binding)
-    const manifest = parse(blockOf('Kubernetes without downtime', 'yaml', { index: 2 }))
-    const externalSecret = await api.call('POST', EXTERNAL_SECRETS, manifest)
+    const [_store, manifest] = parseAllDocuments(
+      blockOf('Kubernetes without downtime', 'yaml', { index: 2 }),
+    )
+    const externalSecret = await api.call('POST', EXTERNAL_SECRETS, manifest?.toJS())
     await this.writePin(OLD_PIN)
     await api.call('POST', PODS, POD)
     // Scaling down doesn't delete a pod that was evicted.

@@ -49,7 +49,7 @@ spec:
         - alert: LockstepJobFailed
           expr: >-
             last_over_time((
-            max(kube_cronjob_status_last_schedule_time{{ $cronJob }})
+            (max(kube_cronjob_status_last_schedule_time{{ $cronJob }}) or vector(0))
             > bool (max(kube_cronjob_status_last_successful_time{{ $cronJob }}) or vector(0))
             and max(kube_cronjob_status_active{{ $cronJob }}) == 0
             )[1d:1m]) == 1

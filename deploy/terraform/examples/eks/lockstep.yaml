@@ -22,7 +22,23 @@ families:
         role-arn: arn:aws:iam::777788889999:role/lockstep-rotate
     users: [app_a, app_b]
     alternate: true
-    # Once the current password is stored, add the hook of "Kubernetes without downtime" from
-    # docs/applications.md. Hooks run for a cold Region too, so if it has no EKS, begin like this:
+    # Uncomment the rest in step 7 of docs/production-eks.md. The hook waits until External Secrets has
+    # copied the new login, and then replaces the pods. Its first line leaves out a Region without EKS.
+    # wait-for-logout: 10m
     # after-change: |
     #   if [ "$LOCKSTEP_REGION" = eu-north-1 ]; then exit 0; fi
+    #   KUBECONFIG=$(mktemp); export KUBECONFIG
+    #   trap 'rm "$KUBECONFIG"' EXIT
+    #   aws eks update-kubeconfig --name apps
+    #   kubectl config set-context --current --namespace signer
+    #   lockstep password get --pin --to 'command:
+    #     pin=$(base64 -w0)
+    #     for _ in {1..20}; do
+    #       kubectl annotate externalsecret signer-hsm "force-sync=$RANDOM" --overwrite
+    #       sleep 5
+    #       copy=$(kubectl get secret signer-hsm -o "jsonpath={.data.pin}")
+    #       if [ "$copy" = "$pin" ]; then exit 0; fi
+    #     done
+    #     echo "signer-hsm lacks the new login" >&2; exit 1'
+    #   kubectl rollout restart deployment/signer
+    #   kubectl rollout status deployment/signer --timeout 30m

@@ -23,8 +23,6 @@ locals {
   cold_cluster_ids = []
   # Null in a Region without EKS, which then runs no jobs.
   eks_cluster = "apps"
-  # Whether this Region has no HSMs, so that a failover must create them.
-  is_cold = false
   # Of the Regions that share an account, only one creates its roles. Apply that one first.
   create_account_roles = true
 }
@@ -76,7 +74,6 @@ module "lockstep" {
   emails           = local.emails
   pager_url        = var.pager_url
   eks              = local.eks_cluster == null ? null : { cluster_name = local.eks_cluster }
-  allow_cold_start = local.is_cold
 
   create_account_roles = local.create_account_roles
   deployments          = [for region, id in local.accounts : { account_id = id, region = region }]

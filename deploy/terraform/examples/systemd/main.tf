@@ -6,8 +6,9 @@ locals {
     us-east-1 = "111122223333"
     eu-west-1 = "111122223333"
   }
-  # The roles of the people who rotate and fail over, and of those who may only check.
-  operator_role_arns = ["arn:aws:iam::111122223333:role/HsmOperator"]
+  # The roles of the people who rotate and fail over, and of those who may only check. Include a role
+  # for emergencies, whose sign-in depends on no single Region.
+  operator_role_arns = ["arn:aws:iam::111122223333:role/HsmOperator", "arn:aws:iam::111122223333:role/BreakGlass"]
   checker_role_arns  = []
   # The instance roles and the subnets of those hosts, in all Regions.
   host_role_arns   = ["arn:aws:iam::111122223333:role/HsmHost"]
@@ -20,8 +21,6 @@ locals {
   cluster_ids = ["cluster-aaaaaaaaaaa"]
   # The clusters that have never had an HSM.
   cold_cluster_ids = []
-  # Whether this Region has no HSMs, so that a failover must create them.
-  is_cold = false
   # Of the Regions that share an account, only one creates its roles. Apply that one first.
   create_account_roles = true
 }
@@ -60,7 +59,6 @@ module "lockstep" {
   hsm_client_cidrs = local.hsm_client_cidrs
   emails           = local.emails
   pager_url        = var.pager_url
-  allow_cold_start = local.is_cold
 
   create_account_roles = local.create_account_roles
   deployments          = [for region, id in local.accounts : { account_id = id, region = region }]
@@ -69,6 +67,8 @@ module "lockstep" {
   host_role_arns       = local.host_role_arns
 
   create_repository = false
+  # If your hooks call AWS: their policies in JSON, each under a name.
+  hook_policies = {}
 }
 
 output "host_policy" {

@@ -168,18 +168,15 @@ locals {
   }
 
   job_callers = {
-    for job in local.jobs : job => concat(
-      [
-        for place in var.deployments :
-        "arn:${var.partition}:iam::${place.account_id}:role${var.iam_path}${var.name}-${job}-${place.region}"
-      ],
-      var.host_role_arns,
-    )
+    for job in local.jobs : job => [
+      for place in var.deployments :
+      "arn:${var.partition}:iam::${place.account_id}:role${var.iam_path}${var.name}-${job}-${place.region}"
+    ]
   }
 
   callers = {
     check    = concat(local.job_callers.check, var.operator_role_arns, var.checker_role_arns)
-    rotate   = concat(local.job_callers.rotate, var.operator_role_arns)
+    rotate   = concat(local.job_callers.rotate, var.operator_role_arns, var.host_role_arns)
     recovery = var.operator_role_arns
   }
 
@@ -201,7 +198,10 @@ locals {
     Principal = { AWS = "*" }
     Condition = {
       ArnLike = {
-        "aws:PrincipalArn" = distinct(flatten([for job in local.jobs : [local.job_callers[job], local.use_accounts[job].Resource]]))
+        "aws:PrincipalArn" = concat(
+          [for job in local.jobs : "arn:${var.partition}:iam::*:role${var.iam_path}${var.name}-${job}*"],
+          var.host_role_arns,
+        )
       }
     }
   }
@@ -216,7 +216,7 @@ locals {
     })
     caller_policies = {
       checker  = [local.use_accounts.check]
-      host     = [local.use_accounts.check, local.use_accounts.rotate]
+      host     = [local.use_accounts.rotate]
       operator = values(local.use_accounts)
     }
   }

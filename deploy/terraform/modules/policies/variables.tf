@@ -67,7 +67,7 @@ variable "host_role_arns" {
 variable "allow_cold_start" {
   description = "Whether people may start cold clusters in this Region."
   type        = bool
-  default     = false
+  default     = true
 }
 
 variable "eks" {
