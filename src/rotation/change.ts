@@ -148,7 +148,7 @@ export interface StageRegion {
    * password turns out to be refused.
    */
   readonly stops: boolean
-  /** Whether a failed hook has left the Region stopped, although it has this password already. */
+  /** Whether a failed hook has left the Region stopped, and its applications' password stays valid. */
   readonly awaitsHook: boolean
   /** Whether some HSMs refuse. Applications are then stopped if their logins block the repair. */
   readonly isDegraded: boolean

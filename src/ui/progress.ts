@@ -29,7 +29,7 @@ const TITLES: Record<Phase, string> = {
 const RESULTS: Record<HsmEvent['type'], Verdict> = {
   write: { tone: 'unknown', text: 'not confirmed' },
   verified: { tone: 'ok', text: 'login succeeded' },
-  accepted: { tone: 'ok', text: 'the command failed, but the password already works' },
+  accepted: { tone: 'ok', text: "the password already works, but couldn't be set again" },
   'logged-in': { tone: 'ok', text: 'login succeeded' },
   refused: { tone: 'failed', text: 'login failed' },
 }

@@ -26,7 +26,7 @@ import { errorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/project.js'
 import { expectScreen, textOf } from '../helpers/screens.js'
 import { skipping } from '../helpers/skip.js'
-import { AP, B, EU, FIRST_PASSWORD, US, USER } from '../world/layout.js'
+import { AP, B, EU, FIRST_PASSWORD, INACTIVE, US, USER } from '../world/layout.js'
 import { failBackOne, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
@@ -42,6 +42,7 @@ describe('with alternating users, and no before-change', () => {
   test.each([
     ['repair', 'repair', 'Rehearsed the hooks'],
     ['rotate', 'resume', 'Rotated'],
+    ['rotate', 'rollback', 'Rolled back'],
   ] as const)("after the hook of a %s has failed, the next plan doesn't ask for a stop", async (first, next, verdict) => {
     const world = await rotated({ alternate: true, hooks: 'only-after', keys })
     world.calls.failAfterChange(US)
@@ -52,10 +53,13 @@ describe('with alternating users, and no before-change', () => {
     expect(world.runs(US)).toBe(true)
   })
 
-  test('storing the current password announces no switch of users', async () => {
-    const world = new World({ alternate: true, secrets: 'empty', keys })
-    const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
-    expect((await world.change('repair', { currentPasswords })).plan?.notes).toEqual([])
+  test('storing the current password announces a switch only if a secret has the other user', async () => {
+    async function notesOf(world: World, user: string) {
+      const currentPasswords = [{ user, source: world.sourceOf(FIRST_PASSWORD) }]
+      return (await world.change('repair', { currentPasswords })).plan?.notes.join()
+    }
+    expect(await notesOf(new World({ alternate: true, secrets: 'empty', keys }), USER)).toBe('')
+    expect(await notesOf(new World({ alternate: true, keys }), INACTIVE)).toContain('switch')
   })
 })
 

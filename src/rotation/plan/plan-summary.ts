@@ -11,6 +11,7 @@ import { formatTarget } from '../../hsm/target.js'
 import { isStopped } from '../../regions/condition.js'
 import {
   historyOf,
+  losesPassword,
   nameOfDesired,
   publishedCredentials,
   readableRegions,
@@ -160,7 +161,7 @@ function summarizeChange(plan: Plan, planned: RegionPlan, isFirst: boolean): Sta
     awaitsHook:
       isStopped(planned) &&
       String(changing?.error) === 'HOOK_FAILED' &&
-      includesCredentials(published, expected),
+      !losesPassword(region, published, expected),
     isDegraded: conditionInChange(plan, planned) === 'degraded',
     publishes: outdatedSecrets(planned).map(({ secret }) => secret.name),
   }
@@ -221,14 +222,13 @@ function describeWait(plan: Plan): string | null {
 
 function notesOnKeys(plan: Plan, changed: readonly RegionPlan[]): string[] {
   const { settings } = plan.family
-  const isFirstRepair =
-    plan.kind.rules.password === 'stored' && storedHistory(plan).decisions.length === 0
-  if (!settings.alternate || isFirstRepair) return []
-  const switching = changed.filter(
-    ({ region, clusters, expected }) =>
-      clusters.length > 0 &&
-      !expected.some(({ user }) => credentialFor([user], publishedCredentials(settings, region))),
-  )
+  if (!settings.alternate) return []
+  const switching = changed.filter(({ region, clusters, expected }) => {
+    const published = publishedCredentials(settings, region)
+    // A person who fills an empty secret with the current password switches no user.
+    if (published.length === 0 && passwordToSet(plan) === 'current') return false
+    return clusters.length > 0 && !expected.some(({ user }) => credentialFor([user], published))
+  })
   const names = new Set(switching.flatMap(({ expected }) => expected.map(({ user }) => user.name)))
   return [...names].map(
     (name) => `Applications switch to ${name}, and the other user shares its keys`,

@@ -31,7 +31,7 @@ const DOWNTIMES = {
   'by-hook': 'stop, then restart',
   'maybe-by-hook': 'stop if needed',
   'by-hand': paint('warning', 'you must stop applications'),
-  'maybe-by-hand': paint('warning', 'you must stop applications that lack this password'),
+  'maybe-by-hand': paint('warning', 'stop only applications that lack this password'),
 }
 
 /** Renders one family's plan, with a row for each Region. With `verbose`, it names every HSM. */
