@@ -9,8 +9,15 @@ import { blockOf } from '../recipes/page.js'
 
 const newFolder = tempFolders()
 
-testWith('shellcheck', "shellcheck accepts the image's scripts", async () => {
-  const scripts = ['entrypoint.sh', 'cloudhsm-cli.sh', 'push-image.sh', '../.ci/check-image']
+testWith('shellcheck', 'shellcheck accepts the scripts', async () => {
+  const scripts = [
+    'entrypoint.sh',
+    'cloudhsm-cli.sh',
+    'push-image.sh',
+    'run-job.sh',
+    'upgrade-chart.sh',
+    '../.ci/check-image',
+  ]
   const { ended } = startBin('shellcheck', scripts, { cwd: projectPath('deploy') })
   expect(await ended).toMatchObject({ exitCode: 0, stdout: '' })
 })

@@ -1,10 +1,10 @@
 // The chart of deploy/helm, on a kube-apiserver. No kubelet runs, so `runJob` plays its containers.
-import { writeFile } from 'node:fs/promises'
+import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect } from '@jest/globals'
-import { parse } from 'yaml'
 import { PASSWORDS, Site } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
+import { projectPath } from '../helpers/project.js'
 import { claimAddress, startServer } from '../helpers/servers.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { ADMIN_TOKEN, KubeApi } from '../recipes/kube-api.js'
@@ -40,8 +40,8 @@ const api = new KubeApi()
 afterAll(() => api.stop())
 
 testWith(
-  ['helm', 'kubectl', 'kube-apiserver', 'etcd'],
-  'the chart installs, upgrades and rehearses without a warning in a restricted namespace',
+  ['helm', 'jq', 'kubectl', 'kube-apiserver', 'etcd'],
+  'the chart installs, upgrades and starts a job without a warning in a restricted namespace',
   async () => {
     const folder = await newFolder()
     await api.start(folder)
@@ -58,10 +58,16 @@ testWith(
       const args = ['upgrade', '--install', 'lockstep', CHART, '-n', 'lockstep', '--values', '-']
       return runTool('helm', args, { env, stdin: JSON.stringify({ ...REQUIRED, ...values }) })
     }
-    await install({
-      ...parse(blockOf('6. Start the checks', 'yaml', GUIDE)),
-      image: REQUIRED.image,
-    })
+    const cwd = await newFolder()
+    await cp(projectPath('deploy'), cwd, { recursive: true })
+    await writeFile(join(cwd, 'customerCA.crt'), CA_CERTIFICATE)
+    await mkdir(join(cwd, 'values'))
+    const printed = blockOf('6. Start the checks', 'yaml', GUIDE).replace('DIGEST', '0'.repeat(64))
+    for (const region of ['lost', 'test'])
+      await writeFile(join(cwd, `values/${region}.yaml`), printed)
+    await expect(runTool('./upgrade-chart.sh', [], { cwd, env })).rejects.toThrow(
+      /exited with 1.*failed in: lost\..*deployed/s,
+    )
     await install({
       ...WITH_ALERTS,
       rotate: { suspend: false, serviceAccount: { annotations: { role: 'mine' } } },
@@ -79,12 +85,12 @@ testWith(
     const { data } = await api.call('GET', '/api/v1/namespaces/lockstep/configmaps/lockstep')
     expect(data.LOCKSTEP_SETTINGS).toBe(REQUIRED.settings)
 
-    const steps = ['7. Rehearse the hooks', '10. Watch the first rotation'].map((step) =>
-      blockOf(step, 'sh', GUIDE),
-    )
-    const script = steps.join('').replace(/kubectl .*logs.*/, '')
-    await runTool('bash', ['-eo', 'pipefail', '-c', script], { env })
-    const job = await api.call('GET', '/apis/batch/v1/namespaces/lockstep/jobs/by-hand')
+    // No controller runs, so there is no pod to wait for, and no log.
+    const withoutPod =
+      'kubectl() { [[ $5 == @(wait|logs) ]] || command kubectl "$@"; }; export -f kubectl'
+    const rotation = blockOf('10. Watch the first rotation', 'sh', GUIDE)
+    await runTool('bash', ['-ec', `${withoutPod}\n${rotation}`], { cwd, env })
+    const [job] = (await api.call('GET', '/apis/batch/v1/namespaces/lockstep/jobs')).items
     expect(job.spec.template.spec).toMatchObject({
       serviceAccountName: 'lockstep-rotate',
       containers: [{ args: ['lockstep', 'rotate', 'start', 'payments', '--yes'] }],
