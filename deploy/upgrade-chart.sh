@@ -6,6 +6,7 @@ cd "$(dirname "$0")"
 
 failed=()
 for values in values/*.yaml; do
+  [[ -f $values ]] || { echo 'First write values/REGION.yaml, as docs/production-eks.md shows.' >&2; exit 2; }
   region=$(basename "$values" .yaml)
   echo "== $region"
   helm upgrade --install lockstep ./helm --kube-context "$region" --namespace lockstep --create-namespace \

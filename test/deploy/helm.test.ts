@@ -85,12 +85,21 @@ testWith(
     const { data } = await api.call('GET', '/api/v1/namespaces/lockstep/configmaps/lockstep')
     expect(data.LOCKSTEP_SETTINGS).toBe(REQUIRED.settings)
 
-    // No controller runs, so there is no pod to wait for, and no log.
-    const withoutPod =
-      'kubectl() { [[ $5 == @(wait|logs) ]] || command kubectl "$@"; }; export -f kubectl'
-    const rotation = blockOf('10. Watch the first rotation', 'sh', GUIDE)
-    await runTool('bash', ['-ec', `${withoutPod}\n${rotation}`], { cwd, env })
-    const [job] = (await api.call('GET', '/apis/batch/v1/namespaces/lockstep/jobs')).items
+    /** No pod runs here, so this gives the guide's rotation the output of `kubectl get pods`. */
+    function rotate(getPods: string): Promise<string> {
+      const kubectl = `case "$5 $6" in 'get pods') ${getPods} ;; logs*) ;; *) command kubectl "$@" ;; esac`
+      const rotation = blockOf('10. Watch the first rotation', 'sh', GUIDE)
+      return runTool('bash', ['-ec', `kubectl() { ${kubectl}; }; export -f kubectl; ${rotation}`], {
+        cwd,
+        env,
+      })
+    }
+    const jobs = '/apis/batch/v1/namespaces/lockstep/jobs'
+    await expect(rotate('mkdir killed && kill $$; echo Pending')).rejects.toThrow("hasn't started")
+    expect((await api.call('GET', jobs)).items).toEqual([])
+    await expect(rotate('echo Failed')).rejects.toThrow(/exited with 1.*has failed/s)
+    await rotate('echo Succeeded')
+    const [job] = (await api.call('GET', jobs)).items
     expect(job.spec.template.spec).toMatchObject({
       serviceAccountName: 'lockstep-rotate',
       containers: [{ args: ['lockstep', 'rotate', 'start', 'payments', '--yes'] }],
