@@ -93,6 +93,10 @@ const SCENES_OF_CHECKS: Record<string, Scene> = {
     series: { [CHECKED]: '_' },
     fires: [['LockstepCheckMissing', 'warning', 37, END]],
   },
+  "a family whose checks stop warns, although another one's go on": {
+    series: { [CHECKED.replace('payments', 'signing')]: '0x150' },
+    fires: [['LockstepCheckMissing', 'warning', 98, END]],
+  },
   'checks that stop warn, also once their metrics are gone': {
     series: { [CHECKED]: '0x110 stale' },
     fires: [['LockstepCheckMissing', 'warning', 98, END]],
@@ -170,6 +174,43 @@ describe("the units' rules", () => {
     })
 })
 
+testWith(
+  'helm',
+  "the units' rules are the chart's, except for its release and its job",
+  async () => {
+    const ofChart = (await render(WITH_ALERTS)).rule.spec.groups[0].rules
+    const ofUnits = parse(readDeployFile('systemd/alerts.yaml')).groups[0].rules
+    for (const rule of ofChart) {
+      rule.expr = rule.expr.replaceAll(/\{helm_.*?\}/g, '')
+      rule.labels = { severity: rule.labels.severity }
+    }
+    const isShared = ({ alert }: { alert: string }) => alert !== 'LockstepJobFailed'
+    expect(ofUnits.filter(isShared)).toEqual(ofChart.filter(isShared))
+  },
+)
+
+testWith(
+  'promtool',
+  "a page names the family and its Region, and not the scraped host's",
+  async () => {
+    const alert = {
+      exp_labels: { severity: 'critical', family: 'payments', hsm_region: 'eu-west-1' },
+      exp_annotations: {
+        summary: 'eu-west-1 refuses the password of payments',
+        description: 'To see what to do, run: lockstep check payments',
+      },
+    }
+    await expectToPass(parse(readDeployFile('systemd/alerts.yaml')), {
+      interval: '1m',
+      input_series: [
+        { series: ofCheck('region_works', 'hsm_region="us-east-1"'), values: '1' },
+        { series: ofCheck('region_works', EU, 'region="us-east-1"'), values: '0' },
+      ],
+      alert_rule_test: [{ alertname: 'LockstepNotWorking', eval_time: '1m', exp_alerts: [alert] }],
+    })
+  },
+)
+
 function ofCheck(metric: string, ...labels: string[]): string {
   return `lockstep_${metric}{${[RELEASE, 'family="payments"', ...labels].join()}}`
 }
@@ -205,6 +246,11 @@ async function expectToFire(rules: object, { series, fires }: Scene): Promise<vo
       query(`count_over_time(${firing}[1d])`, (from, to) => to - from + 1),
     ],
   }
+  await expectToPass(rules, test)
+}
+
+/** Runs one test in the format of `promtool test rules`. */
+async function expectToPass(rules: object, test: object): Promise<void> {
   const cwd = await newFolder()
   await writeFile(join(cwd, 'rules.yaml'), JSON.stringify(rules))
   await writeFile(
