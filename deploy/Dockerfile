@@ -2,6 +2,7 @@
 # This folder needs lockstep's tarball. Build it with BuildKit, which is the default since Docker 23.
 
 FROM node:24-bookworm-slim AS package
+# This folder exists only in this stage. With a file as its target, COPY would hide a second tarball.
 COPY cloudhsm-lockstep-*.tgz /tmp/package/
 RUN set -- /tmp/package/*.tgz \
  && if [ $# != 1 ] || [ ! -f "$1" ]; then echo 'Put exactly one cloudhsm-lockstep-*.tgz beside the Dockerfile.' >&2; exit 1; fi \

@@ -74,6 +74,10 @@ variable "admin_kms_key_arn" {
 
 # Clusters
 
+locals {
+  cluster_id_pattern = "^cluster-[2-7a-zA-Z]{11,16}$"
+}
+
 variable "cluster_ids" {
   description = "The CloudHSM clusters in this account and Region. Each gets an alarm for refused logins, and lets hsm_client_cidrs in."
   type        = list(string)
@@ -81,7 +85,7 @@ variable "cluster_ids" {
   nullable    = false
 
   validation {
-    condition     = alltrue([for id in var.cluster_ids : can(regex("^cluster-[2-7a-zA-Z]{11,16}$", id))])
+    condition     = alltrue([for id in var.cluster_ids : can(regex(local.cluster_id_pattern, id))])
     error_message = "Each ID must look like cluster-aaaaaaaaaaa, without a Region."
   }
 }
@@ -93,7 +97,7 @@ variable "cold_cluster_ids" {
   nullable    = false
 
   validation {
-    condition     = alltrue([for id in var.cold_cluster_ids : can(regex("^cluster-[2-7a-zA-Z]{11,16}$", id)) && !contains(var.cluster_ids, id)])
+    condition     = alltrue([for id in var.cold_cluster_ids : can(regex(local.cluster_id_pattern, id)) && !contains(var.cluster_ids, id)])
     error_message = "Each ID must look like cluster-aaaaaaaaaaa, and must not be in cluster_ids too."
   }
 }

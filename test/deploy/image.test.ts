@@ -116,6 +116,7 @@ test("the workflow's check of the image passes only if the utility reads descrip
 test('the build installs a tarball only if it has exactly one', async () => {
   const folder = await newFolder()
   const [step = ''] = /(?<=^RUN )set --.*?\n\n/ms.exec(readDeployFile('Dockerfile')) ?? []
+  // The test's folder stands in for the one in the image.
   const script = `npm() { true; }; ${step.replace('/tmp/package', folder)}`
   for (const [count, exitCode] of [1, 0, 1].entries()) {
     expect(await startBin('sh', ['-c', script]).ended).toMatchObject({ exitCode })
