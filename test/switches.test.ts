@@ -7,8 +7,6 @@ import { generateX25519Identity } from 'age-encryption'
 import { parse } from 'yaml'
 import { findUser, type HsmUser } from '../src/common/hsm-user.js'
 import { SWITCHES, type Switches } from '../src/simulator/switches.js'
-import { HSM_BELIEFS } from './contract/hsm-beliefs.js'
-import { SECRET_BELIEFS } from './contract/secret-beliefs.js'
 import { run } from './helpers/in-process-command.js'
 import { runUtilitiesInProcess } from './helpers/in-process-utilities.js'
 import { accessTo, fleetFixture, simulate } from './helpers/simulator.js'
@@ -25,10 +23,11 @@ import {
   SEND,
   startFleet,
 } from './hsm/fleet.js'
+import { FAILS_WITH } from './selftest/fails-with.js'
 
 type Behaviour = Partial<Switches>
 
-/** The switches that other tests run lockstep with, besides the contract's `failsWith`. */
+/** The switches that other tests run lockstep with, besides the selftest's `FAILS_WITH`. */
 const ELSEWHERE: Record<string, (keyof Switches)[]> = {
   'client-config/own-host.test.ts': ['ownerCertificateChecked'],
   'hsm/programs.test.ts': ['cliConfigOption'],
@@ -50,8 +49,7 @@ const tested: Behaviour[] = []
 afterAll(runUtilitiesInProcess())
 
 test('lockstep is run with every other value of every switch', () => {
-  const beliefs = [...Object.values(HSM_BELIEFS).flat(), ...SECRET_BELIEFS]
-  const behaviours = [...tested, ...beliefs.map(({ failsWith }) => failsWith)]
+  const behaviours = [...tested, ...Object.values(FAILS_WITH)]
   const notRun = (Object.keys(SWITCHES) as (keyof Switches)[]).filter((name) => {
     if (Object.values(ELSEWHERE).flat().includes(name)) return false
     const byDefault = SWITCHES[name].parse(undefined)

@@ -1,22 +1,20 @@
 import { printable, printableLines } from '../common/printable.js'
 import { VERSION } from '../common/version.js'
+import type { TerminalDriver } from './process/terminal-driver.js'
 
-/** A program that is running or has ended. `history` returns its output without passwords. */
-interface Recorded {
-  readonly exitCode: number | null
-  history(): string
-}
+/** A program that is running or has ended. */
+type Recorded = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
 
 /**
  * A record of the dialogs with AWS's utilities, for a bug report (`--transcript`). Passwords are
  * removed before the text gets here.
  */
 export class Transcript {
-  readonly #runs: { heading: string; program: Recorded }[] = []
+  readonly runs: { heading: string; program: Recorded }[] = []
 
   /** Adds a program that has just been started. */
   add(commandLine: string, program: Recorded): void {
-    this.#runs.push({
+    this.runs.push({
       heading: `# ${new Date().toISOString()}\n$ ${printable(commandLine)}`,
       program,
     })
@@ -29,7 +27,7 @@ export class Transcript {
       `# lockstep ${VERSION}, Node ${process.version}, ${process.platform} ${process.arch}`,
       "# Passwords are hidden. Names, addresses and IDs aren't, so read this before you share it.",
     ]
-    for (const { heading, program } of this.#runs) {
+    for (const { heading, program } of this.runs) {
       const end = program.exitCode === null ? '# still running' : `# exit code ${program.exitCode}`
       lines.push('', heading, program.history().replaceAll('\t', '  '), end)
     }

@@ -5,7 +5,7 @@ import { breakCommand } from './lines.js'
 
 /** Every command, under the task that it's for. A test notices one that is missing. */
 const TASKS = {
-  'GET STARTED': ['clusters list', 'init', 'doctor', 'config generate'],
+  'GET STARTED': ['clusters list', 'init', 'doctor', 'selftest', 'config generate'],
   ROTATE: [
     'rotate start',
     'rotate resume',

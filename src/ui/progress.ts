@@ -55,6 +55,8 @@ export class Progress {
   hasBegun = false
   /** The confirmed plan, until its change has ended. */
   plan: PlanSummary | null = null
+  /** The title of work that isn't a change's phase, while it runs. */
+  task: string | null = null
   #stage: StageEvent | null = null
   #isUndoing = false
   /** The phase that is running or has run last, which `#isInPhase` tells apart. */
@@ -129,6 +131,7 @@ export class Progress {
   /** Forgets all that runs or waits. */
   stop(): void {
     this.plan = null
+    this.task = null
     this.#stage = null
     this.#isInPhase = false
     this.#waits.clear()
@@ -183,6 +186,7 @@ export class Progress {
     const sent =
       this.#isInPhase && !this.prefix ? writes.map((one) => this.#describe(one, 'sent')) : []
     const lines = [...phase, ...sent, ...[...this.#keys.values()].map(drawBar), ...this.waitLines()]
+    if (this.task) lines.unshift(this.task)
     if (lines.length === 0 && this.plan && this.hasBegun)
       lines.push(`Prepare the next step${this.#downFor()}`)
     if (lines.length === 0)

@@ -99,6 +99,13 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
     progress.plan = plan
   }
 
+  /** Animates a line for work that may change something, in place of the previous one. */
+  showTask(title: string): void {
+    this.#progress.hasBegun = true
+    this.#progress.task = title
+    this.note()
+  }
+
   /** @param family set for one of several families */
   report(reported: RunEvent, family?: string): void {
     const event = withMessage(reported)

@@ -5,11 +5,12 @@ import { LockstepError } from '../../src/common/errors.js'
 import type { UtilityName } from '../../src/common/utility.js'
 import { type CommandResult, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
+import type { Turn } from '../../src/hsm/process/terminal-driver.js'
 import { Transcript } from '../../src/hsm/transcript.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
 import { TEST_ALL } from '../helpers/test-all.js'
 import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
-import { recording, replaying, type Turn } from './replaying.js'
+import { recording, replaying } from './replaying.js'
 
 const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))

@@ -1,11 +1,6 @@
 import type { Terminal } from '../../src/hsm/process/terminal.js'
+import type { Turn } from '../../src/hsm/process/terminal-driver.js'
 import type { FakeTerminal } from '../helpers/in-process-utilities.js'
-
-/** A turn is what a utility printed, and what was typed next. */
-export interface Turn {
-  printed: string
-  typed: string | null
-}
 
 /** Returns a terminal that appends all that passes through it to `turns`. */
 export function recording(terminal: FakeTerminal, turns: Turn[]): Terminal {

@@ -1,9 +1,9 @@
 // The recipes that call the AWS CLI, against moto. It runs no task, so a proxy plays the tasks.
 import { text } from 'node:stream/consumers'
 import { afterAll, expect } from '@jest/globals'
-import { callMoto, type Moto, startMoto } from '../contract/moto.js'
 import { PASSWORDS, ROTATE } from '../e2e/site.js'
 import { testWith } from '../helpers/installed.js'
+import { callMoto, type Moto, startMoto } from '../helpers/moto.js'
 import { EcsTasks } from './ecs-tasks.js'
 import { blockOf, sectionOf, variationOf } from './page.js'
 import { OLD_PIN, REGIONS, Scene, type SceneRegion } from './scene.js'

@@ -11,10 +11,10 @@ import { Secret } from '../../src/common/secret.js'
 import { openFamily } from '../../src/family/family.js'
 import { SecretsManagerBackend } from '../../src/state/secrets-manager-backend.js'
 import { StoredState } from '../../src/state/stored-state.js'
-import type { StandIns } from '../contract/stand-ins.js'
 import { errorOf } from '../helpers/errors.js'
 import { RecordingOperator } from '../helpers/operator.js'
 import { ADMIN_PASSWORD, OLD } from '../hsm/fleet.js'
+import type { StandIns } from '../selftest/stand-ins.js'
 import { change } from '../world/changes.js'
 import { ADMIN_SECRET, EU, STATE, settingsOf, US } from '../world/layout.js'
 
@@ -23,7 +23,7 @@ const CLOCK: Clock = { now: () => Date.parse(NOW), wait: async () => undefined }
 /** Terraform's version IDs aren't UUIDs. */
 const FOREIGN_ID = 'terraform-20261201000000000000000001'
 
-/** Defines the tests of a state in Secrets Manager. `test/contract` runs them on the simulator and on moto. */
+/** Defines the tests of a state in Secrets Manager. `test/selftest` runs them on the simulator and on moto. */
 export function testState(start: () => Promise<StandIns>): void {
   describe('a state', () => {
     let placeholders: StandIns

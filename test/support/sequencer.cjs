@@ -2,7 +2,7 @@
 // so they would keep one core busy after all others have ended.
 const { default: Sequencer } = require('@jest/test-sequencer')
 
-const FIRST = /\/test\/(contract|deploy|e2e|scenarios|recipes|ui)\//
+const FIRST = /\/test\/(selftest|deploy|e2e|scenarios|recipes|ui)\//
 
 module.exports = class extends Sequencer {
   sort(tests) {

@@ -60,7 +60,7 @@ export class CliSession implements UtilitySession {
   readonly #folder: SessionFolder
 
   constructor(
-    private readonly dialog: CliDialog,
+    readonly dialog: CliDialog,
     private readonly check: HsmCheck,
     private readonly program: CliProgram,
   ) {

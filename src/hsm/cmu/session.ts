@@ -39,7 +39,7 @@ export class CmuSession implements UtilitySession {
 
   constructor(
     private readonly dialog: CmuDialog,
-    private readonly servers: Servers,
+    readonly servers: Servers,
     private readonly shownServerId: (target: Target) => number | null,
     private readonly beforeLogin: (target: Target) => Promise<void>,
   ) {

@@ -127,7 +127,14 @@ export class Output<Name extends string> {
     // The unfinished line may be part of a log entry, so filter it as if it had ended.
     const rest = this.#withoutLog(`${this.#rest}\n`) ?? ''
     const printed = `${this.#pieces.join('')}${this.#line}${rest}`.replace(/\n$/, '')
-    const text = plainText(printed.slice(-MAX_TRANSCRIPT))
+    // A line editor may have drawn the input's line and the prompt's line several times.
+    const text = printed
+      .slice(-MAX_TRANSCRIPT)
+      .split('\n')
+      .map((line, at, { length }) =>
+        at === 0 || at === length - 1 ? lastPainted(line) : plainText(line),
+      )
+      .join('\n')
     if (printed.length > MAX_TRANSCRIPT) return text.slice(text.indexOf('\n') + 1)
     // Whatever is on the line of a hidden input may be its echo, or a part of it.
     return this.input?.hidden ? text.replace(/^[^\n]+/, '[not shown]') : text

@@ -16,6 +16,15 @@ export class NoPrompt extends Error {
   }
 }
 
+/** What a utility has printed, and the line that was typed next, if any. */
+export interface Turn {
+  printed: string
+  typed: string | null
+}
+
+/** Stands for a password in a `Turn`. */
+export const HIDDEN_INPUT = '[password]'
+
 /** The time limits for one reply. */
 interface Limits {
   /** The longest allowed pause in the output. */
@@ -49,8 +58,7 @@ export class TerminalDriver<Name extends string> {
   /** Resolves to the exit code when the program ends. */
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
-  #earlier = ''
-  #hasInput = false
+  readonly #earlier: Turn[] = []
   #output: Output<Name>
   #exitCode: number | null = null
   #interruption: Error | null = null
@@ -85,7 +93,7 @@ export class TerminalDriver<Name extends string> {
 
   /** Tells whether a wrapper waits for an answer before it starts the program. */
   get isAsking(): boolean {
-    return !this.#hasInput && WRAPPER_QUESTION.test(this.#output.lastLine)
+    return this.#earlier.length === 0 && WRAPPER_QUESTION.test(this.#output.lastLine)
   }
 
   /** Returns the prompt that the program waits at, or null while it works. */
@@ -98,9 +106,17 @@ export class TerminalDriver<Name extends string> {
     return this.redact(this.#output.tail())
   }
 
+  /** Returns what was printed and typed so far, without passwords and log entries. */
+  turns(): Turn[] {
+    return [...this.#earlier, { printed: this.lastOutput(), typed: null }]
+  }
+
   /** Returns the session as a terminal has shown it, without passwords and log entries. */
   history(): string {
-    return `${this.#earlier}${this.lastOutput()}`.trim()
+    return this.turns()
+      .map(({ printed }) => printed)
+      .join('')
+      .trim()
   }
 
   /** Returns the last lines of `history`, to quote in an error. */
@@ -119,13 +135,14 @@ export class TerminalDriver<Name extends string> {
   /** Types one line. It throws if the line has a control character. */
   send(input: Input): void {
     requireOneLine(input.line)
-    this.#hasInput = true
-    this.#earlier += this.lastOutput()
+    const turn = { printed: this.lastOutput(), typed: input.hidden ? HIDDEN_INPUT : input.line }
     if (input.hidden) {
-      this.#redactor.add(input.line, this.#earlier)
+      const shown = this.history()
+      this.#redactor.add(input.line, shown)
       // CloudHSM CLI answers in JSON, which escapes quotes and backslashes.
-      this.#redactor.add(JSON.stringify(input.line).slice(1, -1), this.#earlier)
+      this.#redactor.add(JSON.stringify(input.line).slice(1, -1), shown)
     }
+    this.#earlier.push(turn)
     this.#output = new Output(this.syntax, input)
     // Programs in raw mode read Enter as a carriage return.
     if (!this.hasEnded) this.terminal.type(`${input.line}\r`)

@@ -1,4 +1,4 @@
-import { type AwsCall, optionalField, requiredField, validationError } from './call.js'
+import { type AwsCall, AwsError, optionalField, requiredField, validationError } from './call.js'
 import type { AwsFaults } from './faults.js'
 import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
 import type { Secrets, StoredSecret } from './secrets.js'
@@ -74,8 +74,17 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   PutSecretValue: (state, call) => {
     const secret = writable(state, call)
+    if (secret.deniesPuts)
+      throw new AwsError('AccessDeniedException', 'A resource-based policy denies this call.')
     const value = valueToPut(call, state.secrets.switches)
     return versionOf(secret, put(state, call, secret, value, versionStages(call)))
+  },
+
+  /** Of a policy, only a statement that denies `PutSecretValue` counts, and it does for everyone. */
+  PutResourcePolicy: (state, call) => {
+    const secret = writable(state, call)
+    secret.deniesPuts = /"Deny".*:PutSecretValue"/s.test(requiredField(call, 'ResourcePolicy'))
+    return namesOf(secret)
   },
 
   UpdateSecretVersionStage: (state, call) => {

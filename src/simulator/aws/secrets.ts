@@ -22,6 +22,8 @@ export interface StoredSecret extends Owner {
   /** Seconds since 1970. */
   deletedAt?: number | undefined
   rotationEnabled: boolean
+  /** Whether its resource policy denies `PutSecretValue`. */
+  deniesPuts?: boolean
 }
 
 /** A Region that a primary lists. */

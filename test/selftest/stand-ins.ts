@@ -3,13 +3,12 @@ import pLimit from 'p-limit'
 import type { Aws } from '../../src/aws/aws.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import type { UtilityName } from '../../src/common/utility.js'
+import { HsmLab, type Surroundings } from '../../src/selftest/hsm-lab.js'
+import { findClusters } from '../../src/selftest/plan.js'
+import { SecretLab } from '../../src/selftest/secret-lab.js'
 import type { Switches } from '../../src/simulator/switches.js'
-import { RecordingOperator } from '../helpers/operator.js'
+import type { Moto } from '../helpers/moto.js'
 import { ADMIN, ADMIN_PASSWORD, APP, startFleet } from '../hsm/fleet.js'
-import type { Surroundings } from './belief.js'
-import { findCluster, HsmLab } from './hsm-lab.js'
-import type { Moto } from './moto.js'
-import { SecretLab } from './secret-lab.js'
 
 interface Options {
   readonly utility?: UtilityName
@@ -26,27 +25,27 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   const behaviour = { promotedListedMs: 0, ...switches }
   // A real cluster may have other users' keys, and every crypto user sees the public ones.
   const cluster = { keys: [{ label: 'signing', owner: APP.name }] }
-  const { sim, client, a, b } = await startFleet(utility, { behaviour, cluster })
+  const { sim, client, operator, a, b } = await startFleet(utility, { behaviour, cluster })
   jest.replaceProperty(process, 'env', {
     ...sim.env,
     PATH: process.env['PATH'],
     HOME: sim.dir,
     AWS_ENDPOINT_URL_SECRETS_MANAGER: (moto ?? sim.ready).endpoint,
   })
-  const aws = openAws(new RecordingOperator())
+  const aws = openAws(operator)
   if (moto) sendInTurn(aws)
-  const surroundings: Surroundings = {
-    aws,
-    wait: async () => undefined,
-    async arrange(_, fault) {
-      await sim.fault(...fault.split(' '))
-    },
+  async function openHsmLab(): Promise<HsmLab> {
+    const surroundings: Surroundings = {
+      client,
+      operator,
+      adminOf: async () => ({ user: ADMIN, password: ADMIN_PASSWORD }),
+      readClusters: () => findClusters(aws, [a, b]),
+      askPerson: ({ fault }) => sim.fault(...fault.split(' ')).then(() => true),
+    }
+    return new HsmLab(surroundings, await surroundings.readClusters(), 'selftest_')
   }
-  async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmLab> {
-    const clusters = [await findCluster(surroundings, a), await findCluster(surroundings, b)]
-    return new HsmLab(surroundings, client, clusters, { user: ADMIN, password })
-  }
-  return { sim, aws, secrets: new SecretLab(surroundings, a.region, b.region), openHsmLab }
+  const secrets = new SecretLab(aws, [{ region: a.region }, { region: b.region }], async () => {})
+  return { sim, aws, secrets, openHsmLab }
 }
 
 /**

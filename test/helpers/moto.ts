@@ -1,4 +1,4 @@
-import { startServer } from '../helpers/servers.js'
+import { startServer } from './servers.js'
 
 /** A running `moto_server`, which is another project's imitation of AWS. */
 export interface Moto {

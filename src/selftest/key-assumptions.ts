@@ -1,18 +1,21 @@
 import assert from 'node:assert/strict'
-import { findUser, type HsmUserRef } from '../../src/common/hsm-user.js'
-import type { Credential } from '../../src/common/password.js'
-import type { KeyCommands, TokenKey } from '../../src/hsm/hsm-client.js'
-import type { Target } from '../../src/hsm/target.js'
-import type { Belief } from './belief.js'
+import * as z from 'zod'
+import { findUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { Credential } from '../common/password.js'
+import { type KeyCommands, parseOutput, type TokenKey } from '../hsm/hsm-client.js'
+import type { Target } from '../hsm/target.js'
+import type { Assumption } from './assumption.js'
 import { type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-lab.js'
 
-/** What lockstep believes of CloudHSM CLI's commands for keys. */
-export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
+/** What lockstep assumes about CloudHSM CLI's commands for keys. */
+export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
   {
-    fact: 'key list shows the owner its secret key and both halves of its pair, and others only the public key',
+    id: 'list-keys',
+    claim: 'A user sees its own keys, and only the public keys of others',
     basis: 'documented: key list',
-    neededBy: 'keys sync, check and alternate',
-    check: (lab) =>
+    otherwise: 'lockstep can overlook a missing key.',
+    neededBy: ['keys', 'alternate'],
+    test: (lab) =>
       withKeys(lab, [lab.target], async ({ owner, other }) => {
         const keys = await owner.list(lab.target)
         assert.deepEqual(classesOf(keys), ['private-key', 'public-key', 'secret-key'])
@@ -24,10 +27,12 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
       }),
   },
   {
-    fact: 'once the owner has shared a key by its reference, the other user sees it under that reference',
+    id: 'share-key',
+    claim: 'Another user sees a shared key under the same reference',
     basis: 'documented: key share, key list',
-    neededBy: 'alternate',
-    check: (lab) =>
+    otherwise: "lockstep can't tell whether the other user has every key.",
+    neededBy: ['alternate'],
+    test: (lab) =>
       withKeys(lab, [lab.target], async ({ owner, other, share }) => {
         await share()
         const [owned, seen] = [await owner.list(lab.target), await other.list(lab.target)]
@@ -40,10 +45,12 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
       }),
   },
   {
-    fact: 'sharing a key a second time changes nothing, whatever the answer is',
+    id: 'share-twice',
+    claim: 'Sharing a key a second time changes nothing',
     basis: "assumed: key share doesn't mention it",
-    neededBy: 'alternate, which repeats a share that only some HSMs have',
-    check: (lab) =>
+    otherwise: 'Repeating a share that only some HSMs have can damage it.',
+    neededBy: ['alternate'],
+    test: (lab) =>
       withKeys(lab, [lab.target], async ({ owner, other, share }) => {
         const shared = await share()
         const before = [await owner.list(lab.target), await other.list(lab.target)]
@@ -52,11 +59,13 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
       }),
   },
   {
-    fact: 'the owner can replicate a secret key and each half of a pair by reference, and the copies have the same class, type, check value, label, ID and owner',
+    id: 'copy-key',
+    claim: 'A copied key has the attributes and the owner of its original',
     basis:
       'assumed: key replicate documents the command and both logins, but shows only an AES key, and not its original',
-    neededBy: 'keys sync, which would otherwise copy the same keys again in each run',
-    check: (lab) =>
+    otherwise: "lockstep doesn't recognize a copy, and copies the key again in every run.",
+    neededBy: ['keys'],
+    test: (lab) =>
       withKeys(lab, [lab.target, lab.clone], async ({ owner }) => {
         const originals = await owner.list(lab.target)
         assert.equal(originals.length, 3)
@@ -68,11 +77,12 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
       }),
   },
   {
-    fact: 'a replicated key keeps its shares',
+    id: 'copy-shares',
+    claim: 'A copied key keeps its shares',
     basis: 'assumed: key replicate says only that those users must exist on the clone',
-    neededBy: "keys sync, which expects a copy to have its shares, and doesn't add them",
-    failsWith: { cliCopyKeepsShares: false },
-    check: (lab) =>
+    otherwise: "Users with whom a key is shared can't use its copy.",
+    neededBy: ['keys'],
+    test: (lab) =>
       withKeys(lab, [lab.target, lab.clone], async ({ other, share, replicate }) => {
         await share()
         await replicate()
@@ -84,11 +94,12 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
       }),
   },
   {
-    fact: 'a replicated key keeps its reference, and replicating it again makes no second key',
+    id: 'copy-twice',
+    claim: "A copied key keeps its reference, and isn't copied twice",
     basis: 'assumed: AWS documents only the failure if another key has that reference',
-    neededBy: 'keys sync, which recognizes an incomplete copy by its reference, and repeats it',
-    failsWith: { cliCopyKeepsReference: false },
-    check: (lab) =>
+    otherwise: 'Repeating an incomplete copy leaves two keys with the same label.',
+    neededBy: ['keys'],
+    test: (lab) =>
       withKeys(lab, [lab.target, lab.clone], async ({ owner, replicate }) => {
         const originals = await replicate()
         for (const key of originals) await owner.keys.replicate(lab.target, lab.clone, key, SEND)
@@ -97,15 +108,15 @@ export const KEY_BELIEFS: readonly Belief<HsmLab>[] = [
   },
 ]
 
-/** A crypto user who is logged in on all of a belief's clusters, in one session. */
+/** A crypto user who is logged in on all of a test's clusters, in one session. */
 interface KeyUser {
   readonly user: HsmUserRef
   readonly keys: KeyCommands
-  /** Lists only the belief's own keys, sorted by class. A cluster may have other users' public keys. */
+  /** Lists only the test's own keys, sorted by class. A cluster may have other users' public keys. */
   list(target: Target): Promise<TokenKey[]>
 }
 
-/** Two new users, and the steps that prepare a belief. The steps return their keys, or throw. */
+/** Two new users, and the steps that prepare a test. The steps return their keys, or throw. */
 interface KeyLab {
   readonly owner: KeyUser
   readonly other: KeyUser
@@ -116,8 +127,8 @@ interface KeyLab {
 }
 
 /**
- * Creates two users on `targets`, and a secret key and a pair on the first cluster. Then it runs `check`,
- * and deletes the keys everywhere, since a user who owns keys can't be deleted.
+ * Creates two users on `targets`, and a secret key and a pair on the first cluster. Then it runs `check`.
+ * The lab deletes the keys before the users, since a user who owns keys can't be deleted.
  */
 async function withKeys(
   lab: HsmLab,
@@ -141,16 +152,13 @@ async function withKeys(
     return keys
   }
 
-  try {
-    for (const command of [
-      `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
-      `key generate-asymmetric-pair ec --curve secp256r1 --public-label ${label} --private-label ${label} --private-attributes id=0x01`,
-    ])
-      await runCli(owner.session, target, command)
-    await check({ owner, other, share, replicate })
-  } finally {
-    for (const one of targets) await deleteKeys(lab, one, ownerCredential, label)
-  }
+  for (const one of targets) lab.defer(() => deleteKeys(lab, one, ownerCredential, label))
+  for (const command of [
+    `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
+    `key generate-asymmetric-pair ec --curve secp256r1 --public-label ${label} --private-label ${label} --private-attributes id=0x01`,
+  ])
+    await runCli(owner.session, target, command)
+  await check({ owner, other, share, replicate })
 }
 
 async function createUsers(lab: HsmLab, targets: Target[]): Promise<[Credential, Credential]> {
@@ -180,7 +188,11 @@ async function openAs(lab: HsmLab, targets: Target[], credential: Credential, la
   return { user: credential.user, session, keys, list }
 }
 
-/** This uses neither the belief's session nor the driver's listing, since either may be what has failed. */
+const KEY_REFERENCES = z.object({
+  matched_keys: z.array(z.object({ 'key-reference': z.string().regex(/^0x[\da-f]+$/i) })),
+})
+
+/** This uses neither the test's session nor the driver's listing, since either may be what has failed. */
 async function deleteKeys(
   lab: HsmLab,
   target: Target,
@@ -190,7 +202,8 @@ async function deleteKeys(
   const session = await lab.open([target])
   await logInToLab(session, target, owner)
   const page = await runCli(session, target, `key list --filter attr.label=${label}`)
-  for (const key of (page as { matched_keys: { 'key-reference': string }[] }).matched_keys)
+  for (const key of parseOutput(KEY_REFERENCES, page, '"key list" printed an unknown format')
+    .matched_keys)
     await runCli(session, target, `key delete --filter key-reference=${key['key-reference']}`)
 }
 

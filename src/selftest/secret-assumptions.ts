@@ -1,27 +1,26 @@
 import assert from 'node:assert/strict'
 import { PutSecretValueCommand } from '@aws-sdk/client-secrets-manager'
-import type { SecretVersion } from '../../src/aws/secret.js'
-import { hasCode } from '../../src/common/errors.js'
-import { Secret } from '../../src/common/secret.js'
-import { sha256Hex } from '../../src/common/sha256.js'
-import type { Belief } from './belief.js'
+import type { SecretVersion } from '../aws/secret.js'
+import { hasCode } from '../common/errors.js'
+import { Secret } from '../common/secret.js'
+import { sha256Hex } from '../common/sha256.js'
+import type { Assumption } from './assumption.js'
 import type { SecretLab } from './secret-lab.js'
 
 const RACES = 5
-const DENY_PUTS = JSON.stringify({
-  Version: '2012-10-17',
-  Statement: [
-    { Effect: 'Deny', Principal: '*', Action: 'secretsmanager:PutSecretValue', Resource: '*' },
-  ],
-})
+/** The commands that keep a state in Secrets Manager. */
+const WITH_STATE = ['check', 'change', 'alternate', 'keys'] as const
 
-/** What lockstep believes of Secrets Manager. The sources are pages of its API reference. */
-export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
+/** What lockstep assumes about Secrets Manager. The sources are pages of its API reference. */
+export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
   {
-    fact: 'a secret can exist without a value, and has no AWSCURRENT until its first put',
+    id: 'empty-secret',
+    claim: 'A secret can exist without a value',
     basis: 'documented: CreateSecret, PutSecretValue',
-    neededBy: 'the first rotation, since lockstep creates no secret',
-    async check(lab) {
+    otherwise: "lockstep can't use the secrets that init creates.",
+    neededBy: WITH_STATE,
+    isPrerequisite: true,
+    async test(lab) {
       const secret = await lab.create()
       assert.equal(await secret.read(), null)
       assert.equal((await secret.describe()).isEmpty, true)
@@ -31,10 +30,12 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: "within 5 s, reads show a put, with its ClientRequestToken as the version's ID",
+    id: 'read-lag',
+    claim: 'A read shows a write within 5 seconds',
     basis: 'assumed: PutSecretValue documents the ID, but no time',
-    neededBy: 'a run that must notice that its lease was taken',
-    async check(lab) {
+    otherwise: 'A run can go on after another run has taken over from it.',
+    neededBy: WITH_STATE,
+    async test(lab) {
       const secret = await lab.create()
       for (const next of [version(1, 'first'), version(2, 'second')]) {
         await secret.put(next)
@@ -44,11 +45,12 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: 'a repeated ClientRequestToken is refused for another value, also if its version has no label',
+    id: 'token-reuse',
+    claim: "A ClientRequestToken can't be reused for another value",
     basis: 'documented: PutSecretValue',
-    neededBy: 'the state, whose only lock this is',
-    failsWith: { repeatedToken: 'overwrite' },
-    async check(lab) {
+    otherwise: "Two runs can overwrite each other's state, and lose a password.",
+    neededBy: WITH_STATE,
+    async test(lab) {
       const secret = await lab.create()
       for (const token of [1, 2, 3]) await secret.put(version(token, `text ${token}`))
       for (const token of [3, 2, 1]) assert.equal(await secret.put(version(token, 'other')), false)
@@ -56,11 +58,12 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: 'of puts that race with one ClientRequestToken, one succeeds, and its value stays',
+    id: 'token-race',
+    claim: 'Only one of several racing writes with the same token succeeds',
     basis: 'assumed: PutSecretValue says nothing of races',
-    neededBy: 'the lease, when two runs start together',
-    failsWith: { repeatedToken: 'overwrite' },
-    async check(lab) {
+    otherwise: 'Two runs that start together can both change the HSMs.',
+    neededBy: WITH_STATE,
+    async test(lab) {
       const secret = await lab.create()
       for (let race = 1; race <= RACES; race++) {
         const texts = [...'abc'].map((writer) => `${writer}${race}`)
@@ -71,11 +74,12 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: "a repeated put of the same value succeeds, and even an older one doesn't move AWSCURRENT",
+    id: 'repeated-write',
+    claim: 'Repeating an earlier write changes nothing',
     basis: 'documented: PutSecretValue',
-    neededBy: "the SDK's retries, and the test for write access after a stale read",
-    failsWith: { repeatedToken: 'overwrite' },
-    async check(lab) {
+    otherwise: 'A retry can bring an outdated state or password back.',
+    neededBy: WITH_STATE,
+    async test(lab) {
       const secret = await lab.create()
       for (const token of [1, 2, 3]) await secret.put(version(token, `text ${token}`))
       for (const token of [3, 2, 1]) {
@@ -85,31 +89,29 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: 'a put without a value is rejected as invalid, and changes nothing',
+    id: 'empty-write',
+    claim: 'A write without a value is rejected',
     basis: "seen: Terraform's users report InvalidRequestException",
-    neededBy: 'the test for write access to an empty secret',
-    failsWith: { putWithoutValue: 'accept' },
-    async check(lab) {
+    otherwise: "lockstep's test for write access can damage an empty secret.",
+    neededBy: WITH_STATE,
+    async test(lab) {
       const secret = await lab.create()
-      const client = await lab.surroundings.aws.secretsManager(secret.scope)
+      const client = await lab.aws.secretsManager(secret.scope)
       await assert.rejects(client.send(new PutSecretValueCommand({ SecretId: secret.name })))
       await assert.doesNotReject(secret.requireWritable(null))
       assert.equal(await lab.textOf(secret), undefined)
     },
   },
   {
-    fact: 'the permission is checked first, also for a put that is repeated or has no value',
+    id: 'permissions',
+    claim: 'AWS checks permissions before it looks at a write',
     basis: 'assumed: AWS documents no order',
-    neededBy: 'stopping before an HSM changes, and a check that must record a refusal',
-    failsWith: { permissionCheckedFirst: false },
-    motoLacks: { reason: "it doesn't enforce a secret's policy", error: "put wasn't denied" },
-    async check(lab) {
+    otherwise: 'lockstep notices a missing permission too late, after a login or a change.',
+    neededBy: WITH_STATE,
+    async test(lab) {
       const secret = await lab.create()
       await secret.put(version(1, 'first'))
-      await lab.surroundings.arrange(
-        `Run this, and wait a minute:\n${secret.awsCommand('put-resource-policy')} --resource-policy '${DENY_PUTS}'`,
-        'action-denied --action PutSecretValue',
-      )
+      await lab.denyWrites(secret)
       const isDenied = await secret.put(version(2, 'second')).then(
         () => false,
         (error) => hasCode(error, 'AWS_DENIED'),
@@ -120,10 +122,12 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: 'a primary and its replica name each other',
+    id: 'replica',
+    claim: 'A secret and its replica name each other',
     basis: 'documented: DescribeSecret',
-    neededBy: 'refusing a replicated state, or a secret that Regions share',
-    async check(lab) {
+    otherwise: 'lockstep can overlook that two Regions share a secret, and break one of them.',
+    neededBy: ['check', 'change', 'alternate'],
+    async test(lab) {
       const { primary, replica } = await lab.createReplicated()
       const { primaryRegion, replicas } = await primary.describe()
       assert.equal(primaryRegion, null)
@@ -132,12 +136,12 @@ export const SECRET_BELIEFS: readonly Belief<SecretLab>[] = [
     },
   },
   {
-    fact: 'a promoted replica keeps its value, and is a secret of its own',
+    id: 'promotion',
+    claim: 'A promoted replica keeps its value, and stands alone',
     basis: 'documented: StopReplicationToReplica',
-    neededBy: 'the command that lockstep prints if a replica is in the way',
-    // moto answers with an HTML error page.
-    motoLacks: { reason: 'it has no StopReplicationToReplica', error: 'Deserialization error' },
-    async check(lab) {
+    otherwise: 'If lockstep tells you to promote a replica, create a separate secret instead.',
+    neededBy: [],
+    async test(lab) {
       const { primary, replica } = await lab.createReplicated()
       await lab.promote(replica)
       assert.equal((await replica.describe()).primaryRegion, null)

@@ -1,0 +1,92 @@
+import { Flags } from '@oclif/core'
+import { writeFileAtomically } from '../common/files.js'
+import type { ManualStep } from '../selftest/hsm-lab.js'
+import { planSelftest } from '../selftest/plan.js'
+import { SelftestRun } from '../selftest/selftest.js'
+import { type SelftestResult, selftestExitCode } from '../selftest/verdict.js'
+import { BaseCommand } from '../ui/base-command.js'
+import { adminPasswordFlag, clusterFlag, regionFlag, settingsFlags, yesFlag } from '../ui/flags.js'
+import { requireNoRecord, requireOutputPath } from '../ui/output-files.js'
+import { userFlag } from '../ui/users-command.js'
+import {
+  renderManualStep,
+  renderSelftest,
+  renderSelftestPlan,
+  renderTest,
+} from '../ui/views/selftest.js'
+
+export default class Selftest extends BaseCommand {
+  static override summary = 'Try lockstep on a disposable cluster.'
+  static override description =
+    'It tests what lockstep assumes about HSMs and Secrets Manager, and says which commands are safe. It creates its own users, keys and secrets, and deletes them again.'
+  static override examples = [
+    'lockstep selftest --cluster us-east-1/cluster-aaaaaaaaaaa --cluster eu-west-1/cluster-bbbbbbbbbbb --out selftest.txt',
+  ]
+  static override flags = {
+    cluster: clusterFlag({
+      summary: 'Test on this cluster; repeat it for a clone',
+      multiple: true,
+      required: true,
+    }),
+    region: regionFlag({
+      summary: "Test Secrets Manager here; by default in the clusters' Regions",
+      multiple: true,
+    }),
+    admin: userFlag({ summary: 'Log in as this admin; by default admin' }),
+    'admin-password': adminPasswordFlag,
+    only: Flags.string({
+      summary: 'Run only this test',
+      helpValue: 'TEST',
+      multiple: true,
+      delimiter: ',',
+    }),
+    out: Flags.string({
+      summary: 'Write a report without passwords, accounts or addresses',
+      helpValue: 'FILE',
+    }),
+    yes: yesFlag,
+    profile: settingsFlags.profile,
+  }
+
+  protected override readonly ctrlCTexts = {
+    canceling: ['Canceling. lockstep first deletes what it has created.'],
+    canceled: ['Canceled.'],
+    exited: ['Exited. Delete any users, keys and secrets with the names that the plan shows.'],
+  }
+
+  async run(): Promise<SelftestResult | undefined> {
+    const { flags } = await this.parse(Selftest)
+    const { aws, operator } = this
+    if (flags.out !== undefined) {
+      await requireOutputPath(flags.out)
+      await requireNoRecord(flags.out)
+    }
+    const plan = await planSelftest(aws, flags)
+    if (!(await this.confirm(renderSelftestPlan(plan, flags.yes), 'Run the tests?'))) {
+      this.cancel()
+      return undefined
+    }
+
+    function askPerson(step: ManualStep): Promise<boolean> {
+      operator.note(...renderManualStep(step, plan))
+      return operator.askYesNo('Have you done that?')
+    }
+    const total = plan.hsmTests.length + plan.secretTests.length
+    const selftest = new SelftestRun(plan, {
+      aws,
+      operator,
+      admin: { type: 'CO', name: flags.admin?.name ?? 'admin' },
+      adminPasswords: flags['admin-password'] ?? [],
+      askPerson: flags.yes ? null : askPerson,
+      onStart: ({ claim }, position) => operator.showTask(`${claim} (${position} of ${total})`),
+      onEnd: (test) => operator.note(...renderTest(test)),
+    })
+    const result = await selftest.run()
+    await operator.endProgress()
+    this.print(...renderSelftest(result, plan, flags.out))
+    process.exitCode = selftestExitCode(result)
+    if (flags.out !== undefined)
+      await writeFileAtomically(flags.out, selftest.recording.format(plan, result))
+    return result
+  }
+}

@@ -1,0 +1,283 @@
+import assert from 'node:assert/strict'
+import { ExternalCommand } from '../advice/command.js'
+import { hsmIdsOf } from '../clusters/cluster.js'
+import { findUser } from '../common/hsm-user.js'
+import { type Credential, generatePassword } from '../common/password.js'
+import { shellWord } from '../common/text.js'
+import type { UtilityName } from '../common/utility.js'
+import { type Assumption, COMMAND_GROUPS, type CommandGroup, Skipped } from './assumption.js'
+import { type HsmLab, logInToLab, NO_CLONE, requireDone, SEND } from './hsm-lab.js'
+import { KEY_ASSUMPTIONS } from './key-assumptions.js'
+
+/** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
+const LOCKING_FAILURES = 6
+const DONE = { kind: 'done' }
+const LEFT_OUT = 'you left out a step'
+const EVERY_COMMAND = Object.keys(COMMAND_GROUPS) as CommandGroup[]
+
+const OF_BOTH: readonly Assumption<HsmLab>[] = [
+  {
+    id: 'connect',
+    claim: 'The utility lists HSMs, users and quorums without a login',
+    basis:
+      'documented: cluster hsm-info, user list, info, listUsers; but not that getMValue needs no login',
+    otherwise: "lockstep can't work with this utility.",
+    neededBy: EVERY_COMMAND,
+    isPrerequisite: true,
+    async test(lab) {
+      for (const target of lab.targets) {
+        const session = await lab.open([target])
+        assert.ok((await session.listUsers(target)).some(({ type }) => type === 'AU'))
+        await session.quorum(target)
+      }
+    },
+  },
+  {
+    id: 'admin',
+    claim: 'The admin can log in, and create a user who can log in',
+    basis: 'documented: login, user create, loginHSM, createUser; but no real dialog was seen',
+    otherwise: "lockstep can't type passwords into this utility.",
+    neededBy: EVERY_COMMAND,
+    isPrerequisite: true,
+    async test(lab) {
+      await lab.requireAdmin()
+      const credential = await lab.createUser(await lab.openAsAdmin())
+      assert.equal(await lab.accepts(await lab.open(), credential), true)
+    },
+  },
+  {
+    id: 'same-password',
+    claim: 'An admin can set the same password twice, and an earlier one',
+    basis: 'assumed: AWS names no password history',
+    otherwise:
+      'A rollback, or the undo of a failed stage, can fail and leave applications stopped.',
+    neededBy: ['change', 'alternate', 'set'],
+    async test(lab) {
+      const [admin, session] = [await lab.openAsAdmin(), await lab.open()]
+      for (const type of ['CU', 'CO'] as const) {
+        const old = await lab.createUser(admin, type)
+        const next = withOtherPassword(old)
+        for (const credential of [next, next, old]) {
+          assert.deepEqual(
+            await admin.setPassword(lab.target, credential.user, credential.password, SEND),
+            DONE,
+          )
+          assert.equal(await lab.accepts(session, credential), true)
+        }
+      }
+    },
+  },
+  {
+    id: 'failure-count',
+    claim: 'A successful login resets the count of failed logins',
+    basis: 'assumed: login and loginHSM document only the limit',
+    otherwise: 'Refused logins add up over time, so lockstep can lock a user.',
+    neededBy: EVERY_COMMAND,
+    async test(lab) {
+      const credential = await lab.createUser(await lab.openAsAdmin())
+      const session = await lab.open()
+      for (let count = 0; count < LOCKING_FAILURES * lab.target.hsms.length; count++) {
+        assert.equal(await lab.accepts(session, withOtherPassword(credential)), false)
+        assert.equal(await lab.accepts(session, credential), true)
+      }
+    },
+  },
+  {
+    id: 'unlock',
+    claim: 'Setting its password unlocks a user',
+    basis: 'documented: login, loginHSM',
+    otherwise: "lockstep can't repair a user that applications have locked.",
+    neededBy: ['change', 'alternate', 'set'],
+    async test(lab) {
+      const [admin, session] = [await lab.openAsAdmin(), await lab.open()]
+      const credential = await lab.createUser(admin)
+      for (let count = 0; count < LOCKING_FAILURES * lab.target.hsms.length; count++)
+        await lab.accepts(session, withOtherPassword(credential))
+      if (await lab.accepts(session, credential)) throw new Error("The user wasn't locked.")
+      requireDone(await admin.setPassword(lab.target, credential.user, credential.password, SEND))
+      assert.equal(await lab.accepts(session, credential), true)
+    },
+  },
+  {
+    id: 'logged-in',
+    claim: 'A change of a logged-in user is refused in known words',
+    basis: "assumed: the refusal is documented, but only CMU's words were seen",
+    otherwise:
+      "lockstep doesn't wait for applications to log out, so your before-change hook must.",
+    neededBy: [],
+    async test(lab) {
+      const [admin, application] = [await lab.openAsAdmin(), await lab.open()]
+      const credential = await lab.createUser(admin)
+      await logInToLab(application, lab.target, credential)
+      const answer = await admin.setPassword(lab.target, credential.user, generatePassword(), SEND)
+      assert.equal(answer.kind === 'refused' ? answer.reason : answer, 'user-logged-in')
+      await application.logout()
+      assert.deepEqual(
+        await admin.setPassword(lab.target, credential.user, generatePassword(), SEND),
+        DONE,
+      )
+    },
+  },
+  {
+    id: 'copy-user',
+    claim: 'Copying a user to a clone creates it, or replaces its password',
+    basis: 'assumed: syncUser documents the password, but user replicate does not',
+    otherwise: "A sync can report success although the clone doesn't have the password.",
+    neededBy: ['sync'],
+    async test(lab) {
+      const { target, clone } = lab
+      const admin = await lab.openAsAdmin([target, clone])
+      const credential = await lab.createUser(admin)
+      assert.equal(findUser(await admin.listUsers(clone), credential.user), undefined)
+      const row = findUser(await admin.listUsers(target), credential.user)
+      assert.ok(row)
+      const session = await lab.open([clone])
+      for (const next of [credential, withOtherPassword(credential)]) {
+        if (next !== credential)
+          requireDone(await admin.setPassword(target, next.user, next.password, SEND))
+        assert.deepEqual(await admin.replicate(target, clone, row, SEND), DONE)
+        assert.equal(await lab.accepts(session, next, clone), true)
+      }
+    },
+  },
+  {
+    id: 'certificate',
+    claim: 'AWS lists clones with the same cluster certificate',
+    basis: "documented: CloudHsmClusterNotRelatedException, in KMS's API reference",
+    otherwise: 'lockstep can miss a clone, so name every cluster with --cluster when you run init.',
+    neededBy: [],
+    async test({ clusters: [source, clone] }) {
+      if (clone === undefined) throw new Skipped(NO_CLONE)
+      assert.notEqual(clone.certificateFingerprint, null)
+      assert.equal(clone.certificateFingerprint, source?.certificateFingerprint)
+    },
+  },
+]
+
+const OF_CMU: readonly Assumption<HsmLab>[] = [
+  {
+    id: 'server-mode',
+    claim: 'listUsers works in server mode',
+    basis: 'assumed: listUsers names no restriction',
+    otherwise: "lockstep can't use one session for several HSMs.",
+    neededBy: ['check', 'change', 'set', 'sync'],
+    async test(lab) {
+      const session = await lab.open([lab.target, lab.clone])
+      await assert.doesNotReject(session.listUsers(lab.clone))
+    },
+  },
+]
+
+const OF_CLOUDHSM_CLI: readonly Assumption<HsmLab>[] = [
+  {
+    id: 'partial-login',
+    claim: 'A login fails if one HSM of the cluster refuses it',
+    basis: 'assumed: login says only that it reaches all HSMs',
+    otherwise: 'lockstep can say that a password works although one HSM refuses it.',
+    neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
+    manualStep: 'add an HSM',
+    async test(lab) {
+      const credentials = await splitPassword(lab)
+      const session = await lab.open()
+      // A login may begin on any HSM. More tries would lock the user, and hide a success.
+      for (const credential of [...credentials, ...credentials])
+        assert.equal(await lab.accepts(session, credential), false)
+    },
+  },
+  {
+    id: 'lost-hsm',
+    claim: 'The utility notices when it has lost an HSM',
+    basis: 'assumed: AWS documents no command that must reach every HSM',
+    otherwise:
+      'lockstep can mistake a lost HSM for a wrong password, or miss a write that arrives late.',
+    neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
+    manualStep: 'add a firewall rule',
+    async test(lab) {
+      const [, hsm] = lab.target.hsms
+      if (hsm === undefined) throw new Skipped('the first cluster has only one HSM')
+      const session = await lab.open()
+      const rule = `OUTPUT -d ${hsm.eniIp} -p tcp -j REJECT --reject-with tcp-reset`
+      const fault = `unreachable --hsm ${hsm.hsmId}`
+      const removal = ExternalCommand.of('sudo iptables -D', rule)
+      // After Ctrl-C at either question, the rule may be there.
+      lab.chores.push({
+        instruction: 'Remove the firewall rule, if you added it:',
+        command: removal,
+      })
+      const isCutOff = await lab.surroundings.askPerson({
+        instruction: 'In another terminal on this host, cut one HSM off:',
+        command: ExternalCommand.of('sudo iptables -I', rule),
+        fault,
+      })
+      if (!isCutOff) {
+        lab.chores.pop()
+        throw new Skipped(LEFT_OUT)
+      }
+      try {
+        await assert.rejects(session.quorum(lab.target), { code: 'HSM_UNREACHABLE' })
+      } finally {
+        const step = { instruction: 'Remove that rule:', command: removal, fault: `${fault} --off` }
+        if (await lab.surroundings.askPerson(step)) lab.chores.pop()
+      }
+    },
+  },
+]
+
+/** What lockstep assumes about HSMs and each utility. The sources are pages of the AWS CloudHSM User Guide. */
+export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmLab>[]>> = {
+  'cloudhsm-cli': [...OF_BOTH, ...KEY_ASSUMPTIONS, ...OF_CLOUDHSM_CLI],
+  cmu: [...OF_BOTH, ...OF_CMU],
+}
+
+/**
+ * Returns two passwords of a user, each of which only some HSMs have. It changes the password while
+ * an HSM joins. In a published measurement, that HSM missed all changes from second 65 of 313 on.
+ */
+async function splitPassword(lab: HsmLab): Promise<Credential[]> {
+  const old = await lab.createUser(await lab.openAsAdmin())
+  const next = withOtherPassword(old)
+  const fault = `joining --cluster ${lab.target.clusterId}`
+  await askForHsm(lab, fault)
+  await lab.reset()
+  const admin = await lab.openAsAdmin()
+  // No list shows a password. An HSM that lacks both of these users has missed the change between them.
+  const before = await lab.createUser(admin)
+  requireDone(await admin.setPassword(lab.target, next.user, next.password, SEND))
+  const after = await lab.createUser(admin)
+  const instruction = 'Wait until that HSM is ACTIVE, which takes about five minutes.'
+  if (!(await lab.surroundings.askPerson({ instruction, fault: `${fault} --off` })))
+    throw new Skipped(LEFT_OUT)
+  await lab.reset()
+  const users = await (await lab.open()).listUsers(lab.target)
+  if (![before, after].every(({ user }) => findUser(users, user)?.inconsistent.length))
+    throw new Skipped('no HSM was joining while the password changed')
+  return [old, next]
+}
+
+/** Asks a person to add an HSM, and later to delete it, since lockstep deletes no HSM. */
+async function askForHsm(lab: HsmLab, fault: string): Promise<void> {
+  const [{ region, clusterId, profile, zones = [] }] = lab.clusters
+  const account = profile ? ` --profile ${shellWord(profile)}` : ''
+  const where = `--region ${region} --cluster-id ${clusterId}${account}`
+  const before = hsmIdsOf([lab.clusters[0]])
+  lab.defer(async () => {
+    for (const hsmId of hsmIdsOf([lab.clusters[0]]).filter((id) => !before.includes(id))) {
+      lab.chores.push({
+        instruction: 'Delete the HSM that you added:',
+        command: ExternalCommand.of('aws cloudhsmv2 delete-hsm', where, `--hsm-id ${hsmId}`),
+      })
+    }
+  })
+  const zone = `--availability-zone ${shellWord(zones[0] ?? 'ZONE')}`
+  const isAdded = await lab.surroundings.askPerson({
+    instruction:
+      'In another terminal, add an HSM, which AWS bills by the hour. Wait two minutes before you answer:',
+    command: ExternalCommand.of('aws cloudhsmv2 create-hsm', where, zone),
+    fault,
+  })
+  if (!isAdded) throw new Skipped(LEFT_OUT)
+}
+
+function withOtherPassword({ user }: Credential): Credential {
+  return { user, password: generatePassword() }
+}

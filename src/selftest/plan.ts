@@ -1,0 +1,110 @@
+// Works out what a selftest would do. It only reads from AWS.
+
+import { randomBytes } from 'node:crypto'
+import { type Aws, findCaller } from '../aws/aws.js'
+import { chooseUtility } from '../client-config/installation.js'
+import { requireActive } from '../clusters/active.js'
+import { requireClones } from '../clusters/clones.js'
+import { type ClusterRef, formatCluster, isCold } from '../clusters/cluster.js'
+import { requireCluster, searchProfiles } from '../clusters/discover.js'
+import { LockstepError } from '../common/errors.js'
+import type { RegionName } from '../common/ids.js'
+import { Skip } from '../common/skip.js'
+import type { UtilityName } from '../common/utility.js'
+import type { Assumption } from './assumption.js'
+import { HSM_ASSUMPTIONS } from './hsm-assumptions.js'
+import type { HsmLab, TestClusters } from './hsm-lab.js'
+import { SECRET_ASSUMPTIONS } from './secret-assumptions.js'
+import type { SecretLab, TestRegions } from './secret-lab.js'
+
+/** The flags of `selftest` that decide what is tested. */
+interface Choices {
+  readonly cluster: readonly ClusterRef[]
+  readonly region?: readonly RegionName[] | undefined
+  readonly only?: readonly string[] | undefined
+  readonly profile?: string | undefined
+}
+
+export interface SelftestPlan {
+  readonly clusters: TestClusters
+  readonly regions: TestRegions
+  readonly utility: UtilityName
+  /** The ARN of the signed-in identity. */
+  readonly caller: string
+  readonly simulated: boolean
+  /** The names of all test users and keys begin with this. */
+  readonly prefix: string
+  readonly hsmTests: readonly Assumption<HsmLab>[]
+  readonly secretTests: readonly Assumption<SecretLab>[]
+}
+
+/** @throws {LockstepError} `USAGE`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, and as `findClusters` does */
+export async function planSelftest(aws: Aws, choices: Choices): Promise<SelftestPlan> {
+  const { cluster: refs, region: named, only } = choices
+  if (refs.length > 2 || (named?.length ?? 0) > 2)
+    throw new LockstepError('USAGE', 'the selftest takes at most two clusters and two Regions')
+  const clusters = await findClusters(aws, refs, choices.profile)
+  requireClones(clusters)
+  for (const cluster of clusters) {
+    if (isCold(cluster))
+      throw new LockstepError('CLUSTER_UNUSABLE', `${formatCluster(cluster)} has no HSM`)
+    requireActive(cluster, Skip.NOTHING, "Wait until it's ACTIVE.")
+  }
+
+  const utility = chooseUtility({}, clusters)
+  const ids = assumptionsOf(utility).map(({ id }) => id)
+  if (only?.some((id) => !ids.includes(id)))
+    throw new LockstepError(
+      'USAGE',
+      '--only names an unknown test',
+      `Choose from ${ids.join(', ')}.`,
+    )
+
+  const scope = { region: clusters[0].region, profile: clusters[0].profile ?? undefined }
+  const names = new Set(named ?? clusters.map(({ region }) => region))
+  const [first = scope, ...others] = [...names].map((region) => ({ ...scope, region }))
+  return {
+    clusters,
+    regions: [first, ...others],
+    utility,
+    caller: await findCaller(aws, scope),
+    simulated: await aws.isSimulated(scope),
+    prefix: `selftest_${randomBytes(4).toString('hex')}_`,
+    hsmTests: select(HSM_ASSUMPTIONS[utility], only),
+    secretTests: select(SECRET_ASSUMPTIONS, only),
+  }
+}
+
+/** Returns all that lockstep assumes when it uses this utility. */
+export function assumptionsOf(utility: UtilityName): Assumption[] {
+  return [...HSM_ASSUMPTIONS[utility], ...SECRET_ASSUMPTIONS]
+}
+
+/**
+ * Returns exactly these clusters. Unlike other commands, the selftest never adds their clones, since a
+ * test cluster may have been cloned from production.
+ * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
+ */
+export async function findClusters(
+  aws: Aws,
+  refs: readonly ClusterRef[],
+  profile?: string,
+): Promise<TestClusters> {
+  const regions = refs.every(({ region }) => region) ? [] : undefined
+  const discovery = await searchProfiles(aws, { profiles: [profile], refs, regions })
+  const [first, ...others] = new Set(refs.map((ref) => requireCluster(discovery, ref)))
+  if (first === undefined) throw new Error('a selftest needs a cluster')
+  return [first, ...others]
+}
+
+/** Returns the tests that `--only` names, with their prerequisites. */
+function select<L>(
+  all: readonly Assumption<L>[],
+  only?: readonly string[],
+): readonly Assumption<L>[] {
+  if (only === undefined) return all
+  const last = all.findLastIndex(({ id }) => only.includes(id))
+  return all
+    .slice(0, last + 1)
+    .filter(({ id, isPrerequisite }) => isPrerequisite || only.includes(id))
+}

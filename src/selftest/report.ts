@@ -1,0 +1,131 @@
+// The file of `selftest --out`. It's meant for a public issue, and has all that a replay needs.
+
+import { stringify } from 'yaml'
+import type { Cluster, Hsm } from '../clusters/cluster.js'
+import { cached } from '../common/maps.js'
+import type { UtilityName } from '../common/utility.js'
+import { VERSION } from '../common/version.js'
+import type { Turn } from '../hsm/process/terminal-driver.js'
+import { Transcript } from '../hsm/transcript.js'
+import { anonymizer } from './anonymize.js'
+import type { TestClusters } from './hsm-lab.js'
+import type { SelftestPlan } from './plan.js'
+import type { SelftestResult, TestResult } from './verdict.js'
+
+const HEADER = `# The report of lockstep selftest, in YAML. It has no passwords, and placeholders stand for
+# accounts, ARNs, addresses, resource IDs and serial numbers. It does show Regions, the names of the
+# cluster's users, and its public keys. An answer that repeats appears once, and then as *a1 or the like.
+`
+
+export interface SelftestReport {
+  readonly simulated: boolean
+  readonly utility: UtilityName
+  readonly versions: Readonly<Record<'lockstep' | 'node' | 'utility' | 'hsm', string | null>>
+  readonly verdicts: SelftestResult['verdicts']
+  readonly tests: readonly (Pick<TestResult, 'id' | 'outcome'> & {
+    readonly detail: string | undefined
+  })[]
+  readonly cleanUpErrors: readonly string[]
+  readonly transcript: readonly RecordedTest[]
+}
+
+/** All that one test of the HSMs has seen. */
+export interface RecordedTest {
+  readonly id: string
+  readonly prefix: string
+  readonly admin: string
+  /** The clusters at the test's start, and after each later call to AWS. */
+  readonly listings: RecordedCluster[][]
+  /** Each start of the utility. */
+  readonly sessions: { readonly turns: Turn[]; readonly exitCode: number | null }[]
+}
+
+/** The fields of a cluster that the tests and the drivers read. Its certificate and tags stay private. */
+type RecordedCluster = Pick<
+  Cluster,
+  'clusterId' | 'region' | 'certificateFingerprint' | 'leavingHsmIds'
+> & {
+  readonly hsms: Pick<Hsm, 'hsmId' | 'eniIp' | 'eniIpV6' | 'state'>[]
+}
+
+/** Collects what AWS and the utility answer during a selftest. */
+export class Recording {
+  readonly transcript = new Transcript()
+  utilityVersion: string | null = null
+  readonly #tests: RecordedTest[] = []
+
+  /** Files all that follows under this test. */
+  beginTest(test: Pick<RecordedTest, 'id' | 'prefix' | 'admin'>, clusters: TestClusters): void {
+    this.#takeSessions()
+    this.#tests.push({ ...test, listings: [], sessions: [] })
+    this.addListing(clusters)
+  }
+
+  addListing(clusters: TestClusters): void {
+    this.#tests.at(-1)?.listings.push(clusters.map(toRecorded))
+  }
+
+  /** Returns the text of the report. */
+  format({ simulated, utility, clusters }: SelftestPlan, result: SelftestResult): string {
+    this.#takeSessions()
+    const report: SelftestReport = {
+      simulated,
+      utility,
+      versions: {
+        lockstep: VERSION,
+        node: `${process.version} ${process.platform} ${process.arch}`,
+        utility: this.utilityVersion,
+        hsm: clusters.map(({ hsmType, mode }) => `${hsmType} (${mode ?? 'FIPS'})`).join(', '),
+      },
+      verdicts: result.verdicts,
+      tests: result.tests.map((test) => ({
+        id: test.id,
+        outcome: test.outcome,
+        detail: detailOf(test),
+      })),
+      cleanUpErrors: result.cleanUpErrors.map(({ message }) => message),
+      transcript: this.#tests,
+    }
+    return HEADER + stringify(prepareForPublic(report), { lineWidth: 0 })
+  }
+
+  /** A test has ended all of its sessions before the next begins. */
+  #takeSessions(): void {
+    for (const { program } of this.transcript.runs.splice(0))
+      this.#tests.at(-1)?.sessions.push({ turns: program.turns(), exitCode: program.exitCode })
+  }
+}
+
+function toRecorded({
+  clusterId,
+  region,
+  certificateFingerprint,
+  leavingHsmIds = [],
+  hsms,
+}: Cluster): RecordedCluster {
+  return {
+    clusterId,
+    region,
+    certificateFingerprint,
+    leavingHsmIds,
+    hsms: hsms.map(({ hsmId, eniIp, eniIpV6, state }) => ({ hsmId, eniIp, eniIpV6, state })),
+  }
+}
+
+function detailOf(test: TestResult): string | undefined {
+  if (test.outcome === 'passed') return undefined
+  return test.outcome === 'skipped' ? test.reason : test.error.message
+}
+
+/**
+ * Anonymizes every text. Equal objects become the same object, which YAML writes only once, so that a
+ * person has less to read before sharing the report.
+ */
+function prepareForPublic(report: SelftestReport): unknown {
+  const anonymize = anonymizer()
+  const objects = new Map<string, unknown>()
+  return JSON.parse(JSON.stringify(report), (_, value) => {
+    if (typeof value === 'string') return anonymize(value)
+    return Array.isArray(value) ? value : cached(objects, JSON.stringify(value), () => value)
+  })
+}

@@ -1,0 +1,180 @@
+// Runs the tests of a confirmed plan: first those of the HSMs, then those of Secrets Manager.
+
+import type { Step } from '../advice/step.js'
+import type { Aws } from '../aws/aws.js'
+import { isoTime, systemClock } from '../common/clock.js'
+import { hasCode, type LockstepError, throwIfInterrupted } from '../common/errors.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
+import type { Operator } from '../common/operator.js'
+import { type ShieldedOperator, withShield } from '../common/shield.js'
+import { AdminPasswords } from '../family/admin-passwords.js'
+import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
+import { openClient } from '../hsm/open-client.js'
+import { findProgram } from '../hsm/process/program.js'
+import { type Assumption, CANCELED, type Lab, type Observation, runTest } from './assumption.js'
+import { HsmLab, type Surroundings, type TestClusters } from './hsm-lab.js'
+import { findClusters, type SelftestPlan } from './plan.js'
+import { Recording } from './report.js'
+import { SecretLab } from './secret-lab.js'
+import { judge, type SelftestResult, type TestResult } from './verdict.js'
+
+interface SelftestOptions {
+  readonly aws: Aws
+  readonly operator: Operator
+  readonly admin: HsmUserRef
+  readonly adminPasswords: readonly AdminPasswordFlag[]
+  /** Null if nobody is there to ask, which skips the tests that have a manual step. */
+  readonly askPerson: Surroundings['askPerson'] | null
+  onStart(assumption: Assumption, position: number): void
+  onEnd(result: TestResult): void
+}
+
+/** One run of `lockstep selftest`. */
+export class SelftestRun {
+  /** Collects what `--out` writes. */
+  readonly recording = new Recording()
+  readonly #operator: ShieldedOperator
+  readonly #tests: TestResult[] = []
+  readonly #chores: Step[] = []
+  readonly #cleanUpErrors: LockstepError[] = []
+  #clusters: TestClusters
+
+  constructor(
+    private readonly plan: SelftestPlan,
+    private readonly options: SelftestOptions,
+  ) {
+    this.#operator = withShield(options.operator)
+    this.#clusters = plan.clusters
+  }
+
+  /**
+   * Runs the tests. Once the first has begun, errors and signals become part of the result.
+   * @throws {LockstepError} if the utility is missing, or the admin's password can't be read
+   */
+  async run(): Promise<SelftestResult> {
+    const { hsmTests, secretTests, regions, utility } = this.plan
+    if (hsmTests.length > 0) await this.#testHsms()
+    await this.#runInTurn(
+      secretTests,
+      () => new SecretLab(this.options.aws, regions, (ms) => this.#wait(ms)),
+    )
+    return judge(utility, {
+      tests: this.#tests,
+      canceled: this.#operator.wasInterrupted,
+      cleanUpErrors: this.#cleanUpErrors,
+      chores: this.#chores,
+    })
+  }
+
+  async #testHsms(): Promise<void> {
+    const { plan, recording } = this
+    const clientOptions = {
+      utility: plan.utility,
+      operator: this.#operator,
+      listed: () => this.#clusters,
+      transcript: recording.transcript,
+    }
+    await findProgram(clientOptions)
+    const surroundings: Surroundings = {
+      client: await openClient(clientOptions),
+      operator: this.#operator,
+      adminOf: await this.#readAdminPasswords(),
+      readClusters: () => this.#readClusters(),
+      askPerson: async (step) => (await this.options.askPerson?.(step)) ?? false,
+    }
+    await this.#runInTurn(plan.hsmTests, ({ id }) => {
+      const prefix = `${plan.prefix}${this.#tests.length}_`
+      recording.beginTest({ id, prefix, admin: this.options.admin.name }, this.#clusters)
+      return new HsmLab(surroundings, this.#clusters, prefix)
+    })
+    // If the utility can't start, the first test has said so.
+    recording.utilityVersion = await surroundings.client.version().catch(() => null)
+  }
+
+  async #runInTurn<L extends Lab>(
+    assumptions: readonly Assumption<L>[],
+    openLab: (assumption: Assumption<L>) => L,
+  ): Promise<void> {
+    let blockedBy: string | null = null
+    for (const assumption of assumptions) {
+      const skipped = this.#findReasonToSkip(assumption, blockedBy)
+      if (skipped) {
+        this.#add(assumption, skipped)
+        continue
+      }
+      this.options.onStart(assumption, this.#tests.length + 1)
+      const lab = openLab(assumption)
+      const { observation, cleanUpError } = await runTest(assumption, lab, this.#operator)
+      this.#add(assumption, observation)
+      this.#chores.push(...(lab.chores ?? []))
+      if (cleanUpError) this.#cleanUpErrors.push(cleanUpError)
+      if (cleanUpError || blocksLaterTests(assumption, observation)) blockedBy = assumption.id
+    }
+  }
+
+  #findReasonToSkip({ manualStep }: Assumption, blockedBy: string | null): Observation | null {
+    if (this.#operator.wasInterrupted) return CANCELED
+    if (blockedBy) return { outcome: 'skipped', reason: `the test "${blockedBy}" had an error` }
+    if (manualStep && this.options.askPerson === null)
+      return { outcome: 'skipped', reason: '--yes leaves out the steps that need you' }
+    return null
+  }
+
+  #add({ id, claim, otherwise }: Assumption, observation: Observation): void {
+    const result = { id, claim, otherwise, ...observation }
+    this.#tests.push(result)
+    this.options.onEnd(result)
+  }
+
+  /** Reads the passwords before the first test, so that no prompt comes in the middle of one. */
+  async #readAdminPasswords(): Promise<Surroundings['adminOf']> {
+    const { aws, operator, admin, adminPasswords } = this.options
+    const clusters = this.plan.clusters.map(({ clusterId, region, profile }) => ({
+      clusterId,
+      region,
+      profile: profile ?? undefined,
+      admin,
+      adminPassword: PROMPT,
+    }))
+    const passwords = new AdminPasswords('test cluster', clusters, adminPasswords, {
+      aws,
+      operator,
+    })
+    for (const cluster of clusters) await passwords.read(cluster)
+    return async ({ clusterId }) => {
+      const cluster = clusters.find((one) => one.clusterId === clusterId)
+      if (cluster === undefined) throw new Error(`${clusterId} isn't part of the plan`)
+      return { user: admin, password: await passwords.read(cluster) }
+    }
+  }
+
+  async #readClusters(): Promise<TestClusters> {
+    const { aws } = this.options
+    const refs = this.#clusters.map(({ clusterId, region, profile }) => ({
+      clusterId,
+      region,
+      ...(profile && { profile }),
+    }))
+    this.#clusters = await aws.uninterrupted(() => findClusters(aws, refs))
+    this.recording.addListing(this.#clusters)
+    return this.#clusters
+  }
+
+  /** Gives Secrets Manager time to become consistent. The simulator needs none. */
+  async #wait(ms: number): Promise<void> {
+    const operator = this.#operator
+    if (!this.plan.simulated) {
+      const what = 'Secrets Manager to settle'
+      operator.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })
+      await systemClock.wait(ms, operator.signal)
+      operator.report({ type: 'wait-ended', what })
+    }
+    throwIfInterrupted(operator.signal)
+  }
+}
+
+/** After a refusal of the admin, each further test would cost it another failed login. */
+function blocksLaterTests({ isPrerequisite }: Assumption, observation: Observation): boolean {
+  if (isPrerequisite) return observation.outcome !== 'passed'
+  return 'error' in observation && hasCode(observation.error, 'ADMIN_REFUSED')
+}

@@ -1,0 +1,54 @@
+// Decides from the tests' results which commands are safe.
+
+import type { Step } from '../advice/step.js'
+import { EXIT, type LockstepError } from '../common/errors.js'
+import type { UtilityName } from '../common/utility.js'
+import { capabilitiesOf } from '../hsm/capabilities.js'
+import {
+  type Assumption,
+  COMMAND_GROUPS,
+  type CommandGroup,
+  type Observation,
+} from './assumption.js'
+import { assumptionsOf } from './plan.js'
+
+export type TestResult = Pick<Assumption, 'id' | 'claim' | 'otherwise'> & Observation
+
+/** Commands are safe only if every test that they rest on has run and passed. */
+export type Safety = 'safe' | 'not safe' | 'not proven'
+
+/** What `selftest --json` prints. */
+export interface SelftestResult {
+  readonly verdicts: readonly { readonly commands: string; readonly safety: Safety }[]
+  /** The tests that `--only` has left out aren't listed. */
+  readonly tests: readonly TestResult[]
+  readonly canceled: boolean
+  /** Their remedies name the users, keys or secrets that may be left. */
+  readonly cleanUpErrors: readonly LockstepError[]
+  /** What a person has set up for a test, and has yet to undo. */
+  readonly chores: readonly Step[]
+}
+
+const NEED_KEYS: readonly CommandGroup[] = ['keys', 'alternate']
+
+/** Adds a verdict for each group of commands that the utility supports. */
+export function judge(utility: UtilityName, run: Omit<SelftestResult, 'verdicts'>): SelftestResult {
+  function safetyOf(group: CommandGroup): Safety {
+    const outcomes = assumptionsOf(utility)
+      .filter(({ neededBy }) => neededBy.includes(group))
+      .map(({ id }) => run.tests.find((test) => test.id === id)?.outcome)
+    if (outcomes.includes('failed')) return 'not safe'
+    return outcomes.every((outcome) => outcome === 'passed') ? 'safe' : 'not proven'
+  }
+  const verdicts = (Object.keys(COMMAND_GROUPS) as CommandGroup[])
+    .filter((group) => capabilitiesOf(utility).listsKeys || !NEED_KEYS.includes(group))
+    .map((group) => ({ commands: COMMAND_GROUPS[group], safety: safetyOf(group) }))
+  return { verdicts, ...run }
+}
+
+/** Returns 0, 6 or 3, which mean what they do for `check`: good, bad, or couldn't tell. */
+export function selftestExitCode({ tests, cleanUpErrors }: SelftestResult): number {
+  if (cleanUpErrors.length > 0 || tests.some(({ outcome }) => outcome === 'failed'))
+    return EXIT.doneWithIssues
+  return tests.every(({ outcome }) => outcome === 'passed') ? EXIT.done : EXIT.nothingChanged
+}

@@ -1,0 +1,60 @@
+import { afterAll, describe, expect, test } from '@jest/globals'
+import { UTILITIES } from '../../src/common/utility.js'
+import type { Assumption } from '../../src/selftest/assumption.js'
+import { HSM_ASSUMPTIONS } from '../../src/selftest/hsm-assumptions.js'
+import type { HsmLab } from '../../src/selftest/hsm-lab.js'
+import { SECRET_ASSUMPTIONS } from '../../src/selftest/secret-assumptions.js'
+import type { Switches } from '../../src/simulator/switches.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { testState } from '../state/in-secrets-manager.js'
+import { FAILS_WITH } from './fails-with.js'
+import { type StandIns, startStandIns } from './stand-ins.js'
+
+afterAll(runUtilitiesInProcess())
+
+describe.each(UTILITIES)('the simulated %s', (utility) => {
+  testAssumptions(HSM_ASSUMPTIONS[utility], async (assumption, switches) =>
+    checkHsms(assumption, await startStandIns({ utility, switches })),
+  )
+})
+
+describe("the simulator's Secrets Manager", () => {
+  testAssumptions(SECRET_ASSUMPTIONS, async (assumption, switches) => {
+    const { secrets } = await startStandIns({ switches })
+    await assumption.test(secrets)
+    const made = [...secrets.created]
+    await secrets.cleanUp()
+    for (const secret of made) await expect(secret.describe()).rejects.toThrow('has no secret')
+  })
+  testState(startStandIns)
+})
+
+function testAssumptions<Lab>(
+  assumptions: readonly Assumption<Lab>[],
+  check: (assumption: Assumption<Lab>, switches?: Partial<Switches>) => Promise<void>,
+): void {
+  for (const assumption of assumptions) {
+    const failsWith = FAILS_WITH[assumption.id]
+    test(assumption.claim, () => check(assumption))
+    if (failsWith === undefined) continue
+    test(`with ${JSON.stringify(failsWith)}, the test ${assumption.id} fails`, () =>
+      expect(check(assumption, failsWith)).rejects.toMatchObject({ code: 'ERR_ASSERTION' }))
+  }
+}
+
+/** Whether the assumption holds or not, every HSM must have its earlier users and keys afterward, and no others. */
+async function checkHsms(
+  assumption: Assumption<HsmLab>,
+  { sim, openHsmLab }: StandIns,
+): Promise<void> {
+  const [before] = (await sim.state()).hsms
+  const [keysBefore] = sim.keys()
+  const lab = await openHsmLab()
+  try {
+    await assumption.test(lab)
+  } finally {
+    await lab.cleanUp()
+    for (const { users } of (await sim.state()).hsms) expect(users).toEqual(before?.users)
+    for (const keys of sim.keys()) expect(keys).toEqual(keysBefore)
+  }
+}

@@ -1,0 +1,185 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ListSecretsCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import { afterAll, describe, expect, jest, test } from '@jest/globals'
+import { UTILITIES, type UtilityName } from '../../src/common/utility.js'
+import { SecretLab } from '../../src/selftest/secret-lab.js'
+import { runOnFleet } from '../helpers/in-process-command.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { expectScreen } from '../helpers/screens.js'
+import { accessTo, onHsmRequest, type RunningFleet } from '../helpers/simulator.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
+import { TEST_ALL } from '../helpers/test-all.js'
+import { ADMIN_PASSWORD, startFleet } from '../hsm/fleet.js'
+import { expectReplay, parseReport } from './replay.js'
+
+afterAll(runUtilitiesInProcess())
+
+const SOURCE = '--cluster us-east-1/cluster-aaaaaaaaaaa'
+const BOTH = `${SOURCE} --cluster eu-west-1/cluster-bbbbbbbbbbb`
+const SELFTEST = 'selftest --admin-password env:ADMIN --out report.txt'
+
+describe.each(UTILITIES)('with %s', (utility) => {
+  test('a selftest leaves nothing behind, and writes an anonymous report that replays', async () => {
+    const site = await openSite(utility)
+    const { exitCode, stdout } = await site.run(BOTH)
+    // Two of CloudHSM CLI's tests need a person.
+    expect(exitCode).toBe(utility === 'cmu' ? 0 : 3)
+    expectScreen(`selftest-${utility}.txt`, stdout)
+    await site.expectNothingLeft()
+
+    const text = site.readReport()
+    const known = (await site.sim.state()).hsms.flatMap((hsm) => [
+      hsm.hsmId,
+      hsm.clusterId,
+      hsm.eniIp,
+    ])
+    for (const word of [...known, site.sim.dir, 'TEST-', 'SIM-', 'arn:'])
+      expect(text).not.toContain(word)
+    await expectReplay(parseReport(text))
+  })
+
+  test('a false assumption makes only the commands unsafe that rest on it', async () => {
+    const site = await openSite(utility, { acceptsSamePassword: false })
+    const { exitCode, stdout } = await site.run(
+      `${BOTH} --only same-password,failure-count,copy-user,unlock`,
+    )
+    expect(exitCode).toBe(6)
+    expect(stdout).toMatch(/^rotate, repair.* not safe$/m)
+    expect(stdout).toMatch(/^check +not proven$/m)
+    expect(stdout).toMatch(utility === 'cmu' ? /^users verify +safe$/m : /^users sync +safe$/m)
+    await site.expectNothingLeft()
+    await expectReplay(parseReport(site.readReport()))
+  })
+
+  test("a wrong admin's password costs one failed login, and proves nothing", async () => {
+    const site = await openSite(utility)
+    const { exitCode, stdout } = await site.run(BOTH, 'TEST-wrong-1')
+    expect(exitCode).toBe(3)
+    expect(stdout).not.toMatch(/ safe$/m)
+    const users = (await site.sim.state()).hsms.flatMap((hsm) => hsm.users)
+    expect(Math.max(...users.map(({ failures }) => failures))).toBe(1)
+  })
+
+  test('a signal at any request to an HSM leaves nothing behind', async () => {
+    const site = await openSite(utility)
+    const only = utility === 'cmu' ? 'copy-user' : 'copy-shares'
+    let canceled = 0
+    for (let at = 1, left = 0; left <= 0; at += TEST_ALL ? 7 : 37) {
+      left = at
+      using _ = onHsmRequest(() => void (--left === 0 && process.emit('SIGTERM', 'SIGTERM')))
+      const { stdout } = await site.run(`${BOTH} --only ${only}`)
+      if (stdout.includes('Canceled')) canceled += 1
+      expect(stdout).not.toContain('not safe')
+      await site.expectNothingLeft()
+    }
+    expect(canceled).toBeGreaterThan(1)
+  })
+})
+
+test('a signal while a secret has a replica leaves neither', async () => {
+  const site = await openSite('cmu')
+  using _ = jest.spyOn(SecretLab.prototype, 'promote').mockImplementation(async () => {
+    process.emit('SIGTERM', 'SIGTERM')
+  })
+  expect((await site.run(`${BOTH} --only promotion`)).stdout).toContain('Canceled')
+  await site.expectNothingLeft()
+})
+
+test("a clone that isn't named is never contacted", async () => {
+  const site = await openSite('cmu')
+  await site.sim.fault('unreachable', '--region', 'eu-west-1')
+  const { stdout } = await site.run(`${SOURCE} --only copy-user --json`)
+  const outcomes = JSON.parse(stdout).tests.map(({ outcome }: { outcome: string }) => outcome)
+  expect(outcomes).toEqual(['passed', 'passed', 'skipped'])
+})
+
+test('a syncUser that copies no password makes users sync unsafe', async () => {
+  const site = await openSite('cmu', { syncUserExisting: 'ignore' })
+  expect((await site.run(`${BOTH} --only copy-user`)).stdout).toMatch(/^users sync +not safe$/m)
+})
+
+test("a utility that lockstep doesn't understand ends the tests, and still gives a report", async () => {
+  const site = await openSite('cloudhsm-cli', { cliQuorumsNeedLogin: true })
+  const { exitCode, stdout } = await site.run(BOTH)
+  expect(exitCode).toBe(6)
+  expectScreen('selftest-failed.txt', stdout)
+  await expectReplay(parseReport(site.readReport()))
+})
+
+test("a secret that can't be deleted is named, and no further one is created", async () => {
+  const site = await openSite('cmu')
+  await site.sim.fault('action-denied', '--action', 'DeleteSecret')
+  const { exitCode, stdout } = await site.run(`${BOTH} --only read-lag`)
+  const left = await listSecrets(site.sim)
+  expect([exitCode, left.length]).toEqual([6, 1])
+  expect(stdout).toContain(`delete the secret ${left[0]}`)
+})
+
+test('a replay notices another answer, and another command', async () => {
+  const site = await openSite('cloudhsm-cli', { cliLineEditor: 'asks-cursor', cliLogNoise: 1 })
+  await site.run(`${SOURCE} --only admin`)
+  const text = site.readReport()
+  await expectReplay(parseReport(text))
+  for (const [from, to] of [
+    ['"users"', '"people"'],
+    ['typed: logout', 'typed: leave'],
+  ] as const)
+    await expect(expectReplay(parseReport(text.replaceAll(from, to)))).rejects.toThrow(
+      'the replay gave',
+    )
+})
+
+test('a person is asked for the manual steps, and after Ctrl-C is told how to undo them', async () => {
+  const { sim, host, readReport } = await openSite('cloudhsm-cli', { posesAsAws: true })
+  const screen = lockstepOnScreen(
+    `${SELFTEST} ${SOURCE} --only partial-login,lost-hsm`.split(' '),
+    host(),
+  )
+  const joining = ['joining', '--cluster', 'cluster-aaaaaaaaaaa']
+  await screen.until(/Run the tests\? \(y\/N\)/)
+  screen.type('y\r')
+  await screen.until(/create-hsm.*\(y\/N\)/s)
+  await sim.fault(...joining)
+  screen.type('y\r')
+  await screen.until(/is ACTIVE.*\(y\/N\)/s)
+  await sim.fault(...joining, '--off')
+  screen.type('y\r')
+  await screen.until(/iptables -I.*\(y\/N\)/s)
+  screen.type('\x03')
+
+  expect(await screen.ended).toBe(3)
+  expect(screen.text()).toMatch(/Canceled after 3 of 4 tests passed.*delete-hsm.*iptables -D/s)
+  expect(JSON.stringify(await sim.state())).not.toContain('selftest_')
+  await expectReplay(parseReport(readReport()))
+})
+
+async function openSite(utility: UtilityName, behaviour = {}) {
+  const { sim } = await startFleet(utility, { behaviour })
+  async function readAll() {
+    const users = (await sim.state()).hsms.map((hsm) => hsm.users)
+    return { users, keys: sim.keys(), secrets: await listSecrets(sim) }
+  }
+  function host(password = ADMIN_PASSWORD.reveal()) {
+    return { cwd: sim.dir, env: { ...sim.env, HOME: sim.dir, ADMIN: password } }
+  }
+  const before = await readAll()
+  return {
+    sim,
+    host,
+    run: (flags: string, password?: string) =>
+      runOnFleet(host(password), `${SELFTEST} --yes ${flags}`),
+    readReport: () => readFileSync(join(sim.dir, 'report.txt'), 'utf8'),
+    expectNothingLeft: async () => expect(await readAll()).toEqual(before),
+  }
+}
+
+async function listSecrets(sim: RunningFleet): Promise<unknown[]> {
+  const names = []
+  for (const region of ['us-east-1', 'eu-west-1']) {
+    const client = new SecretsManagerClient(accessTo(sim, region))
+    const { SecretList = [] } = await client.send(new ListSecretsCommand())
+    names.push(...SecretList.map(({ Name }) => Name))
+  }
+  return names
+}

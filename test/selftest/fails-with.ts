@@ -1,0 +1,18 @@
+import type { Switches } from '../../src/simulator/switches.js'
+
+/** For a test of the selftest, the simulator's switches with which it must fail. */
+export const FAILS_WITH: Readonly<Record<string, Partial<Switches>>> = {
+  'same-password': { acceptsSamePassword: false },
+  'failure-count': { loginResetsFailures: false },
+  'logged-in': { errorTexts: 'nonsense' },
+  'server-mode': { listUsersInServerMode: false },
+  'partial-login': { cliLoginRefusedByOne: 'success' },
+  'lost-hsm': { cliQuorumsNeedEveryHsm: false },
+  'copy-shares': { cliCopyKeepsShares: false },
+  'copy-twice': { cliCopyKeepsReference: false },
+  'token-reuse': { repeatedToken: 'overwrite' },
+  'token-race': { repeatedToken: 'overwrite' },
+  'repeated-write': { repeatedToken: 'overwrite' },
+  'empty-write': { putWithoutValue: 'accept' },
+  permissions: { permissionCheckedFirst: false },
+}

@@ -1,0 +1,125 @@
+// Runs the selftest's tests of HSMs again, with a report's transcript in place of AWS's utility.
+import { EventEmitter } from 'node:events'
+import { expect, jest } from '@jest/globals'
+import nodePty, { type IPty } from '@lydell/node-pty'
+import { parse } from 'yaml'
+import { generatePassword } from '../../src/common/password.js'
+import { withShield } from '../../src/common/shield.js'
+import { Dialog } from '../../src/hsm/dialog.js'
+import { openClient } from '../../src/hsm/open-client.js'
+import { HIDDEN_INPUT } from '../../src/hsm/process/terminal-driver.js'
+import { runTest } from '../../src/selftest/assumption.js'
+import { HSM_ASSUMPTIONS } from '../../src/selftest/hsm-assumptions.js'
+import { HsmLab, type Surroundings, type TestClusters } from '../../src/selftest/hsm-lab.js'
+import type { RecordedTest, SelftestReport } from '../../src/selftest/report.js'
+import { RecordingOperator } from '../helpers/operator.js'
+
+type Session = RecordedTest['sessions'][number]
+
+export function parseReport(text: string): SelftestReport {
+  return parse(text, { maxAliasCount: -1 })
+}
+
+/**
+ * Checks that each recorded test has the outcome that the report lists. The outcome is `diverged` if
+ * lockstep types something that the transcript has no answer to.
+ */
+export async function expectReplay(report: SelftestReport): Promise<void> {
+  const { utility } = report
+  using recorded = new RecordedUtility()
+  const operator = withShield(new RecordingOperator())
+  const client = await openClient({
+    utility,
+    utilityPath: '/bin/false',
+    // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
+    responseTimeoutMs: 20_000,
+    operator,
+    listed: () => [],
+  })
+
+  expect(report.transcript).not.toEqual([])
+  for (const { id, prefix, admin, listings, sessions } of report.transcript) {
+    const { outcome } = report.tests.find((test) => test.id === id) ?? {}
+    if (outcome === 'skipped') continue
+    const assumption = HSM_ASSUMPTIONS[utility].find((one) => one.id === id)
+    if (assumption === undefined) throw new Error(`The selftest has no test ${id}.`)
+    const unread = [...listings]
+    const surroundings: Surroundings = {
+      client,
+      operator,
+      adminOf: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
+      readClusters: async () => withOneAddress(unread.shift() ?? listings.at(-1)),
+      askPerson: async () => true,
+    }
+    recorded.load(sessions)
+    const lab = new HsmLab(surroundings, await surroundings.readClusters(), prefix)
+    const { observation } = await runTest(assumption, lab, operator)
+    const seen = recorded.surprise ? { outcome: 'diverged', typed: recorded.surprise } : observation
+    if (seen.outcome !== outcome)
+      throw new Error(
+        `The report has ${id} as ${outcome}, but the replay gave ${JSON.stringify(seen)}`,
+      )
+  }
+}
+
+/** To choose between an HSM's two addresses, lockstep would connect to them. */
+function withOneAddress(listing: RecordedTest['listings'][number] = []): TestClusters {
+  return listing.map((cluster) => ({
+    ...cluster,
+    hsms: cluster.hsms.map((hsm) => ({ ...hsm, eniIpV6: null })),
+  })) as unknown as TestClusters
+}
+
+/** Until it's disposed of, it answers for every program that lockstep starts in a terminal. */
+class RecordedUtility {
+  /** The first input since `load` that the transcript doesn't have. */
+  surprise: string | null = null
+  #sessions: Session[] = []
+  readonly #terminals: EventEmitter[] = []
+  readonly #spies = [
+    jest.spyOn(nodePty, 'spawn').mockImplementation(() => this.#start()),
+    jest.spyOn(process, 'kill').mockImplementation((pid) => {
+      this.#terminals[Math.abs(pid) - 1]?.emit('exit', { exitCode: 137 })
+      return true
+    }),
+    // The report's addresses lead nowhere.
+    jest.spyOn(Dialog.prototype, 'findUnreachable').mockResolvedValue(null),
+  ]
+
+  load(sessions: readonly Session[]): void {
+    this.#sessions = [...sessions]
+    this.surprise = null
+  }
+
+  [Symbol.dispose](): void {
+    for (const spy of this.#spies) spy.mockRestore()
+  }
+
+  #start(): IPty {
+    const session = this.#sessions.shift()
+    if (session === undefined) this.surprise ??= '(another start of the utility)'
+    const turns = [...(session?.turns ?? [])]
+    const events = new EventEmitter()
+    function print(): void {
+      events.emit('data', turns[0]?.printed ?? '')
+      if (turns.length <= 1) events.emit('exit', { exitCode: session?.exitCode ?? 1 })
+    }
+    setImmediate(print)
+    const write = (text: string) => {
+      const typed = turns.shift()?.typed
+      if (typed !== HIDDEN_INPUT && text !== `${typed}\r`) {
+        this.surprise ??= text
+        turns.length = 0
+      }
+      setImmediate(print)
+    }
+    return {
+      pid: this.#terminals.push(events),
+      // lockstep closes a terminal's descriptor for later programs, so any number above 2 will do.
+      fd: 9,
+      write,
+      onData: (listener: () => void) => events.on('data', listener),
+      onExit: (listener: () => void) => events.once('exit', listener),
+    } as unknown as IPty
+  }
+}
