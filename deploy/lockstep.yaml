@@ -1,5 +1,3 @@
-version: 2
-
 defaults:
   # The Terraform module's policies rely on the prefixes lockstep/, hsm/ and hsm-admin/.
   state: secretsmanager:lockstep/{family}

@@ -29,4 +29,4 @@ say '5. The Region is back. Fail back.'
 run 'lockstep-sim fault --dir sim region-lost --region us-east-1 --off > /dev/null'
 run 'lockstep dr failback payments --yes'
 
-say 'To try it yourself, see docs/practice.md.'
+say 'To try it yourself, see docs/tutorial.md.'

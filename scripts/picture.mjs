@@ -1,4 +1,4 @@
-// npm run picture: follows the README on the simulator, and draws its rotation as docs/terminal.svg.
+// npm run picture: follows the README on the simulator, and draws its rotation into the given SVG file.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
@@ -35,7 +35,7 @@ const ANSI_COLORS = [
   FOREGROUND,
 ]
 
-writeFileSync('docs/terminal.svg', drawScreen(await runCommand()))
+writeFileSync(process.argv[2], drawScreen(await runCommand()))
 
 /** Runs the command on a terminal, answers its questions, and returns the screen. */
 async function runCommand() {

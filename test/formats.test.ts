@@ -1,4 +1,4 @@
-// What lockstep stores must stay readable. See docs/upgrading.md.
+// What lockstep stores must stay readable. See CONTRIBUTING.md.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'

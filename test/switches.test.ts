@@ -283,7 +283,7 @@ async function openHost(
     ...settings,
   }
   const file = join(sim.dir, 'lockstep.yaml')
-  await writeFile(file, JSON.stringify({ version: 2, families: { payments } }))
+  await writeFile(file, JSON.stringify({ families: { payments } }))
   Object.assign(process.env, sim.env, { NEW: NEW.reveal() })
   return {
     sim,

@@ -20,6 +20,13 @@ body:
         If the command talks to HSMs, add `--transcript transcript.txt` to it, or to the command that its error advises.
         The file has the dialog with AWS's utility, without passwords.
         Replace your names, addresses and IDs in it, and drop it here.
+  - type: textarea
+    id: selftest
+    attributes:
+      label: Selftest report
+      description: >-
+        If you have a disposable cluster, run `lockstep selftest --out selftest.txt` there, and drop the file here.
+        It lets us reproduce a problem with AWS's utility. Never run the selftest on a production cluster.
   - type: input
     id: versions
     attributes:

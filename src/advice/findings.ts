@@ -3,7 +3,7 @@ import type { RegionName } from '../common/ids.js'
 import type { Need, OwnRemedy, Remedy, Step } from './step.js'
 
 /**
- * The codes that occur only in findings. docs/check.md explains them. A finding that comes from a
+ * The codes that occur only in findings. docs/scripts.md explains them. A finding that comes from a
  * `LockstepError` keeps that error's code.
  */
 export const FINDING_CODES = [

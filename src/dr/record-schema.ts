@@ -6,7 +6,7 @@ import { formatAbove } from '../common/json.js'
 
 /**
  * The format that this release writes. Once it's released, any change to the schema must raise this
- * number, and `parseRecord` must go on reading the earlier formats. See docs/upgrading.md. Codes,
+ * number, and `parseRecord` must go on reading the earlier formats. See CONTRIBUTING.md. Codes,
  * results and types of entries are any text, so that a new one needs no new format.
  */
 export const RECORD_FORMAT = 1

@@ -46,7 +46,6 @@ interface NewFamily {
 }
 
 const HEADER = `# docs/settings.md explains every key. Don't write passwords here.
-version: 2
 families:
 `
 

@@ -11,7 +11,7 @@ import { Secret } from '../common/secret.js'
 
 /**
  * The format that this release writes. Once it's released, any change to the schema must raise this
- * number, and `parseState` must go on reading the earlier formats. See docs/upgrading.md.
+ * number, and `parseState` must go on reading the earlier formats. See CONTRIBUTING.md.
  */
 export const STATE_FORMAT = 1
 

@@ -215,10 +215,7 @@ describe('signing in', () => {
       state: 'secretsmanager:state',
       'role-arn': ROLE,
     }
-    const file = parseSettings(
-      JSON.stringify({ version: 2, families: { main: keys } }),
-      'lockstep.yaml',
-    )
+    const file = parseSettings(JSON.stringify({ families: { main: keys } }), 'lockstep.yaml')
     const family = openFamily(file.family(), operator)
     serveSts('eu-west-1')
     const calls = [/cloudhsmv2/, /secretsmanager/].map((host) =>

@@ -378,7 +378,7 @@ async function openFleet({
   }
   const latencies = { latencyMs: HSM_MS, awsDelayMs: AWS_MS }
   const fleet = await simulate({ version: 1, families: simulated, secrets, ...latencies })
-  const settings = JSON.stringify({ version: 2, defaults, families: named })
+  const settings = JSON.stringify({ defaults, families: named })
   writeFileSync(join(fleet.dir, 'lockstep.yaml'), settings, { mode: 0o600 })
   return fleet
 }

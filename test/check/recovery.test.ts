@@ -583,7 +583,7 @@ test('the real check lists the keys of a standby with one HSM, and exits with th
     'search-regions': [US],
   }
   const file = join(fleet.dir, 'lockstep.yaml')
-  await writeFile(file, JSON.stringify({ version: 2, families: { broken: {}, payments } }))
+  await writeFile(file, JSON.stringify({ families: { broken: {}, payments } }))
   const { exitCode, stdout } = await lockstep(['check', '--keys', '--json', '--file', file], fleet)
   expect(JSON.parse(stdout).families).toMatchObject([
     { state: 'unknown' },

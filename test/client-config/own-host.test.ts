@@ -199,7 +199,7 @@ async function setUp(hsmType: string) {
     state: 'secretsmanager:state',
     secret: 'app',
   }
-  await writeFile(path('lockstep.yaml'), JSON.stringify({ version: 2, families: { payments } }))
+  await writeFile(path('lockstep.yaml'), JSON.stringify({ families: { payments } }))
   await writeFile(path('ca.crt'), clusterCertificate('payments'))
   environment = jest.replaceProperty(process, 'env', {
     ...process.env,

@@ -153,7 +153,7 @@ async function useCaFile(text: string): Promise<void> {
 }
 
 async function diagnose(keys: object = {}, clock = systemClock): Promise<Diagnosis> {
-  const text = JSON.stringify({ version: 2, families: { payments: { ...PAYMENTS, ...keys } } })
+  const text = JSON.stringify({ families: { payments: { ...PAYMENTS, ...keys } } })
   const settings = parseSettings(text, join(fleet.dir, 'lockstep.yaml')).family()
   const family = openFamily(settings, new RecordingOperator(), { services: { clock } })
   return diagnoseFamilies(await Families.open([settings.name], async () => family))

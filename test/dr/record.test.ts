@@ -92,7 +92,7 @@ async function openDrill() {
     state: 'secretsmanager:lockstep/payments',
     secret: 'hsm/payments/{user}',
   }
-  const settings = { version: 2, families: { payments, broken: {} } }
+  const settings = { families: { payments, broken: {} } }
   await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(settings))
   const read = (name = 'dr.html') => readFile(join(fleet.dir, name), 'utf8')
   return {

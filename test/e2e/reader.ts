@@ -51,7 +51,7 @@ async function runAsReader(script: string): Promise<{ exitCode: number; output: 
   const shell = spawn('bash', ['-ec', `trap 'kill $(jobs -p); wait' EXIT\n${script}`], {
     name: 'dumb',
     cwd: home,
-    env: { HOME: home, PATH: `${home}:${process.env['PATH']}` },
+    env: { HOME: home, LANG: 'C.UTF-8', PATH: `${home}:${process.env['PATH']}` },
   })
   running.add(shell)
   let output = ''

@@ -253,5 +253,5 @@ function describeSettings(port: number): object {
     'after-change': hook('start'),
     every: '1h',
   }
-  return { version: 2, defaults, families: Object.fromEntries(families) }
+  return { defaults, families: Object.fromEntries(families) }
 }

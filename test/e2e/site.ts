@@ -59,7 +59,7 @@ export class Site implements AsyncDisposable {
       ...settings,
     }
     const files = {
-      'lockstep.yaml': JSON.stringify({ version: 2, families: { payments } }),
+      'lockstep.yaml': JSON.stringify({ families: { payments } }),
       '../new.input': PASSWORDS.new,
       '../state-key.input': await generateX25519Identity(),
     }

@@ -26,7 +26,7 @@ test('the commands, flags, keys and codes are those in surface.txt', async () =>
   expectScreen('surface.txt', lists.join('\n\n'))
 })
 
-test('the page about check explains each code of a finding', () => {
-  const page = readFileSync(projectPath('docs/check.md'), 'utf8')
+test('the reference explains each code of a finding', () => {
+  const page = readFileSync(projectPath('docs/scripts.md'), 'utf8')
   expect(FINDING_CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([])
 })

@@ -369,7 +369,7 @@ async function open(keys: object = {}, options?: OpenOptions): Promise<OpenFamil
     state: 'file:state',
     ...keys,
   }
-  const text = JSON.stringify({ version: 2, families: { other: {}, payments } })
+  const text = JSON.stringify({ families: { other: {}, payments } })
   const path = join(folder, 'settings.yaml')
   await writeFile(path, text)
   return openFamily(parseSettings(text, path).family('payments'), operator, options)

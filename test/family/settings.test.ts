@@ -15,7 +15,7 @@ const US = 'us-east-1/cluster-aaaaaaaaaaa'
 const ROTATED_ADMINS = 'second-admin: two, admin-state: secretsmanager:admins'
 const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
 /** The keys that a test adds to the family begin in line 9. */
-const BASE = `version: 2
+const BASE = `version: 1
 defaults:
   source: ${US}
   users: [app]
@@ -193,7 +193,8 @@ describe('mistakes', () => {
     '',
     'text',
     'version: 1',
-    'version: 2\nfamilies: {}',
+    BASE.replace('version: 1', 'version: 2'),
+    'version: 1\nfamilies: {}',
   ])('the file %j is refused', async (text) => {
     expect((await errorOf(() => parseSettings(text, 'a.yaml'))).code).toBe('SETTINGS_INVALID')
   })

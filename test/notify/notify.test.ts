@@ -216,9 +216,6 @@ function settingsWith(keys: object): FamilySettings {
     state: 'file:state',
     ...keys,
   }
-  const file = parseSettings(
-    JSON.stringify({ version: 2, families: { payments } }),
-    home.path('lockstep.yaml'),
-  )
+  const file = parseSettings(JSON.stringify({ families: { payments } }), home.path('lockstep.yaml'))
   return file.family()
 }

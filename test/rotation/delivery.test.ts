@@ -63,7 +63,7 @@ describe('secrets as people have them', () => {
       'admin-password': `secretsmanager:${ADMIN_SECRET}`,
       state: `secretsmanager:${STATE}`,
     }
-    const text = JSON.stringify({ version: 2, families: { payments } })
+    const text = JSON.stringify({ families: { payments } })
     world.settings = parseSettings(text, '/lockstep.yaml').family()
     world.cloud.send(US, 'CreateSecret', { Name: 'payments/us', SecretString: PIN })
     world.cloud.send(EU, 'CreateSecret', { Name: 'payments/eu', SecretString: PIN })

@@ -34,7 +34,7 @@ test('failovers of five families cost their common admin one failed login for ea
   }
   const families = Object.fromEntries(NAMES.map((name) => [name, { users: [name] }]))
   const LOCKSTEP_FILE = join(fleet.dir, 'lockstep.yaml')
-  await writeFile(LOCKSTEP_FILE, JSON.stringify({ version: 2, defaults, families }))
+  await writeFile(LOCKSTEP_FILE, JSON.stringify({ defaults, families }))
   Object.assign(process.env, fleet.env, {
     LOCKSTEP_FILE,
     RIGHT: 'TEST-officer-1',
@@ -65,6 +65,6 @@ test('failovers of five families cost their common admin one failed login for ea
   await fleet.fault('failures', '--user=CU:p1', '--count=5', `--cluster=${B}`)
   await fleet.fault('failures', '--user=CU:p2', '--count=5', `--cluster=${B}`)
   const failing = { ...families, p2: { users: ['p2'], 'admin-password': 'env:UNSET' } }
-  await writeFile(LOCKSTEP_FILE, JSON.stringify({ version: 2, defaults, families: failing }))
+  await writeFile(LOCKSTEP_FILE, JSON.stringify({ defaults, families: failing }))
   expect([await failOver('--all'), await failOver('--all')]).toEqual([6, 3])
 })

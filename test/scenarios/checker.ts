@@ -26,7 +26,7 @@ import type { Violation } from './violation.js'
 
 /**
  * Watches every call of a scenario, and compares what lockstep does and says with what the HSMs have.
- * A comment names each exception and gives its reason, and docs/limits.md has a line with that name.
+ * A comment names each exception and gives its reason, and README.md has a row with that name.
  */
 export class Checker {
   violation: Violation | null = null

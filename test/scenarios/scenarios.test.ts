@@ -29,10 +29,10 @@ test('a seed gives the same scenario each time', async () => {
     expect(await playScenario(seed)).toEqual(await playScenario(seed))
 })
 
-test('docs/limits.md has a line for each exception that the checker makes, and for no other', () => {
+test('the README has a row for each exception that the checker makes, and for no other', () => {
   const folder = projectPath('test/scenarios')
   const code = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'))
-  const limits = readFileSync(projectPath('docs/limits.md'), 'utf8')
+  const readme = readFileSync(join(folder, 'README.md'), 'utf8')
   const named = code.join().match(/(?<=Exception ")[\w-]+(?=": )/g)
-  expect(new Set(limits.match(/(?<=<!-- exception: )[\w-]+(?= -->)/g))).toEqual(new Set(named))
+  expect(new Set(readme.match(/(?<=^\| `)[\w-]+/gm))).toEqual(new Set(named))
 })

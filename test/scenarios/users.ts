@@ -65,7 +65,7 @@ function randomWorld(random: Random): World {
       secondAdmin: undefined,
       adminState: undefined,
     },
-    // A `syncUser` that never overwrites is left out: docs/limits.md says what to do then.
+    // A `syncUser` that never overwrites is left out: the selftest then calls `users sync` not safe.
     switches: {
       syncUserMatches: random.pick(['id', 'name']),
       syncUserOntoLoggedIn: random.pick(['deny', 'allow']),

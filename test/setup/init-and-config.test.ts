@@ -34,7 +34,7 @@ function named(...refs: string[]): NamedClusters {
 }
 
 describe('init', () => {
-  const FAMILIES = `# Ours\nversion: 2\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n`
+  const FAMILIES = `# Ours\nversion: 1\nfamilies:\n    old:   # kept\n        source: ${A}\n# between\n        users: [old]\n`
   const DEFAULTS = '\n# For all\ndefaults:\n    state: secretsmanager:lockstep/{family}\n'
   let file: string
   beforeEach(() => {
@@ -94,7 +94,7 @@ describe('init', () => {
   test("one --profile can't replace the profiles that tell a family's accounts apart", async () => {
     async function initWith(keys: string) {
       const family = `{profile: prod, source: ${A}, users: [old], ${keys}}`
-      await writeFile(file, `version: 2\nfamilies: {old: ${family}}${DEFAULTS}`)
+      await writeFile(file, `version: 1\nfamilies: {old: ${family}}${DEFAULTS}`)
       return addFamily({ ...named(), profiles: ['dr'] }, { name: 'old', users: [], file })
     }
     expect(await initWith(`destinations: [${B}]`)).toBeNull()
@@ -124,10 +124,7 @@ describe('init', () => {
 describe('config generate', () => {
   function family() {
     const keys = { source: A, destinations: [B], users: ['app'], state: 'file:state' }
-    const file = parseSettings(
-      JSON.stringify({ version: 2, families: { main: keys } }),
-      'lockstep.yaml',
-    )
+    const file = parseSettings(JSON.stringify({ families: { main: keys } }), 'lockstep.yaml')
     return openFamily(file.family(), operator)
   }
 

@@ -11,7 +11,7 @@ import { projectPath } from '../helpers/project.js'
 import { fleetFixture, simulate } from '../helpers/simulator.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
 
-const SETTINGS = `version: 2
+const SETTINGS = `version: 1
 families:
   payments:
     source: us-east-1/cluster-aaaaaaaaaaa

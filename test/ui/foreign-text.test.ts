@@ -38,7 +38,7 @@ const client = new SecretsManagerClient(accessTo(fleet, US))
 const file = join(fleet.dir, 'lockstep.yaml')
 const notified = join(fleet.dir, 'notified')
 
-const SETTINGS = `version: 2
+const SETTINGS = `version: 1
 families:
   payments:
     source: us-east-1/cluster-aaaaaaaaaaa

@@ -16,16 +16,13 @@ test("--cluster doesn't get around a family of lockstep.yaml that has the passwo
     state: 'secretsmanager:lockstep/payments',
     secret: 'hsm/payments/{user}',
   }
-  await writeFile(
-    join(fleet.dir, 'lockstep.yaml'),
-    JSON.stringify({ version: 2, families: { payments } }),
-  )
+  await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }))
   expect(await sync(fleet)).toMatchObject({
     exitCode: 3,
     stderr: expect.stringContaining('lockstep repair payments'),
   })
 
-  const mistyped = { version: 2, families: { payments: { ...payments, evry: '90d' } } }
+  const mistyped = { families: { payments: { ...payments, evry: '90d' } } }
   await writeFile(join(fleet.dir, 'lockstep.yaml'), JSON.stringify(mistyped))
   expect((await sync(fleet)).exitCode).toBe(2)
 })

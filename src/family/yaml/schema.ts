@@ -192,7 +192,7 @@ const partialFamily = familySchema.partial().meta({ id: 'family' })
 
 /** The whole of lockstep.yaml. */
 export const fileSchema = z.strictObject({
-  version: z.literal(2, 'must be 2'),
+  version: z.literal(1, 'must be 1').optional(),
   defaults: partialFamily.optional().describe('Keys for each family that lacks them.'),
   families: z.record(z.string().regex(FAMILY_NAME), partialFamily),
 })

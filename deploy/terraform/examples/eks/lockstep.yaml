@@ -1,6 +1,5 @@
 # One file for the jobs of all accounts, and for people. It has no "profile": a job signs in with its
 # own role, and a person with AWS_PROFILE or --profile. Each then assumes these roles.
-version: 2
 
 defaults:
   state: secretsmanager:lockstep/{family}

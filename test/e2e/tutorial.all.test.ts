@@ -3,6 +3,6 @@
 import { test } from '@jest/globals'
 import { followPage } from './reader.js'
 
-test('the blocks of docs/practice.md run on a new host', async () => {
-  await followPage('docs/practice.md')
+test('the blocks of docs/tutorial.md run on a new host', async () => {
+  await followPage('docs/tutorial.md')
 })
