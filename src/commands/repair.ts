@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core'
 import type { ChangeResult } from '../rotation/change.js'
 import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
+import { runChange } from '../rotation/run-change.js'
 import { ChangeCommand } from '../ui/change-command.js'
 import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
@@ -26,6 +27,6 @@ export default class Repair extends ChangeCommand {
     const { args, flags } = await this.parse(Repair)
     const { restart, 'current-password': currentPasswords } = flags
     const kind = restart ? rehearsalKind({ currentPasswords }) : repairKind({ currentPasswords })
-    return this.change(args.family, flags, kind)
+    return this.change(args.family, flags, (family, request) => runChange(family, kind, request))
   }
 }

@@ -1,20 +1,16 @@
-import type { Interfaces } from '@oclif/core'
 import type { Ending, Failure } from '../advice/ending.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, tryOrNull } from '../common/errors.js'
-import type { RegionName } from '../common/ids.js'
-import { rerunStep } from '../common/operator.js'
 import type { FailoverRequest } from '../dr/family-failover.js'
 import type { DrillRecord } from '../dr/record-schema.js'
 import type { StartPlan } from '../dr/start-plan.js'
 import type { Families } from '../family/families.js'
+import type { OpenFamily } from '../family/family.js'
 import type { AdminPasswordFlag } from '../family/password-source.js'
 import type { SettingsFile } from '../family/yaml/settings-file.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/change.js'
-import type { ChangeKind } from '../rotation/change-kind.js'
-import { runChange } from '../rotation/run-change.js'
 import { BaseCommand } from './base-command.js'
-import type { changeFlags } from './flags.js'
+import type { ChangeFlags } from './flags.js'
 import { hasTerminal } from './prompts.js'
 import type { RecordedCommand, Recorder } from './recorder.js'
 import type { EndingView } from './views/ending.js'
@@ -22,15 +18,6 @@ import { failureNotice, noticeOf, renderEndings } from './views/ending.js'
 import { renderPlans } from './views/plan.js'
 import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 import { changeView } from './views/results.js'
-
-/** The shared flags of a change, and those that only some commands have. */
-export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
-  readonly all?: boolean
-  readonly lost?: readonly RegionName[] | undefined
-  readonly reason?: string | undefined
-  readonly out?: string | undefined
-  readonly 'pause-before'?: RegionName | undefined
-}
 
 /**
  * The base class of commands that change passwords or copy keys. Such a command shows its plan, asks for
@@ -48,7 +35,7 @@ export abstract class ChangeCommand extends BaseCommand {
    */
   protected async startRecording(
     name: RecordedCommand['name'],
-    flags: RecordedCommand['flags'],
+    flags: ChangeFlags,
   ): Promise<Recorder> {
     // Loaded here, because most changes keep no record and should start without it.
     const { Recorder } = await import('./recorder.js')
@@ -56,20 +43,14 @@ export abstract class ChangeCommand extends BaseCommand {
     return this.#recorder
   }
 
-  /**
-   * Runs a change for one family, from its plan to the final screen.
-   * @param own the command's own part of the request, which is added to what the shared flags say
-   */
+  /** Runs a change for one family, from its plan to the final screen. */
   protected async change(
     name: string | undefined,
     flags: ChangeFlags,
-    kind: ChangeKind,
-    own: Pick<ChangeRequest, 'asksForCurrent'> = {},
+    run: (family: OpenFamily, request: ChangeRequest) => Promise<ChangeResult>,
   ): Promise<ChangeResult> {
     const { families, request } = await this.prepareChange(name, flags)
-    const result = await families.single((family, skip) =>
-      runChange(family, kind, { ...request, skip, ...own }),
-    )
+    const result = await families.single((family, skip) => run(family, { ...request, skip }))
     await this.finish([result], changeView())
     return result
   }
@@ -77,18 +58,11 @@ export abstract class ChangeCommand extends BaseCommand {
   /** Opens every family with `--all`, and otherwise the named family, or the only one. */
   protected async openChosen(
     name: string | undefined,
-    flags: Pick<ChangeFlags, 'all' | 'lost' | 'reason' | 'out'> &
-      Partial<Pick<ChangeFlags, 'admin-password'>>,
+    flags: Partial<ChangeFlags>,
   ): Promise<Families> {
     const { all, lost, reason, out, 'admin-password': given = [] } = flags
     if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
-    if (this.#recorder && !all && !name && file.names.length > 1)
-      throw new LockstepError(
-        'USAGE',
-        'the settings have several families',
-        `Name one of these: ${file.names.join(', ')}.`,
-      ).withRemedy(rerunStep(this.operator, 'Or take them all', { all: true }))
     const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],

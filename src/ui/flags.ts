@@ -2,7 +2,7 @@
 // An error must never quote a flag's value, which may be a password typed in the wrong place.
 // Repeatable flags set `multipleNonGreedy`, or oclif would read a family's name that follows the
 // flag as one more value.
-import { Args, Flags } from '@oclif/core'
+import { Args, Flags, type Interfaces } from '@oclif/core'
 import * as z from 'zod'
 import { type ClusterRef, parseClusterRef } from '../clusters/cluster.js'
 import { LockstepError } from '../common/errors.js'
@@ -159,6 +159,15 @@ export const changeFlags = {
   ...settingsFlags,
   verbose: verboseFlag,
   transcript: transcriptFlag,
+}
+
+/** The shared flags of a change, and those that only some commands have. */
+export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
+  readonly all?: boolean
+  readonly lost?: readonly RegionName[] | undefined
+  readonly reason?: string | undefined
+  readonly out?: string | undefined
+  readonly 'pause-before'?: RegionName | undefined
 }
 
 export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })

@@ -6,7 +6,6 @@ import { Failure, unchanged } from '../advice/ending.js'
 import { isoTime } from '../common/clock.js'
 import { EXIT, LockstepError, Message, orError } from '../common/errors.js'
 import { readText, writeFileAtomically } from '../common/files.js'
-import type { RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import { formatJson } from '../common/printable.js'
 import type { Skip } from '../common/skip.js'
@@ -23,6 +22,7 @@ import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record-
 import type { Families, FamilyOutcome } from '../family/families.js'
 import { readFamily } from '../regions/read-family.js'
 import { renderError } from './errors.js'
+import type { ChangeFlags } from './flags.js'
 import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
 import { Progress } from './progress.js'
 import type { TerminalOperator } from './terminal-operator.js'
@@ -31,13 +31,7 @@ import { renderDrillPage } from './views/drill-page.js'
 /** What the record says about the command that is running. */
 export interface RecordedCommand {
   readonly name: RunRecord['command']
-  readonly flags: {
-    readonly out: string | undefined
-    readonly reason: string | undefined
-    readonly 'dry-run'?: boolean
-    readonly lost?: readonly RegionName[] | undefined
-    readonly json?: boolean | undefined
-  }
+  readonly flags: ChangeFlags
   readonly skip: Skip
 }
 
@@ -176,6 +170,7 @@ export class Recorder {
       command: name,
       reason: flags.reason ?? null,
       skipped: skip.names,
+      // Despite its type, a boolean flag that wasn't given is undefined.
       dryRun: flags['dry-run'] ?? false,
       host: hostname(),
       startedAt: isoTime(performance.timeOrigin),

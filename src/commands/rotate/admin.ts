@@ -2,7 +2,6 @@ import type { ChangeResult } from '../../rotation/change.js'
 import { rotateAdmins } from '../../rotation/kinds/admins.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
-import { changeView } from '../../ui/views/results.js'
 
 const { skip: _skip, ...flagsWithoutSkip } = changeFlags
 
@@ -19,9 +18,6 @@ export default class Admin extends ChangeCommand {
 
   async run(): Promise<ChangeResult> {
     const { args, flags } = await this.parse(Admin)
-    const { families, request } = await this.prepareChange(args.family, flags)
-    const result = await families.single((family) => rotateAdmins(family, request))
-    await this.finish([result], changeView())
-    return result
+    return this.change(args.family, flags, rotateAdmins)
   }
 }

@@ -3,6 +3,7 @@ import type { Ending } from '../../advice/ending.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import { resumeKind } from '../../rotation/kinds/repair.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
+import { runChange } from '../../rotation/run-change.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
 import { changeView } from '../../ui/views/results.js'
@@ -28,7 +29,10 @@ export default class Resume extends ChangeCommand {
 
   async run(): Promise<ChangeResult | { families: Ending[] }> {
     const { args, flags } = await this.parse(Resume)
-    if (!flags.all) return this.change(args.family, flags, resumeKind())
+    if (!flags.all)
+      return this.change(args.family, flags, (family, request) =>
+        runChange(family, resumeKind(), request),
+      )
 
     const { families: chosen, request } = await this.prepareChange(args.family, flags)
     const families = await resumeAll(chosen, {

@@ -1,5 +1,6 @@
 import type { ChangeResult } from '../../rotation/change.js'
 import { rollbackKind } from '../../rotation/kinds/rollback.js'
+import { runChange } from '../../rotation/run-change.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
 
@@ -12,6 +13,8 @@ export default class Rollback extends ChangeCommand {
 
   async run(): Promise<ChangeResult> {
     const { args, flags } = await this.parse(Rollback)
-    return this.change(args.family, flags, rollbackKind())
+    return this.change(args.family, flags, (family, request) =>
+      runChange(family, rollbackKind(), request),
+    )
   }
 }

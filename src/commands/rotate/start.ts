@@ -5,6 +5,7 @@ import { LockstepError } from '../../common/errors.js'
 import type { ChangeResult } from '../../rotation/change.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
+import { runChange } from '../../rotation/run-change.js'
 import { rotateIfDue } from '../../rotation/schedule.js'
 import { ChangeCommand } from '../../ui/change-command.js'
 import {
@@ -66,12 +67,14 @@ export default class Start extends ChangeCommand {
     const { args, flags } = await this.parse(Start)
     this.#flags = flags
     if (flags.all) return this.#rotateAll(args.family, flags)
-    if (flags.due) return this.#rotateIfDue(args.family, flags)
+    if (flags.due) return this.change(args.family, flags, rotateIfDue)
     const kind = rotationKind({
       newPasswords: flags['new-password'],
       currentPasswords: flags['current-password'],
     })
-    return this.change(args.family, flags, kind, { asksForCurrent: hasTerminal() })
+    return this.change(args.family, flags, (family, request) =>
+      runChange(family, kind, { ...request, asksForCurrent: hasTerminal() }),
+    )
   }
 
   protected override rerun(added: FlagValues = {}): LockstepCommand | null | undefined {
@@ -80,13 +83,6 @@ export default class Start extends ChangeCommand {
     if ((all || due) && refused.some((name) => name in added)) return null
     // With `--all`, it would also rotate the families that have just been rotated.
     return all ? undefined : super.rerun(added)
-  }
-
-  async #rotateIfDue(name: string | undefined, flags: StartFlags): Promise<ChangeResult> {
-    const { families, request } = await this.prepareChange(name, flags)
-    const result = await families.single((family) => rotateIfDue(family, request))
-    await this.finish([result], changeView())
-    return result
   }
 
   async #rotateAll(name: string | undefined, flags: StartFlags): Promise<{ families: Ending[] }> {
