@@ -20,9 +20,8 @@ ul { list-style: none; }
 
 .simulator { margin-bottom: 1.25rem; padding: .5rem .8rem; border: 2px solid; color: var(--work); font-weight: 600; }
 .over { color: var(--soft); font-size: .8667rem; }
-h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
-.sign { flex: none; width: 1rem; height: 1rem; margin: 0 .45rem -.16rem 0; }
-h1 .sign { width: 2.15rem; height: 2.15rem; margin: .02rem 0 0; }
+h1 { display: flex; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
+.sign { display: inline-block; flex: none; width: 1.3em; font-weight: 700; }
 .ok { color: var(--ok); }
 .warning { color: var(--warning); }
 .failed { color: var(--failed); }
@@ -34,7 +33,6 @@ dt { color: var(--soft); font-size: .8rem; }
 section { margin-top: 2.5rem; }
 section > p, .problem { margin: .4rem 0; }
 .problem { display: flex; align-items: baseline; }
-.problem > .sign { align-self: start; margin-top: .2rem; }
 .word { display: inline-block; }
 h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
 
@@ -45,12 +43,6 @@ thead th { color: var(--soft); font-size: .8rem; vertical-align: bottom; }
 
 pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); white-space: pre-wrap; }
 b { font-weight: 600; }
-
-svg { overflow: visible; }
-.fill { fill: currentColor; }
-.line, .cut { fill: none; stroke: currentColor; stroke-width: 1.9; stroke-linecap: round; stroke-linejoin: round; }
-.cut { stroke: var(--paper); }
-.sign .cut, .sign .line { stroke-width: 3.2; }
 
 .short { white-space: nowrap; }
 th { overflow-wrap: normal; }

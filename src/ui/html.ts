@@ -11,7 +11,7 @@ import type { Block } from './blocks.js'
 import { Facts, Hanging, Headline, Marked, Table } from './blocks.js'
 import { STYLE } from './html-style.js'
 import type { Text, Tone } from './style.js'
-import { Styled, spansOf } from './style.js'
+import { MARKS, Styled, spansOf } from './style.js'
 
 /** A cell up to this length, such as a Region or a time, isn't wrapped. */
 const SHORT_CELL = 20
@@ -122,28 +122,20 @@ function drawBlock(block: Block | Markup, repeated: RepeatedFlags): Content {
 /** Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color. */
 export function inline(text: Text): Content {
   return spansOf(text).map(({ text, style }) => {
-    const words = unbroken(text, /(--[\w-]+)/)
-    if (style === undefined) return words
-    return markup`<b class="${style}">${style in ICONS && icon(style as Tone)}${words}</b>`
+    if (style === undefined) return text
+    return markup`<b class="${style}">${style in MARKS && icon(style as Tone)}${text}</b>`
   })
 }
 
 /** Draws commands, which wrap only at spaces. */
 export function codeBlock(text: string): Markup {
-  const lines = text.split('\n').map((line) => markup`${unbroken(line, /(\S+)/)}`.text)
+  const lines = text.split('\n').map((line) => markup`${line.split(/( )/).map(unbroken)}`.text)
   return markup`<pre><code>${new Markup(lines.join('\n'))}</code></pre>\n`
 }
 
-/**
- * Keeps a browser from breaking words at a hyphen, which no CSS property can forbid.
- * @param words a pattern with one group around all of it
- */
-function unbroken(text: string, words: RegExp): Content {
-  return text
-    .split(words)
-    .map((part, at) =>
-      at % 2 === 1 && part.includes('-') ? markup`<span class="word">${part}</span>` : part,
-    )
+/** Keeps a browser from breaking a word at a hyphen, which no CSS property can forbid. */
+function unbroken(word: string): Content {
+  return word.includes('-') ? markup`<span class="word">${word}</span>` : word
 }
 
 function drawTable({ head, rows }: Table): Markup {
@@ -158,21 +150,9 @@ function drawTable({ head, rows }: Table): Markup {
   return markup`<table><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>\n`
 }
 
-/**
- * The SVG icons. Their shapes differ, so that they can be told apart without color. Each key is
- * also used as a CSS class.
- */
-const ICONS = {
-  ok: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
-  warning: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
-  failed: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M10 10l12 12m0-12L10 22" class="cut"/>`,
-  unknown: markup`<circle cx="16" cy="16" r="14" class="line"/><path d="M11.5 12.5a4.5 4.5 0 116 4.2c-1 .4-1.5 1.1-1.5 2.1m0 4.6v.2" class="line"/>`,
-} as const
-
-/** Draws an icon. Screen readers skip it, so the text next to it must say the same. */
-function icon(name: Tone | null): Content {
+/** Draws a tone's mark. Screen readers skip it, so the text next to it must say the same. */
+function icon(tone: Tone | null): Content {
   return (
-    name !== null &&
-    markup`<svg class="sign ${name}" viewBox="0 0 32 32" aria-hidden="true">${ICONS[name]}</svg>`
+    tone !== null && markup`<span class="sign ${tone}" aria-hidden="true">${MARKS[tone]}</span>`
   )
 }

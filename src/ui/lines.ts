@@ -10,7 +10,7 @@ import { formatRelative } from '../common/text.js'
 import type { Block, Row } from './blocks.js'
 import { Facts, Hanging, Headline, indented, Marked, Table } from './blocks.js'
 import type { Stream, Text } from './style.js'
-import { hasColor, joinText, marks, paint, STYLES, spansOf, widthOf } from './style.js'
+import { hasColor, joinText, markOf, paint, STYLES, spansOf, widthOf } from './style.js'
 import { alignColumns, wrap } from './table.js'
 
 /** What the reader's stream can show, and the flags that lockstep's commands repeat. */
@@ -63,10 +63,10 @@ function draw(block: Block, canvas: Canvas): string[] {
   if (block instanceof Headline) {
     // A wrapped headline isn't indented, since what others wrote in it could then look like a command.
     const text = paint('heading', block.text)
-    return draw(block.tone ? joinText([marks()[block.tone], text]) : text, canvas)
+    return draw(block.tone ? joinText([markOf(block.tone), text]) : text, canvas)
   }
   if (block instanceof Marked) {
-    const line = new Hanging(joinText([marks()[block.tone], '']), block.text)
+    const line = new Hanging(joinText([markOf(block.tone), '']), block.text)
     const details = block.details.flatMap((one) =>
       one instanceof Quotation ? one : indented([one]),
     )

@@ -28,6 +28,10 @@ export const STYLES = {
   command: 'cyan',
 } as const
 
+/** The marks by which tones can be told apart without color, on screens and on pages. */
+export const MARKS: Record<Tone, string> = { ok: '✔', warning: '!', failed: '✖', unknown: '?' }
+const ASCII_MARKS = { ...MARKS, ok: 'ok', failed: 'FAILED' }
+
 /** A piece of a line with one style, or with none. */
 interface Span {
   readonly text: string
@@ -86,14 +90,9 @@ export function spansOf(text: Text): readonly Span[] {
   return typeof text === 'string' ? [{ text }] : text.spans
 }
 
-/** Returns the mark of each tone. If the locale isn't UTF-8, "ok" and "FAILED" replace ✔ and ✖. */
-export function marks(): Record<Tone, Styled> {
-  return {
-    ok: paint('ok', isUtf8() ? '✔' : 'ok'),
-    failed: paint('failed', isUtf8() ? '✖' : 'FAILED'),
-    warning: paint('warning', '!'),
-    unknown: paint('unknown', '?'),
-  }
+/** Returns the mark of a tone for a terminal or a log. */
+export function markOf(tone: Tone): Styled {
+  return paint(tone, isUtf8() ? MARKS[tone] : ASCII_MARKS[tone])
 }
 
 /**

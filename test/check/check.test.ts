@@ -650,10 +650,7 @@ test('in an outage, the screen and the page show which Regions work, and the pag
   expectScreen('check.txt', renderCheck(report))
   expectScreen(
     'check.html',
-    renderCheckPage(report, NO_REPEATED_FLAGS).replace(
-      /^.*<body>\n|<svg.*?<\/svg>|lockstep [\d.]+/gs,
-      '',
-    ),
+    renderCheckPage(report, NO_REPEATED_FLAGS).replace(/^.*<body>\n|lockstep [\d.]+/gs, ''),
   )
 })
 
