@@ -39,7 +39,6 @@ const FORMATS = ['html', 'json'] as const
 
 /** The entries after which the file is written at once, so that it has them even if the run is killed. */
 const CHANGING_ENTRIES = ['plan-confirmed', 'write', 'published', 'hsm-created']
-const KEYS_SAVED_MS = 1000
 
 /**
  * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens a recorder
@@ -50,7 +49,6 @@ export class Recorder {
   /** The write of the unfinished run that is under way or due. */
   #saving: Promise<void> = Promise.resolve()
   #isSaveDue = false
-  #savedAt = 0
   #hasEnded = false
   #families: readonly string[] = []
   #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
@@ -93,12 +91,7 @@ export class Recorder {
   /** Adds a line to the record's timeline. */
   addToTimeline(entry: Omit<TimelineEntry, 'at'>): void {
     this.#timeline.push({ at: isoTime(Date.now()), ...entry })
-    // Each write may undo that of another command, so a long series of keys is saved only now and then.
-    const isDue =
-      entry.type === 'key'
-        ? Date.now() - this.#savedAt >= KEYS_SAVED_MS
-        : CHANGING_ENTRIES.includes(entry.type)
-    if (isDue) this.#saveUnfinished()
+    if (CHANGING_ENTRIES.includes(entry.type)) this.#saveUnfinished()
   }
 
   /**
@@ -193,7 +186,6 @@ export class Recorder {
     const { out } = this.command.flags
     if (out === undefined || this.#isSaveDue || this.#hasEnded) return
     this.#isSaveDue = true
-    this.#savedAt = Date.now()
     this.#saving = this.#saving.then(async () => {
       this.#isSaveDue = false
       const record = await this.#recordWith(

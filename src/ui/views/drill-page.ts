@@ -102,19 +102,13 @@ function verdictHeading(families: (readonly FamilyRecord[])[]): Headline {
     )
   const ends = families.flat().filter(hasEndedOutage)
   const text = `${namesOf(ends)} recovered from the loss of ${lost}`
-  return ends.every((end) => end.outcome === 'done' || leavesOnlyResume(end))
+  return ends.every(({ outcome }) => outcome === 'done')
     ? new Headline('ok', text)
     : new Headline('warning', `${text}, with work left to do`)
 }
 
 function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
   return isOver && outcome !== 'up-to-date'
-}
-
-/** A failback leaves an interrupted change alone on purpose, and the record doesn't see its resume. */
-function leavesOnlyResume({ isOver, error, findings }: FamilyRecord): boolean {
-  const isClean = isOver && error === null && findings.every(({ severity }) => severity === 'note')
-  return isClean && findings.some(({ code }) => code === 'UNFINISHED_CHANGE')
 }
 
 /** Lists a family's bad news in the order of the runs. A later run never removes any. */
@@ -139,9 +133,7 @@ function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
         const fate = result === 'copied' ? result : "didn't copy"
         return `${to} lacked ${counted(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
       }),
-      leavesOnlyResume(result)
-        ? `As planned, the ${run} left the ${change || 'password change'} to be finished after the traffic had moved back, which this record doesn't cover.`
-        : !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
+      !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
   })
   return [...new Set(sentences.flatMap((sentence) => sentence || []))]
@@ -216,9 +208,7 @@ function auditLogSection({ auditLog }: DrillRecord): Content {
 
 /** Shows a run as one line, which unfolds to its findings and steps. */
 function runDetails(run: RunRecord, index: number): Markup {
-  const { command, startedAt, families, timeline } = run
-  const isAsPlanned = families.every((one) => hasSucceeded(one.outcome) || leavesOnlyResume(one))
-  const outcome = run.outcome === 'partial' && isAsPlanned ? 'done' : run.outcome
+  const { command, outcome, startedAt, families, timeline } = run
   const findings = families.flatMap(({ family, findings }) =>
     findings.map((finding) => [family, headlineOf(finding)]),
   )
