@@ -7,7 +7,7 @@ import { renderHistory } from '../ui/views/history.js'
 export default class ShowHistory extends BaseCommand {
   static override summary = 'List rotations, rollbacks, failovers and failbacks.'
   static override description =
-    'It shows who began each one, why, and how it ended, newest first. Add --verbose for whole ARNs and every Region.'
+    'It shows who began each one, why, and how it ended, newest first. Add --verbose for whole ARNs.'
   static override examples = ['lockstep history', 'lockstep history payments --json']
   static override args = { family: familyArg }
   static override flags = {

@@ -2,7 +2,7 @@
 
 import { parseArn } from '../../aws/arn.js'
 import type { HistoryReport } from '../../check/history-report.js'
-import { formatDay, formatList, formatMinute } from '../../common/text.js'
+import { formatList, formatMinute } from '../../common/text.js'
 import type { HistoryEntry } from '../../regions/history-entries.js'
 import type { Block } from '../blocks.js'
 import { Headline, Marked, paragraphs, Table } from '../blocks.js'
@@ -40,38 +40,20 @@ export function renderHistory(
 
 /**
  * Returns a row for each entry. Its times are absolute even at a terminal, to compare them with logs.
- * @param inFull whether to show whole ARNs, every Region, and where a rotation's password came from
+ * @param inFull whether to show whole ARNs, and where a rotation's password came from
  */
 export function historyTable(history: readonly HistoryEntry[], inFull: boolean): Table {
   const rows = history.map((entry) => [
-    withoutZone(entry.at),
+    formatMinute(entry.at).replace(' UTC', ''),
     describeEntry(entry, inFull),
-    describeResult(entry, history),
+    entry.result,
     inFull ? entry.by : shortName(entry.by),
     entry.reason ?? '',
   ])
   return new Table(['When (UTC)', 'What', 'Result', 'By', 'Reason'], rows)
 }
 
-/** A change that has ended only after a failover must not look as if it had come before that. */
-function describeResult(
-  { at, endedAt, result, regions }: HistoryEntry,
-  history: readonly HistoryEntry[],
-): string {
-  if (regions || endedAt === null) return result
-  const wasInterrupted = history.some(
-    (other) => other.regions && at < other.at && other.at < endedAt,
-  )
-  return wasInterrupted ? `done ${withoutZone(endedAt).replace(`${formatDay(at)} `, '')}` : result
-}
-
-/** The table's heading says that its times are UTC. */
-function withoutZone(at: string): string {
-  return formatMinute(at).replace(' UTC', '')
-}
-
 function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {
-  if (regions && regions.length > 1 && !inFull) return `${KINDS[kind]} ${regions.length} Regions`
   if (regions) return `${KINDS[kind]} ${formatList(regions)}`
   if (inFull && kind === 'rotate' && isGiven !== undefined)
     return `rotation to a ${isGiven ? 'given' : 'generated'} password`

@@ -218,15 +218,6 @@ function warningsOn(
 
   if (published === 'other' && desired)
     warnings.push(`The secret in ${region} has a password that lockstep didn't set`)
-  else if (
-    published &&
-    published !== 'other' &&
-    clusters.some(
-      ({ verified, hsms }) =>
-        hsms.length > 0 && verified && verified.generation.id !== published.id,
-    )
-  )
-    warnings.push(`Applications in ${region} get another password than its HSMs last accepted`)
 
   const joined = clusters.flatMap((cluster) => cluster.joined)
   if (joined.length > 0) warnings.push(`AWS added ${formatList(joined)} in ${region}`)
