@@ -1,14 +1,8 @@
 import { ExternalCommand, LockstepCommand } from '../../advice/command.js'
 import type { Step } from '../../advice/step.js'
-import {
-  activeHsms,
-  type Cluster,
-  flagsForClones,
-  formatCluster,
-  isCold,
-} from '../../clusters/cluster.js'
+import { activeHsms, type Cluster, flagsForClones, isCold } from '../../clusters/cluster.js'
 import { type Discovery, formatFailures } from '../../clusters/discover.js'
-import { counted, formatMinute } from '../../common/text.js'
+import { counted } from '../../common/text.js'
 import type { Block } from '../blocks.js'
 import { Headline, paragraphs, problem, Table } from '../blocks.js'
 import { joinText, paint, type Text } from '../style.js'
@@ -28,11 +22,7 @@ export function renderClusters(
   const clones = groups.filter(({ clusters }) => clusters.length > 1)
   const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
   const found = `Found ${counted(discovery.clusters.length, 'cluster')} in a search of ${counted(searched.length, 'Region')}`
-  const warnings = [
-    ...formatFailures(failures),
-    ...unseenOrigins.map(({ message }) => message),
-    ...discovery.clusters.flatMap(migrationWarnings),
-  ]
+  const warnings = [...formatFailures(failures), ...unseenOrigins.map(({ message }) => message)]
   return paragraphs(
     failures.length > 0
       ? new Headline('warning', `${found}, but couldn't search everywhere`)
@@ -102,16 +92,13 @@ function hsmTable(clusters: readonly Cluster[]): Table {
 }
 
 function remarksOn(cluster: Cluster, verbose: boolean): Text {
-  const { state, hsms, hsmType, mode, profile, nameTag, leavingHsmIds } = cluster
+  const { state, hsms, mode, profile, nameTag } = cluster
   const inactive = hsms.length - activeHsms(cluster).length
-  const otherType = hsms.find((hsm) => hsm.hsmType && hsm.hsmType !== hsmType)?.hsmType
   const details = [
     nameTag,
     state !== 'ACTIVE' && paint('warning', state),
     isCold(cluster) && 'cold',
     inactive > 0 && paint('warning', `${inactive} not ACTIVE`),
-    leavingHsmIds && `${leavingHsmIds.length} more being deleted`,
-    otherType && `partly ${otherType}`,
     verbose && mode,
     profile && `profile ${profile}`,
   ]
@@ -119,17 +106,4 @@ function remarksOn(cluster: Cluster, verbose: boolean): Text {
     details.flatMap((detail) => detail || []),
     ', ',
   )
-}
-
-/**
- * Warns while a migration to another HSM type can still be rolled back, because that rollback
- * restores the previous passwords.
- * Source: AWS CloudHSM User Guide, `hsm1-to-hsm2-migration`.
- */
-function migrationWarnings(cluster: Cluster): string[] {
-  const until = cluster.hsmTypeRollbackExpiration
-  if (until === null || Date.parse(until) <= Date.now()) return []
-  return [
-    `${formatCluster(cluster)} was migrated to another HSM type. You can roll that back until ${formatMinute(until)}, which restores the previous passwords.`,
-  ]
 }
