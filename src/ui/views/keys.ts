@@ -19,36 +19,24 @@ const COMES_BACK = 'If a key was deleted on purpose, it comes back, unless --exc
 
 /** Renders the plans of all families, with every key. */
 export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
-  const copies = new Set(
-    plans
-      .flatMap(({ keys }) => keys)
-      .filter(({ shareWith }) => shareWith === null)
-      .map(({ to, reference }) => `${to} ${reference}`),
-  )
-  const lists = plans.flatMap(({ family, keys }) =>
-    [...groupBy(keys, (key) => `${routeOf(key)} ${key.reason} ${key.repeatsLabel}`).values()].map(
-      (alike) => {
-        const [first] = alike
-        const shown = alike.filter(
-          ({ shareWith, reference, to }) => shareWith === null || !copies.has(`${to} ${reference}`),
-        )
-        const action = first.shareWith === null ? 'Copy' : 'Share'
-        const title = first.reason === null ? action : 'Hold back'
-        return [
-          new Headline(null, `${title} ${counted(alike.length, 'key')} of ${family}`),
-          routeOf(first),
-          ...explain(first),
-          ...(shown.length < alike.length
-            ? [`That includes ${alike.length - shown.length} of the keys above.`]
-            : []),
-          new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], shown.map(cellsOfKey)),
-        ]
-      },
-    ),
-  )
+  const lists = plans.flatMap(({ family, keys }) => {
+    const groups = groupBy(keys, (key) => `${routeOf(key)} ${key.reason} ${key.repeatsLabel}`)
+    return [...groups.values()].map((alike) => {
+      const [first] = alike
+      const action = first.shareWith === null ? 'Copy' : 'Share'
+      const title = first.reason === null ? action : 'Hold back'
+      return [
+        new Headline(null, `${title} ${counted(alike.length, 'key')} of ${family}`),
+        routeOf(first),
+        ...explain(first),
+        new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], alike.map(cellsOfKey)),
+      ]
+    })
+  })
+  const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
   return paragraphs(...lists, [
-    ...(plans.some(({ simulated }) => simulated) ? [new Facts(accountFact(true, []))] : []),
-    ...(copies.size > 0 ? [problem('warning', COMES_BACK)] : []),
+    new Facts(plans.some(({ simulated }) => simulated) && accountFact(true, [])),
+    ...(hasCopies ? [problem('warning', COMES_BACK)] : []),
   ])
 }
 
