@@ -80,6 +80,11 @@ export function problem(tone: Tone, message: string | Message, remedy: Step | nu
   return new Marked(tone, headline, [...details, ...stepLines(remedy)])
 }
 
+/** Returns a warning for each message, and leaves out those that are false or null. */
+export function warnings(...messages: (string | Message | false | null)[]): Marked[] {
+  return messages.flatMap((message) => (message ? problem('warning', message) : []))
+}
+
 /** Puts an empty line between the parts of a screen, and leaves out those that are false or empty. */
 export function paragraphs(...parts: (Block | readonly Block[] | false)[]): Block[] {
   return parts

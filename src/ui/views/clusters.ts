@@ -4,7 +4,7 @@ import { activeHsms, type Cluster, flagsForClones, isCold } from '../../clusters
 import { type Discovery, formatFailures } from '../../clusters/discover.js'
 import { counted } from '../../common/text.js'
 import type { Block } from '../blocks.js'
-import { Headline, paragraphs, problem, Table } from '../blocks.js'
+import { Headline, paragraphs, Table, warnings } from '../blocks.js'
 import { joinText, paint, type Text } from '../style.js'
 import { renderSteps } from './step.js'
 
@@ -22,7 +22,6 @@ export function renderClusters(
   const clones = groups.filter(({ clusters }) => clusters.length > 1)
   const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
   const found = `Found ${counted(discovery.clusters.length, 'cluster')} in a search of ${counted(searched.length, 'Region')}`
-  const warnings = [...formatFailures(failures), ...unseenOrigins.map(({ message }) => message)]
   return paragraphs(
     failures.length > 0
       ? new Headline('warning', `${found}, but couldn't search everywhere`)
@@ -35,7 +34,7 @@ export function renderClusters(
     single.length > 0 && ['No clone of these was found:', clusterTable(single, verbose)],
     verbose && hsmTable(discovery.clusters),
     verbose && `Searched ${searched.join(', ')}.`,
-    warnings.map((warning) => problem('warning', warning)),
+    warnings(...formatFailures(failures), ...unseenOrigins.map(({ message }) => message)),
     renderSteps(...failures.map(({ error }) => error.remedy), stepAfterSearch(discovery, knownIds)),
   )
 }

@@ -5,7 +5,7 @@ import { counted } from '../../common/text.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
 import type { ConfigResult } from '../../setup/write-config.js'
 import type { Block } from '../blocks.js'
-import { Hanging, Headline, paragraphs, problem, Table } from '../blocks.js'
+import { Hanging, Headline, paragraphs, Table, warnings } from '../blocks.js'
 import { renderSteps } from './step.js'
 
 /**
@@ -20,8 +20,8 @@ export function renderConfig(
 ): Block[] {
   const { config, servers, isNew, diff, changed } = result
   const hsms = counted(servers.length, 'HSM')
-  const warnings = result.warnings.map((warning) => problem('warning', warning))
-  if (diff === '') return paragraphs(new Headline('ok', `${out} is up to date (${hsms})`), warnings)
+  const problems = warnings(...result.warnings)
+  if (diff === '') return paragraphs(new Headline('ok', `${out} is up to date (${hsms})`), problems)
 
   const { hasServerIds } = capabilitiesOf(config.utility)
   const rows = servers.map((hsm) => [
@@ -42,7 +42,7 @@ export function renderConfig(
         ),
     new Table(['Server', 'Region', 'Cluster', 'HSM', 'Address'], rows),
     changed && describeConfigOrigin(result),
-    warnings,
+    problems,
     renderSteps(
       ...(changed
         ? stepsToTry(result, out, installation)

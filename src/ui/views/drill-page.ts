@@ -19,8 +19,8 @@ import type {
   MeasuredRegion,
   RunRecord,
 } from '../../dr/record-schema.js'
-import type { Fact } from '../blocks.js'
-import { Facts, Headline, problem, Table } from '../blocks.js'
+import type { Fact, Marked } from '../blocks.js'
+import { Facts, Headline, problem, Table, warnings } from '../blocks.js'
 import { type Content, inline, Markup, markup, renderReport, section, toHtml } from '../html.js'
 import type { Text, Verdict } from '../style.js'
 import { paint } from '../style.js'
@@ -67,7 +67,7 @@ export function renderDrillPage(record: DrillRecord): string {
   const names = namesOf(runs.flatMap((run) => run.families))
   const troubles = listProblems(
     [...families.keys()].map((family) => ({ family })),
-    ({ family }) => troublesOf(family, runs).map((text) => problem('warning', text)),
+    ({ family }) => troublesOf(family, runs),
   )
   const signatures = ['Reviewed by', 'Date', 'Signature'].map(
     (name): Fact => [name, '_'.repeat(24)],
@@ -112,7 +112,7 @@ function hasEndedOutage({ isOver, outcome }: FamilyRecord): boolean {
 }
 
 /** Lists a family's bad news in the order of the runs. A later run never removes any. */
-function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
+function troublesOf(family: string, runs: readonly RunRecord[]): Marked[] {
   const sentences = runs.flatMap(({ command, families }, index) => {
     const result = families.find((one) => one.family === family)
     if (result === undefined) return []
@@ -136,7 +136,7 @@ function troublesOf(family: string, runs: readonly RunRecord[]): string[] {
       !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
   })
-  return [...new Set(sentences.flatMap((sentence) => sentence || []))]
+  return warnings(...sentences)
 }
 
 /** Returns why a run didn't succeed, after a colon, or nothing if the record doesn't say. */

@@ -6,7 +6,7 @@ import { capitalized, counted, formatList } from '../../common/text.js'
 import type { KeySync, SyncedKey } from '../../keys/sync-keys.js'
 import { hasArrived } from '../../keys/sync-keys.js'
 import type { Block } from '../blocks.js'
-import { Facts, Headline, paragraphs, problem, Table } from '../blocks.js'
+import { Facts, Headline, paragraphs, Table, warnings } from '../blocks.js'
 import { errorProblem } from '../errors.js'
 import type { Verdict } from '../style.js'
 import { cellOf } from '../style.js'
@@ -15,6 +15,7 @@ import { countDone, wasCarriedOut } from './ending.js'
 import { problemsOf } from './findings.js'
 import { accountFact } from './plan.js'
 
+const NOT_UNIQUE = "These labels wouldn't be unique there, so applications may find the wrong key"
 const COMES_BACK = 'If a key was deleted on purpose, it comes back, unless --except names it'
 
 /** Renders the plans of all families, with every key. */
@@ -28,7 +29,7 @@ export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
       return [
         new Headline(null, `${title} ${counted(alike.length, 'key')} of ${family}`),
         routeOf(first),
-        ...explain(first),
+        ...warnings(first.reason ?? (first.repeatsLabel && NOT_UNIQUE)),
         new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], alike.map(cellsOfKey)),
       ]
     })
@@ -36,15 +37,8 @@ export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
   const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
   return paragraphs(...lists, [
     new Facts(plans.some(({ simulated }) => simulated) && accountFact(true, [])),
-    ...(hasCopies ? [problem('warning', COMES_BACK)] : []),
+    ...warnings(hasCopies && COMES_BACK),
   ])
-}
-
-/** Says why a key is held back, or why a person should think twice before it's copied. */
-function explain({ reason, repeatsLabel }: SyncedKey): Block[] {
-  if (reason !== null) return [problem('warning', reason)]
-  const warning = "These labels wouldn't be unique there, so applications may find the wrong key"
-  return repeatsLabel ? [problem('warning', warning)] : []
 }
 
 /** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */

@@ -9,7 +9,7 @@ import { formatDuration, formatList, shortenList } from '../../common/text.js'
 import type { StartPlan } from '../../dr/start-plan.js'
 import type { PlanSummary, StageRegion } from '../../rotation/change.js'
 import type { Block, Fact, Row } from '../blocks.js'
-import { Facts, Headline, type Marked, paragraphs, problem, Table } from '../blocks.js'
+import { Facts, Headline, type Marked, paragraphs, problem, Table, warnings } from '../blocks.js'
 import { joinText, paint, timeText } from '../style.js'
 import { listProblems } from './findings.js'
 import { shortName } from './history.js'
@@ -195,7 +195,7 @@ function warningsOn(plan: PlanSummary): Marked[] {
     one.blocker && one.blocker.message !== blocker?.message ? one.blocker : [],
   )
   if (blocker) return blockers.map(({ text }) => problem('failed', text.headline))
-  const warnings = [
+  return warnings(
     ...notes,
     wait,
     ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
@@ -204,8 +204,7 @@ function warningsOn(plan: PlanSummary): Marked[] {
       "If the earlier run's before-change is still running, end it first",
     describeManualStop(plan),
     !plan.hasApplications && "Don't log in as either admin until this has ended",
-  ]
-  return warnings.flatMap((text) => (text ? problem('warning', text) : []))
+  )
 }
 
 /** Without `before-change`, a person must stop the applications of every stage that this run will reach. */
@@ -228,11 +227,10 @@ function describeManualStop(plan: PlanSummary): Message | null {
 }
 
 function warningsOnStart({ cluster, creates, restores, backupAt }: StartPlan): Marked[] {
-  const warnings = [
+  return warnings(
     restores && backupAt === null && 'lockstep found no backup, so AWS will probably refuse',
     creates > 0 && 'AWS charges for new HSMs by the hour, until you delete them',
     restores && "Newer keys will be missing, and the admin has the backup's password",
     `Keep applications in ${cluster.region} stopped until it works`,
-  ]
-  return warnings.flatMap((text) => (text ? problem('warning', text) : []))
+  )
 }

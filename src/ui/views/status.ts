@@ -11,7 +11,7 @@ import type { GenerationStatus, OutageStatus, RegionStatus, Status } from '../..
 import { WORST_FIRST } from '../../regions/status.js'
 import type { ChangingKind } from '../../state/document.js'
 import type { Block } from '../blocks.js'
-import { Headline, Marked, paragraphs, problem, Table } from '../blocks.js'
+import { Headline, Marked, paragraphs, problem, Table, warnings } from '../blocks.js'
 import type { Text, Verdict } from '../style.js'
 import { joinText, paint, sortByTone, timeText } from '../style.js'
 import { listProblems } from './findings.js'
@@ -196,9 +196,7 @@ export function problemsOfStatus(status: Status, verbose = false): Marked[] {
   return [
     ...errors.map(({ text }) => problem('failed', text)),
     ...renderOutage(outage),
-    ...regions
-      .flatMap((region) => warningsOn(region, status, verbose))
-      .map((text) => problem('warning', text)),
+    ...regions.flatMap((region) => warningsOn(region, status, verbose)),
     ...(approvers.length > 0 ? [problem('ok', approval)] : []),
   ]
 }
@@ -207,21 +205,21 @@ function warningsOn(
   one: RegionStatus,
   { unfinished, desired }: Status,
   verbose: boolean,
-): (string | Message)[] {
+): Marked[] {
   const { region, published, pausedBy, inUse, killed, clusters } = one
-  const warnings: (string | Message)[] = []
-  if (inUse) warnings.push(new Message('In use by this run:', new Quotation(inUse.holder)))
-  else if (killed && (verbose || !unfinished))
-    warnings.push(new Message('This run was killed:', new Quotation(killed.holder)))
-  else if (pausedBy && !DELIBERATE_PAUSES.includes(pausedBy))
-    warnings.push(`The change paused in ${region} with the error ${pausedBy}`)
-
-  if (published === 'other' && desired)
-    warnings.push(`The secret in ${region} has a password that lockstep didn't set`)
-
+  const hasFailed = pausedBy !== null && !DELIBERATE_PAUSES.includes(pausedBy)
   const joined = clusters.flatMap((cluster) => cluster.joined)
-  if (joined.length > 0) warnings.push(`AWS added ${formatList(joined)} in ${region}`)
-  return warnings
+  return warnings(
+    inUse && new Message('In use by this run:', new Quotation(inUse.holder)),
+    killed &&
+      (verbose || !unfinished) &&
+      new Message('This run was killed:', new Quotation(killed.holder)),
+    hasFailed && !inUse && `The change paused in ${region} with the error ${pausedBy}`,
+    published === 'other' &&
+      desired &&
+      `The secret in ${region} has a password that lockstep didn't set`,
+    joined.length > 0 && `AWS added ${formatList(joined)} in ${region}`,
+  )
 }
 
 /** Names a generation for people, by comparing it with the one that the family should have. */

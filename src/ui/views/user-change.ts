@@ -5,7 +5,7 @@ import type { UserPlan, UserResult } from '../../users/change-user.js'
 import { writtenTargets } from '../../users/change-user.js'
 import type { SyncPlan } from '../../users/sync-user.js'
 import type { Block, Fact } from '../blocks.js'
-import { Facts, Headline, paragraphs, problem, Table } from '../blocks.js'
+import { Facts, Headline, paragraphs, Table, warnings } from '../blocks.js'
 import type { Text } from '../style.js'
 import { paint } from '../style.js'
 import { accountFact } from './plan.js'
@@ -104,7 +104,7 @@ function renderFacts(plan: UserPlan, ...first: Fact[]): Block[] {
       !plan.hasSettings && ['Not checked', 'whether lockstep rotates this user (no lockstep.yaml)'],
       accountFact(simulated, [account ?? 'not known']),
     ),
-    (overwrites ? [NO_ROLLBACK, ...notes] : notes).map((note) => problem('warning', note)),
+    warnings(overwrites && NO_ROLLBACK, ...notes),
   )
 }
 

@@ -18,7 +18,7 @@ import type { UserReport } from '../../users/list-users.js'
 import type { LoginOutcome, Verification } from '../../users/verify-user.js'
 import { isWrong } from '../../users/verify-user.js'
 import type { Block } from '../blocks.js'
-import { Headline, paragraphs, problem, Table } from '../blocks.js'
+import { Headline, paragraphs, problem, Table, warnings } from '../blocks.js'
 import type { Text, Tone } from '../style.js'
 import { joinText, paint } from '../style.js'
 import { withoutRepeats } from './findings.js'
@@ -108,10 +108,7 @@ export function renderVerification({
         String,
       ),
     ],
-    [
-      ...renderErrors(errors),
-      ...(targets.some(hasSeveralHsms) ? [problem('warning', wholeCluster)] : []),
-    ],
+    [...renderErrors(errors), ...warnings(targets.some(hasSeveralHsms) && wholeCluster)],
     renderSteps(next),
   )
 }
