@@ -41,12 +41,7 @@ export function renderEndings<Result extends Ending>(
   const [first, ...others] = results
   const { tone, text }: Verdict = first
     ? view.verdict([first, ...others], endings.length)
-    : {
-        tone: 'failed',
-        text: endings.some(({ changed }) => changed)
-          ? 'No family was finished'
-          : "Couldn't begin, so no HSM has changed",
-      }
+    : { tone: 'failed', text: 'The command failed for every family' }
   const rows = endings.map((one) => [
     one.family,
     ...(one instanceof Failure ? [paint('failed', 'failed')] : view.cells(one)),

@@ -53,13 +53,14 @@ export function renderAdminOffer({ name, regions, cluster }: AdminOffer): Block[
 /** Renders what was done about the secrets, what wasn't, and the next step. */
 export function renderPreparedSecrets(family: string, prepared: PreparedSecrets): Block[] {
   const { created, filled, errors, next } = prepared
-  const canceled = created.length > 0 ? 'Canceled.' : 'Canceled. No secret was created.'
   const lines = [
     ...placesOf(created).map((place) => new Headline('ok', `Created ${place}`)),
     ...placesOf(filled).map(
       (place) => new Headline('ok', `Stored the admin's password in ${place}`),
     ),
-    ...errors.map((error) => (error.code === 'INTERRUPTED' ? canceled : renderSecretError(error))),
+    ...errors.map((error) =>
+      error.code === 'INTERRUPTED' ? 'Canceled.' : renderSecretError(error),
+    ),
   ]
   if (lines.length === 0) lines.push(new Headline('ok', `No secret of ${family} is missing`))
   return paragraphs(lines, renderSteps(next))
