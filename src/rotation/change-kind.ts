@@ -21,12 +21,11 @@ import type {
 } from './situation.js'
 
 /**
- * A kind of change. Everything is required, so that a new kind has to answer each question. The
- * methods are listed in the order in which a run calls them.
+ * A kind of change. `USUAL_KIND` has the answers that most kinds give. The methods are listed in the
+ * order in which a run calls them.
  */
-export interface ChangeKind {
+export interface ChangeKind extends ChangeRules {
   readonly name: ChangeKindName
-  readonly rules: ChangeRules
   /** Sets the passwords on the HSMs. */
   readonly Writer: typeof HsmWriter
 

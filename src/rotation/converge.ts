@@ -114,7 +114,6 @@ async function prepare(
   retries: Retries,
 ): Promise<Run> {
   const { family, kind, request, sessions } = plan
-  const { rules, Writer } = kind
   const { settings } = family
   const regions = plan.regions.map(({ region }) => region)
 
@@ -122,7 +121,7 @@ async function prepare(
   // No other run may write from here on, not even by a command that is still on its way.
   await leases.take(regions, request.attempt)
   await awaitInFlightWrites(
-    { family, rules },
+    plan,
     plan.regions.map(({ region, expected }) => ({ region, credentials: expected })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
@@ -130,7 +129,7 @@ async function prepare(
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
-  const retry = request.retry || (rules.retriesStoredOnce && 'stored-once')
+  const retry = request.retry || (kind.retriesStoredOnce && 'stored-once')
   const guard = new LoginGuard(family, sessions, retry, typedCredentials(given.current))
   const change = await buildGoals({ ...plan, guard }, given)
   const stages = stagesOf(plan, kind, change.goals)
@@ -139,13 +138,13 @@ async function prepare(
   for (const { region } of change.goals)
     requireChangeable(settings.members, region.clusters, request.skip)
 
-  const writer = new Writer(family, stages.flat(), sessions, guard, leases, retries)
+  const writer = new kind.Writer(family, stages.flat(), sessions, guard, leases, retries)
   await writer.logInAdmins(clustersOf(stages.flat()))
-  await renewCredentials({ family, rules }, stages[0] ?? [])
+  await renewCredentials(plan, stages[0] ?? [])
   await leases.confirmForStage()
   requireNoBlockerElsewhere(request, stages[0] ?? [])
   const progress = newProgress(plan, change.acceptedAtStart)
-  return { ...plan, ...change, rules, leases, retries, guard, writer, stages, progress }
+  return { ...plan, ...change, leases, retries, guard, writer, stages, progress }
 }
 
 /**
@@ -164,7 +163,7 @@ function openAdminSessions(plan: Plan): void {
  * Runs the stages in order. A stage begins only once the previous stage's applications work again.
  */
 async function carryOut(run: Run): Promise<void> {
-  const { family, rules, stages } = run
+  const { family, kind, stages } = run
   await recordDecision(run)
   for (const [index, goals] of stages.entries()) {
     const regions = regionNames(goals)
@@ -194,7 +193,7 @@ async function carryOut(run: Run): Promise<void> {
       await bakeAndEnd(stage)
     }
     family.operator.report({ type: 'stage-ended', undone: failure !== undefined })
-    if (failure && (!rules.onlyRestoresService || failure.code === 'INTERRUPTED')) throw failure
+    if (failure && (!kind.onlyRestoresService || failure.code === 'INTERRUPTED')) throw failure
   }
   if (stages.length > 1) {
     throwIfInterrupted(family.operator.signal)
@@ -310,10 +309,10 @@ async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<vo
  * @throws {LockstepError} the first error of the other Regions
  */
 async function bakeAndEnd(stage: StageRun): Promise<void> {
-  const { family, rules, history, goals, failures } = stage
+  const { family, kind, history, goals, failures } = stage
   const [failure] = failures.values()
   const started = goals.filter((goal) => !failures.has(goal))
-  const bakeTimeMs = bakeTimeOf(family.settings, rules, history)
+  const bakeTimeMs = bakeTimeOf(family.settings, kind, history)
   if (bakeTimeMs > 0 && clustersOf(started.filter(isBeingChanged)).length > 0) {
     // The operator must hear of a stopped Region at once, so leave the wait to the next run.
     if (failure) throw failure

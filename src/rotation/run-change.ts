@@ -80,11 +80,11 @@ export async function planChange(
 
 async function readFor(
   family: OpenFamily,
-  { rules }: ChangeKind,
+  kind: ChangeKind,
   given: Skip,
   alreadyRead?: RegionsByName,
 ): Promise<FamilyReading> {
-  if (alreadyRead || !rules.skipsLost)
+  if (alreadyRead || !kind.skipsLost)
     return { allRegions: alreadyRead ?? (await readRegions(family, given)), skip: given }
   const { allRegions, skip } = await readFamily(family, given)
   return { allRegions: withoutLost(allRegions, skip), skip }
@@ -129,7 +129,7 @@ async function requireKnownOutage({
   summary,
 }: PlannedChange): Promise<void> {
   const { lost, named } = request.skip
-  const isRisky = summary.risk !== null || kind.rules.password === 'new'
+  const isRisky = summary.risk !== null || kind.password === 'new'
   if (!isRisky || request.asksPerson || lost.every((name) => named.includes(name))) return
   const fact = `${family.settings.name} is failed over from ${formatList(lost)}`
   if (await personAgrees(family.operator, `${fact}. Change the Regions with the traffic?`)) return
@@ -237,6 +237,6 @@ function resultOf(
     working: regionsWhere(status, (condition) => condition === 'works'),
     status,
     next,
-    delivery: plan.kind.rules.hasApplications ? deliveryStep(family, status) : undefined,
+    delivery: plan.kind.hasApplications ? deliveryStep(family, status) : undefined,
   }
 }

@@ -81,9 +81,6 @@ export interface Choice {
   readonly adopted: Generation | undefined
 }
 
-/** The `sources` of a change for which a person gives no user's password. */
-export const NO_SOURCES: PasswordSources = { current: [], next: [] }
-
 /** Returns the merged history of the Regions, as it's stored. */
 export function storedHistory({ regions }: Situation): History {
   return historyOf(regions.map(({ region }) => region))

@@ -25,48 +25,34 @@ import {
   desiredEverywhere,
   type GivenPasswords,
   type LoginSituation,
-  NO_SOURCES,
   type Situation,
   storedHistory,
   withOwnDecision,
 } from '../situation.js'
+import { USUAL_KIND } from './usual.js'
 
 const ADMINS_KIND: ChangeKind = {
+  ...USUAL_KIND,
   name: 'admins',
-  rules: {
-    password: 'new',
-    hasApplications: false,
-    // Every Region must store the admins' existing passwords before the first password changes.
-    isStaged: false,
-    bakes: false,
-    applicationsStop: 'where-replaced',
-    onlyRestoresService: false,
-    setsInactiveUser: false,
-    skipsLost: false,
-    retriesStoredOnce: false,
-    takesLeases: false,
-    replacesDamagedState: true,
-    // Running it again finishes it.
-    refusesUnfinished: false,
-    // An in-flight write could change the very admin whose old password this run relies on.
-    awaitsAllInFlightWrites: true,
-    // A cluster that is restored from a backup needs the admin's password of that day.
-    keepsAllGenerations: true,
-  },
+  password: 'new',
+  hasApplications: false,
+  // Every Region must store the admins' existing passwords before the first password changes.
+  isStaged: false,
+  bakes: false,
+  skipsLost: false,
+  // An in-flight write could change the very admin whose old password this run relies on.
+  awaitsAllInFlightWrites: true,
+  // A cluster that is restored from a backup needs the admin's password of that day.
+  keepsAllGenerations: true,
   Writer: AdminWriter,
-  sources: () => NO_SOURCES,
-  requireReady() {},
   confirmCurrent,
   choose,
-  leavesAlone: () => false,
   notes: (situation) =>
     unfinishedGeneration(situation)
       ? ['This finishes an earlier run, with the passwords that it has generated.']
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
   remedyForUnusableRegion: () => null,
-  toRepeat: null,
-  wayBack: null,
 }
 
 /**

@@ -36,7 +36,8 @@ export function failbackKind(options: FailbackOptions): ChangeKind {
   return {
     ...plain,
     name: 'failback',
-    rules: { ...plain.rules, skipsLost: false, retriesStoredOnce: true },
+    skipsLost: false,
+    retriesStoredOnce: true,
     requireReady(situation, given) {
       // With `--all`, a family is read again when its turn comes.
       if (!isSameOutage(outage, outageOf(situation.regions.map(({ region }) => region))))

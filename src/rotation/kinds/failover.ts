@@ -15,50 +15,31 @@ import {
   isKnown,
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
-import { HsmWriter } from '../phases/hsm-writer.js'
 import type { UnusableRegion } from '../remedies.js'
 import type { ListedRegion } from '../situation.js'
-import {
-  type Choice,
-  conditionInChange,
-  NO_SOURCES,
-  type Situation,
-  storedHistory,
-} from '../situation.js'
+import { type Choice, conditionInChange, type Situation, storedHistory } from '../situation.js'
+import { USUAL_KIND } from './usual.js'
 
 /** @param started the Regions that `--start` has given HSMs, which are set even if a login works */
 export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
   return {
+    ...USUAL_KIND,
     name: 'failover',
-    rules: {
-      password: 'published',
-      hasApplications: true,
-      // Its Regions are down already, so none has to wait for another.
-      isStaged: false,
-      bakes: false,
-      applicationsStop: 'where-broken',
-      onlyRestoresService: true,
-      setsInactiveUser: true,
-      skipsLost: false,
-      retriesStoredOnce: false,
-      takesLeases: true,
-      // It stores passwords only in the Regions where it sets them, so the state would stay empty.
-      replacesDamagedState: false,
-      refusesUnfinished: false,
-      awaitsAllInFlightWrites: false,
-      keepsAllGenerations: false,
-    },
-    Writer: HsmWriter,
-    sources: () => NO_SOURCES,
-    requireReady() {},
-    confirmCurrent: async () => [],
+    password: 'published',
+    // Its Regions are down already, so none has to wait for another.
+    isStaged: false,
+    bakes: false,
+    applicationsStop: 'where-broken',
+    onlyRestoresService: true,
+    setsInactiveUser: true,
+    skipsLost: false,
+    takesLeases: true,
+    // It stores passwords only in the Regions where it sets them, so the state would stay empty.
+    replacesDamagedState: false,
     choose: (situation) => choose(situation, started),
     // `--retry` may show that a Region works after all.
     leavesAlone: (situation, listed) => !needsFailover(situation, listed, started),
-    notes: () => [],
     remedyForUnusableRegion,
-    toRepeat: null,
-    wayBack: null,
   }
 }
 

@@ -26,8 +26,7 @@ import {
   tryCurrentPassword,
   wasTyped,
 } from '../current-passwords.js'
-import { HsmWriter } from '../phases/hsm-writer.js'
-import { failOverIfLost, stepForRefusedPassword, stepForUnknownPassword } from '../remedies.js'
+import { stepForRefusedPassword, stepForUnknownPassword } from '../remedies.js'
 import {
   type Choice,
   desiredEverywhere,
@@ -38,6 +37,7 @@ import {
   storedHistory,
   withOwnDecision,
 } from '../situation.js'
+import { USUAL_KIND } from './usual.js'
 
 const SURE =
   "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:"
@@ -58,33 +58,14 @@ export function resumeKind(): ChangeKind {
 
 export function repairKind({ currentPasswords = [] }: RepairOptions = {}): ChangeKind {
   return {
+    ...USUAL_KIND,
     name: 'repair',
-    rules: {
-      password: 'stored',
-      hasApplications: true,
-      isStaged: true,
-      bakes: true,
-      applicationsStop: 'where-replaced',
-      onlyRestoresService: false,
-      setsInactiveUser: true,
-      skipsLost: true,
-      retriesStoredOnce: false,
-      takesLeases: false,
-      replacesDamagedState: true,
-      refusesUnfinished: false,
-      awaitsAllInFlightWrites: false,
-      keepsAllGenerations: false,
-    },
-    Writer: HsmWriter,
+    password: 'stored',
+    setsInactiveUser: true,
     sources: (situation) => ({ current: currentSources(situation, currentPasswords), next: [] }),
     requireReady,
     confirmCurrent,
     choose,
-    leavesAlone: () => false,
-    notes: () => [],
-    remedyForUnusableRegion: failOverIfLost,
-    toRepeat: null,
-    wayBack: null,
   }
 }
 
@@ -93,7 +74,7 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   const plain = repairKind(options)
   return {
     ...plain,
-    rules: { ...plain.rules, applicationsStop: 'everywhere' },
+    applicationsStop: 'everywhere',
     requireReady(situation, given) {
       requireAfterChange(situation)
       plain.requireReady(situation, given)

@@ -14,48 +14,27 @@ import {
 } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import { publishedInSituation, requireNotSetByHand } from '../current-passwords.js'
-import { HsmWriter } from '../phases/hsm-writer.js'
-import { failOverIfLost, inputsOf, stepForRefusedPassword } from '../remedies.js'
+import { inputsOf, stepForRefusedPassword } from '../remedies.js'
 import {
   type Choice,
   desiredEverywhere,
   type GivenPasswords,
-  NO_SOURCES,
   nothingToSet,
   type Situation,
   storedHistory,
   withOwnDecision,
 } from '../situation.js'
+import { USUAL_KIND } from './usual.js'
 
 export function rollbackKind(): ChangeKind {
   return {
+    ...USUAL_KIND,
     name: 'rollback',
-    rules: {
-      password: 'stored',
-      hasApplications: true,
-      isStaged: true,
-      bakes: false,
-      applicationsStop: 'where-replaced',
-      onlyRestoresService: false,
-      setsInactiveUser: false,
-      skipsLost: true,
-      retriesStoredOnce: false,
-      takesLeases: false,
-      replacesDamagedState: true,
-      refusesUnfinished: false,
-      awaitsAllInFlightWrites: false,
-      keepsAllGenerations: false,
-    },
-    Writer: HsmWriter,
-    sources: () => NO_SOURCES,
+    password: 'stored',
+    bakes: false,
     requireReady,
-    confirmCurrent: async () => [],
     choose,
-    leavesAlone: () => false,
     notes: notesOnRollback,
-    remedyForUnusableRegion: failOverIfLost,
-    toRepeat: null,
-    wayBack: null,
   }
 }
 

@@ -18,8 +18,7 @@ import {
   generationInUse,
   tryCurrentPassword,
 } from '../current-passwords.js'
-import { HsmWriter } from '../phases/hsm-writer.js'
-import { failOverIfLost, familyStep, stepForUnknownPassword } from '../remedies.js'
+import { familyStep, stepForUnknownPassword } from '../remedies.js'
 import {
   type Choice,
   desiredEverywhere,
@@ -30,6 +29,7 @@ import {
   storedHistory,
   withOwnDecision,
 } from '../situation.js'
+import { USUAL_KIND } from './usual.js'
 
 export interface RotationOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
@@ -39,34 +39,16 @@ export interface RotationOptions {
 
 export function rotationKind(options: RotationOptions = {}): ChangeKind {
   return {
+    ...USUAL_KIND,
     name: 'rotate',
-    rules: {
-      password: 'new',
-      hasApplications: true,
-      isStaged: true,
-      bakes: true,
-      applicationsStop: 'where-replaced',
-      onlyRestoresService: false,
-      setsInactiveUser: false,
-      skipsLost: true,
-      retriesStoredOnce: false,
-      takesLeases: false,
-      replacesDamagedState: true,
-      // Otherwise, retrying a failed `rotate start` would generate yet another password.
-      refusesUnfinished: true,
-      awaitsAllInFlightWrites: false,
-      keepsAllGenerations: false,
-    },
-    Writer: HsmWriter,
+    password: 'new',
+    // Otherwise, retrying a failed `rotate start` would generate yet another password.
+    refusesUnfinished: true,
     sources: (situation) => sourcesOf(situation, options),
     requireReady: requireOnePublishedUser,
     confirmCurrent,
     choose,
-    leavesAlone: () => false,
     notes: notesOnRollback,
-    remedyForUnusableRegion: failOverIfLost,
-    toRepeat: null,
-    wayBack: null,
   }
 }
 

@@ -32,10 +32,10 @@ const MIN_CREDENTIALS_MS = 15 * 60_000
  * failed sign-in is ignored, since the credentials that are left may be enough to start them.
  */
 export async function renewCredentials(
-  { family, rules }: Pick<StageRun, 'family' | 'rules'>,
+  { family, kind }: Pick<StageRun, 'family' | 'kind'>,
   goals: readonly RegionGoal[],
 ): Promise<void> {
-  const isUrgent = rules.onlyRestoresService || goals.some(isStopped)
+  const isUrgent = kind.onlyRestoresService || goals.some(isStopped)
   const stopsWorking = goals.some(
     (goal) => goal.stops && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
   )
@@ -45,7 +45,7 @@ export async function renewCredentials(
     const leftMs = await orError(family.aws.renewCredentials(scope))
     if (leftMs instanceof LockstepError) {
       if (!isUrgent) throw leftMs
-    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !rules.onlyRestoresService) {
+    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !kind.onlyRestoresService) {
       throw new LockstepError(
         'AWS_SIGN_IN_FAILED',
         new Message(
@@ -67,7 +67,7 @@ export async function stopApplications(
   stage: StageRun,
   goals: readonly RegionGoal[],
 ): Promise<boolean> {
-  const { family, rules } = stage
+  const { family, kind } = stage
   const toStop = family.settings.hooks['before-change'] ? goals.filter(isStopped) : []
   for (const goal of toStop) {
     const error = await orError(runHook(stage, 'before-change', goal))
@@ -79,7 +79,7 @@ export async function stopApplications(
     }
     throwIfInterrupted(family.operator.signal)
     // The hook may need a lost Region, for example to move the traffic there.
-    if (!rules.onlyRestoresService) throw error
+    if (!kind.onlyRestoresService) throw error
     const message = `${error.text.headline}. The failover goes on without it.`
     family.operator.report({ type: 'warning', message })
   }
@@ -92,7 +92,7 @@ export async function stopApplications(
  * @param toPublish the Regions whose secrets may need a write
  */
 export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
-  const { family, goals, rules, retries } = stage
+  const { family, goals, kind, retries } = stage
   await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
   const stopped = goals.filter(isStopped)
   for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
@@ -107,7 +107,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
       clusters.length > 0 && emptySlots(family.settings, credentials).length === 0,
   )
   const toTry = testable.filter(
-    (goal) => rules.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
+    (goal) => kind.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
   )
   await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
   await inEachRegion(stage, testable, null, (goal) => confirmKeys(stage, goal))

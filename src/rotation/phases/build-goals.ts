@@ -120,7 +120,7 @@ async function tryPublished(
 ): Promise<PublishedCredentials> {
   const { settings } = plan.family
   const { region, expected } = planned
-  if (!plan.kind.rules.hasApplications) return { credentials: [], isAccepted: false, results: [] }
+  if (!plan.kind.hasApplications) return { credentials: [], isAccepted: false, results: [] }
   const published = publishedCredentials(settings, region)
   // Where nothing will be set, a login is only of use after a refusal, with `--retry`.
   if (expected.length === 0 && !isRefusing(conditionInChange(plan, planned)))
@@ -189,7 +189,7 @@ function goalOf(
 ): RegionGoal {
   const { region, clusters, listings } = planned
   const { settings } = plan.family
-  const { rules } = plan.kind
+  const { kind } = plan
   const before = region.state.document
   const credentials = credentialsOf(settings, generation)
   // Without a secret, applications get an adopted password only through the hooks. So they must
@@ -214,8 +214,8 @@ function goalOf(
     publishedId: publishedGenerationId(plan, planned, published, choice),
     before,
     wasRefusing: published.results.some(({ accepted }) => accepted.length === 0),
-    inactiveToSet: inactiveToSet(plan, rules, planned, credentials),
-    stops: rules.applicationsStop === 'everywhere' || (rules.hasApplications && losesService),
+    inactiveToSet: inactiveToSet(plan, kind, planned, credentials),
+    stops: kind.applicationsStop === 'everywhere' || (kind.hasApplications && losesService),
     accepted: acceptedIn(planned, published, choice),
     needsOnlyLogin: (target, credential) =>
       trusted.some(

@@ -68,8 +68,8 @@ async function setInactiveUser(
  * @throws {LockstepError} `KEYS_MISSING` for a key that a rotation can't share
  */
 export async function shareKeys(stage: StageRun): Promise<void> {
-  const { history, rules, goals } = stage
-  const isRotation = rulesOfLastDecision(history).needsSameKeys && !rules.onlyRestoresService
+  const { history, kind, goals } = stage
+  const isRotation = rulesOfLastDecision(history).needsSameKeys && !kind.onlyRestoresService
   async function shareIn(goal: RegionGoal): Promise<void> {
     const isSwitching = !goal.credentials.some(({ user }) => credentialFor([user], goal.published))
     for (const cluster of goal.clusters) {

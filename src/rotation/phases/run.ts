@@ -5,7 +5,6 @@ import type { PhaseScope } from '../../common/operator.js'
 import { isStopped } from '../../regions/condition.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesCredentials } from '../../regions/slots.js'
-import type { ChangeRules } from '../change-rules.js'
 import type { Plan } from '../plan/plan.js'
 import { regionNames } from '../plan/stages.js'
 import type { ListedRegion } from '../situation.js'
@@ -22,7 +21,6 @@ import type { Retries } from './retries.js'
 export interface Run
   extends Pick<Plan, 'family' | 'kind' | 'request' | 'sessions' | 'caller'>,
     Pick<RunGoals, 'history' | 'firstAdopted'> {
-  readonly rules: ChangeRules
   /** All Regions of the plan, also those that the change leaves alone. */
   readonly regions: readonly ListedRegion[]
   readonly leases: Leases

@@ -25,11 +25,11 @@ export function setPasswords(
   clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
   relist: Relist = refreshClusters,
 ): Promise<void> {
-  const { family, leases, rules } = stage
+  const { family, leases, kind } = stage
   return inPhase(stage, { phase: 'set' }, async () => {
     const failure = await orError(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
-    const isUrgent = rules.hasApplications && !family.operator.signal.aborted
+    const isUrgent = kind.hasApplications && !family.operator.signal.aborted
     const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
     if (!isUnanswered || !isUrgent) throw failure
 

@@ -76,7 +76,7 @@ export function recordInactive(
  * makes the next run restart the applications. Admins have no applications to restart.
  */
 export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const stopped = stage.rules.hasApplications
+  const stopped = stage.kind.hasApplications
   if (stopped) stage.retries.enable([goal.region.name])
   return updateEach(stage, [goal], (draft) => {
     draft.lastPublished = goal.generation.id
@@ -110,7 +110,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     if (isPending(draft)) return
     draft.attempts = 0
 
-    if (!stage.rules.keepsAllGenerations) pruneHistory(draft)
+    if (!stage.kind.keepsAllGenerations) pruneHistory(draft)
   })
 }
 

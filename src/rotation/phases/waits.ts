@@ -46,7 +46,7 @@ export async function waitFor(
 
 /** Waits until no earlier command can replace these passwords anymore. */
 export async function awaitInFlightWrites(
-  run: { readonly family: OpenFamily; readonly rules: ChangeRules },
+  run: { readonly family: OpenFamily; readonly kind: ChangeRules },
   toSet: readonly { region: Region; credentials: readonly Credential[] }[],
 ): Promise<void> {
   const { family } = run

@@ -55,13 +55,13 @@ export function inFlightOnTaking(
  * this run sets nothing there.
  */
 export function safeFrom(
-  { family, rules }: { readonly family: OpenFamily; readonly rules: ChangeRules },
+  { family, kind }: { readonly family: OpenFamily; readonly kind: ChangeRules },
   state: RegionState,
   credentials: readonly Credential[],
 ): number {
   if (state.inFlight === null || credentials.length === 0) return 0
   const late = credentialsOf(family.settings, generationById(state, state.inFlight.generation))
   const isHarmless =
-    late.length > 0 && includesCredentials(credentials, late) && !rules.awaitsAllInFlightWrites
+    late.length > 0 && includesCredentials(credentials, late) && !kind.awaitsAllInFlightWrites
   return isHarmless ? 0 : Date.parse(state.inFlight.until)
 }

@@ -26,12 +26,12 @@ export interface InactiveUser {
  */
 export function inactiveToSet(
   situation: Situation,
-  rules: ChangeRules,
+  kind: ChangeRules,
   { region, clusters }: ListedRegion,
   active: readonly Credential[],
 ): InactiveUser[] {
   const { settings } = situation.family
-  if (!settings.alternate || !rules.setsInactiveUser) return []
+  if (!settings.alternate || !kind.setsInactiveUser) return []
   const history = storedHistory(situation)
   const credential = history.decisions
     .flatMap(({ generation }) => credentialsOf(settings, generationById(history, generation)))

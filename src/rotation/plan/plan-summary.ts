@@ -50,13 +50,11 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
   )
   const users = credentials.length > 0 ? credentials.map(({ user }) => user) : settings.users
   const stages = blocker ? [] : expectedStages(plan)
-  const inactive = stages
-    .flat()
-    .flatMap((one) => inactiveToSet(plan, kind.rules, one, one.expected))
+  const inactive = stages.flat().flatMap((one) => inactiveToSet(plan, kind, one, one.expected))
   return {
     family: settings.name,
     kind: kind.name,
-    hasApplications: kind.rules.hasApplications,
+    hasApplications: kind.hasApplications,
     storedIn: `${settings.state.kind}:${settings.state.value}`,
     simulated: first !== undefined && (await family.aws.isSimulated(family.scopeOf(first.name))),
     by: plan.caller,
@@ -65,7 +63,7 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     users: [...new Set([...users, ...inactive.map((one) => one.credential.user)].map(formatUser))],
     password: passwordToSet(plan),
     finishes: unfinishedChangeKind(plan, stages.flat()),
-    setsKnownPassword: blocker === null && kind.rules.password !== 'new',
+    setsKnownPassword: blocker === null && kind.password !== 'new',
     maySet: blocker === null && credentials.length > 0,
     regions: settings.regions.map((name) => summarizePlannedRegion(plan, name)),
     stages: stages.map((stage) =>
@@ -75,9 +73,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
     returning: kind.wayBack?.returning ?? [],
     copiesKeys:
       Boolean(kind.wayBack?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
-    bakeTimeMs: bakeTimeOf(settings, kind.rules, plan.choice.history),
+    bakeTimeMs: bakeTimeOf(settings, kind, plan.choice.history),
     pauseBefore: request.pauseBefore ?? null,
-    restartsAll: kind.rules.applicationsStop === 'everywhere',
+    restartsAll: kind.applicationsStop === 'everywhere',
     notes: blocker ? [] : notesOn(plan, stages.flat()),
     wait: blocker ? null : describeWait(plan),
     takesOver: holdersOf(plan, liveLease),
@@ -109,8 +107,8 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
 }
 
 function passwordToSet({ kind, allRegions, choice, sources }: Plan): PlanSummary['password'] {
-  if (kind.rules.password === 'new' && sources.next.length === 0) return 'generated'
-  if (kind.rules.password !== 'stored') return kind.rules.password
+  if (kind.password === 'new' && sources.next.length === 0) return 'generated'
+  if (kind.password !== 'stored') return kind.password
   const [chosen] = choice.byRegion.values()
   const regions = readableRegions(allRegions)
   const history = historyOf(regions)
@@ -200,15 +198,14 @@ function notesOn(plan: Plan, changed: readonly RegionPlan[]): string[] {
 
 function describeWait(plan: Plan): string | null {
   const { family, regions } = plan
-  const { rules } = plan.kind
   const now = family.clock.now()
   const desired = credentialsOf(family.settings, desiredGeneration(storedHistory(plan)))
   const waits = regions.map(({ region, expected }) => {
     const taken = { ...region.state.document, inFlight: plan.inFlight.get(region.name) ?? null }
     return {
       region: region.name,
-      ms: safeFrom({ family, rules }, taken, expected) - now,
-      resumeMs: safeFrom({ family, rules }, taken, desired) - now,
+      ms: safeFrom(plan, taken, expected) - now,
+      resumeMs: safeFrom(plan, taken, desired) - now,
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)

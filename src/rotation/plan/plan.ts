@@ -160,14 +160,14 @@ export function expectedStages(plan: Plan): RegionPlan[][] {
 export function stopsApplications(input: PlanInput, planned: RegionPlan): boolean {
   const { family, kind } = input
   const { settings } = family
-  if (kind.rules.applicationsStop === 'everywhere' && settings.hooks['before-change']) return true
+  if (kind.applicationsStop === 'everywhere' && settings.hooks['before-change']) return true
   const published = publishedCredentials(settings, planned.region)
-  return kind.rules.hasApplications && mustStop(input, planned, published, planned.expected)
+  return kind.hasApplications && mustStop(input, planned, published, planned.expected)
 }
 
 /** Returns those of these Regions whose applications work now, and would be stopped. */
 export function workingToStop(input: PlanInput, regions: readonly RegionPlan[]): RegionName[] {
-  if (input.kind.rules.applicationsStop === 'where-broken') return []
+  if (input.kind.applicationsStop === 'where-broken') return []
   const running = regions.filter(
     (one) => one.clusters.length > 0 && !CONDITIONS[conditionInChange(input, one)].isDown,
   )
@@ -217,7 +217,7 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   const { family, kind, request } = draft
   const { settings } = family
   const damage = damageError(family, region.state)
-  if (damage && !(request.takeOver && kind.rules.replacesDamagedState)) throw damage
+  if (damage && !(request.takeOver && kind.replacesDamagedState)) throw damage
   if (!request.takeOver) requireNotInUse(draft, region)
 
   const listed = unexamined(draft, region)
@@ -245,8 +245,8 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
 function requireNotInUse(draft: Draft, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = liveLease(state.document, family.clock.now())
-  const mustFinish = isUnfinished(state.document) && kind.rules.refusesUnfinished
-  if (lease && !request.asksPerson && !kind.rules.takesLeases) {
+  const mustFinish = isUnfinished(state.document) && kind.refusesUnfinished
+  if (lease && !request.asksPerson && !kind.takesLeases) {
     const wait = 'Wait until that run has ended.'
     const takeOver = rerunStep(family.operator, `${wait} If it was killed, take over from it`, {
       'take-over': true,
@@ -301,7 +301,7 @@ async function planCluster(
 /** Throws a blocker that concerns the whole family rather than one Region. */
 async function requireFamilyReady(plan: Plan): Promise<void> {
   const { family, kind, regions } = plan
-  if (kind.rules.onlyRestoresService) return kind.requireReady(plan, plan.placeholders)
+  if (kind.onlyRestoresService) return kind.requireReady(plan, plan.placeholders)
   if (regions.every(({ clusters }) => clusters.length === 0))
     throw new LockstepError(
       'CLUSTER_UNUSABLE',
@@ -310,7 +310,7 @@ async function requireFamilyReady(plan: Plan): Promise<void> {
   await family.requireValidHooks()
   requireNoPromptInHook(family.settings)
   kind.requireReady(plan, plan.placeholders)
-  if (kind.rules.hasApplications) requireUsersExist(plan)
+  if (kind.hasApplications) requireUsersExist(plan)
 }
 
 /** Throws if `after-change` can't work. Otherwise that would show only once applications are stopped. */

@@ -23,7 +23,7 @@ import { conditionInChange } from '../situation.js'
  */
 export function stagesOf<T extends ListedRegion>(
   scope: ChangeScope,
-  { rules, wayBack }: Pick<ChangeKind, 'rules' | 'wayBack'>,
+  { isStaged, wayBack }: Pick<ChangeKind, 'isStaged' | 'wayBack'>,
   regions: readonly T[],
 ): T[][] {
   function isUrgent(listed: T): boolean {
@@ -36,10 +36,10 @@ export function stagesOf<T extends ListedRegion>(
   if (regions.length === 0) return []
   const returning = regions.filter(({ region }) => wayBack?.returning.includes(region.name))
   const others = regions.filter((one) => !returning.includes(one))
-  if (!rules.isStaged || !hasStages(settings)) return [[...others, ...returning]]
+  if (!isStaged || !hasStages(settings)) return [[...others, ...returning]]
   if (returning.length > 0) {
     const isDown = (one: T) => hasNoLogin(scope, one)
-    const inUsualOrder = (some: T[]) => stagesOf(scope, { rules, wayBack: null }, some)
+    const inUsualOrder = (some: T[]) => stagesOf(scope, { isStaged, wayBack: null }, some)
     return [
       ...inUsualOrder(others.filter(isDown)),
       returning.filter(isDown),
@@ -114,6 +114,6 @@ function usualStages<T extends ListedRegion>(
 }
 
 /** Returns how many milliseconds a change waits after a stage, given the history that it has chosen. */
-export function bakeTimeOf(settings: FamilySettings, rules: ChangeRules, history: History): number {
-  return rules.bakes && rulesOfLastDecision(history).bakes ? settings.bakeTimeMs : 0
+export function bakeTimeOf(settings: FamilySettings, kind: ChangeRules, history: History): number {
+  return kind.bakes && rulesOfLastDecision(history).bakes ? settings.bakeTimeMs : 0
 }
