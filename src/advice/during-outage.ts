@@ -2,18 +2,15 @@
 
 import { DESIRED_HSMS } from '../clusters/active.js'
 import { formatList } from '../common/text.js'
-import { liveLease } from '../state/lease.js'
 import { failbackStep, finishChange, keepPasswordSetByHand, waitOrTakeOver } from './changes.js'
 import type { ChangeStep, StepInputs } from './facts.js'
 import { joinSteps, type Step } from './step.js'
 
 /** Returns the failback if a lost Region answers again. */
 export function stepForReturnedRegion(inputs: StepInputs): Step | null {
-  const { family, regions, answering } = inputs
-  if (answering.length === 0) return null
+  if (inputs.answering.length === 0) return null
   const step = keepPasswordSetByHand(inputs) ?? failBackWhenBack(inputs)
-  if (regions.some(({ state }) => liveLease(state.document, family.clock.now())))
-    return waitOrTakeOver(step)
+  if (inputs.isInUse) return waitOrTakeOver(step)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
   return joinSteps(step, restOfFailover(inputs))
 }

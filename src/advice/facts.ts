@@ -15,6 +15,7 @@ import {
 } from '../regions/region.js'
 import { describeFamily, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
+import { liveLease } from '../state/lease.js'
 import type { FlagsOf, LockstepCommand } from './command.js'
 import type { Need, Step } from './step.js'
 
@@ -84,6 +85,8 @@ export interface StepInputs extends RunFacts {
   readonly unreachable: readonly RegionName[]
   /** Whether any Region's condition calls for a repair. */
   readonly isAnyBroken: boolean
+  /** Whether a run that may still be at work has a lease. */
+  readonly isInUse: boolean
   readonly needs: readonly Need[]
 }
 
@@ -108,6 +111,7 @@ export function stepInputs(
     refusing: regionsWhere(status, isRefusing),
     unreachable: regionsWhere(status, (condition) => condition === 'unreachable'),
     isAnyBroken: status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair),
+    isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
     needs: facts.needs ?? [],
   }
 }

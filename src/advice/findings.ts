@@ -78,18 +78,15 @@ export class Findings {
     message: string | Message,
     remedy: Remedy,
   ): void {
-    if (typeof remedy === 'string')
-      this.#push(severity, code, message, { remedy: { instruction: remedy } })
-    else if ('needs' in remedy) {
+    if (typeof remedy === 'object' && 'needs' in remedy) {
       this.needs.push(remedy)
-      this.#push(severity, code, message, { remedy: null, needs: remedy.needs })
-    } else this.#push(severity, code, message, { remedy })
+      this.#push(severity, code, message, null, { needs: remedy.needs })
+    } else this.#push(severity, code, message, remedy)
   }
 
   /** Adds a finding that leaves the family ready. Its remedy never becomes the next step. */
   note(code: Finding['code'], message: string | Message, remedy: OwnRemedy | null = null): void {
-    const step = typeof remedy === 'string' ? { instruction: remedy } : remedy
-    this.#push('note', code, message, { remedy: step })
+    this.#push('note', code, message, remedy)
   }
 
   /** Adds an error as a finding. By default, its code decides the severity. */
@@ -97,7 +94,7 @@ export class Findings {
     const severity = given ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown')
     if (code === 'LOGIN_REFUSED' && severity !== 'note')
       this.add(severity, code, text, { needs: 'repair' })
-    else this.#push(severity, code, text, { remedy })
+    else this.#push(severity, code, text, remedy)
   }
 
   /** Runs `work`. If that throws a `LockstepError`, adds it as a finding and returns null. */
@@ -117,14 +114,16 @@ export class Findings {
     severity: Finding['severity'],
     code: Finding['code'],
     message: string | Message,
-    wayOut: Pick<Finding, 'remedy' | 'needs'>,
+    remedy: string | Step | null,
+    need?: Need,
   ): void {
     this.all.push({
       code,
       severity,
       region: this.region,
       message: Message.from(message),
-      ...wayOut,
+      remedy: typeof remedy === 'string' ? { instruction: remedy } : remedy,
+      ...need,
     })
   }
 }

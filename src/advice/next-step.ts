@@ -6,7 +6,6 @@ import { formatList } from '../common/text.js'
 import type { OpenFamily } from '../family/family.js'
 import type { RegionsByName } from '../regions/region.js'
 import { regionsWhere } from '../regions/status.js'
-import { liveLease } from '../state/lease.js'
 import { CHECK_NETWORK, stepAfterFailover } from './after-failover.js'
 import {
   canRepair,
@@ -107,8 +106,7 @@ function stepForLostRegion(inputs: StepInputs): Step | null {
 }
 
 function stepForOtherRun(inputs: StepInputs): Step | null {
-  const { family, regions } = inputs
-  if (!regions.some(({ state }) => liveLease(state.document, family.clock.now()))) return null
+  if (!inputs.isInUse) return null
   const inOutage = stepDuringOutage(inputs)
   if (inOutage) return followedBy({ instruction: WAIT_FOR_OTHER_RUN }, inOutage)
   const needed =

@@ -91,7 +91,8 @@ function lastFailback(copies: readonly Outage[]): Attribution | undefined {
   return ends.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).at(-1)
 }
 
-function attributionOf({
+/** Returns who did something, when and why, as plain text. */
+export function attributionOf({
   at,
   by,
   reason,

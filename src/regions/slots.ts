@@ -38,6 +38,14 @@ export function emptySlots(
   return slotsOf(settings).filter((slot) => credentialFor(slot, credentials) === undefined)
 }
 
+/** Tells whether these credentials have a password for every slot. */
+export function fillsAllSlots(
+  settings: FamilySettings,
+  credentials: readonly Credential[],
+): boolean {
+  return emptySlots(settings, credentials).length === 0
+}
+
 /**
  * Returns a generation's credentials, at most one for each slot. Ignores users that lockstep.yaml
  * doesn't name.

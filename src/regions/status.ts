@@ -28,7 +28,7 @@ import { killedLease, liveLease } from '../state/lease.js'
 import { concernsAny } from '../state/refusals.js'
 import type { Condition, EvidenceByRegion } from './condition.js'
 import { conditionOf } from './condition.js'
-import { type HistoryEntry, historyEntries } from './history-entries.js'
+import { attributionOf, type HistoryEntry, historyEntries } from './history-entries.js'
 import {
   damageError,
   historyOf,
@@ -40,7 +40,7 @@ import {
   readableRegions,
   withoutLost,
 } from './region.js'
-import { credentialsOf, emptySlots, includesCredential } from './slots.js'
+import { credentialsOf, fillsAllSlots, includesCredential } from './slots.js'
 
 /**
  * What the states and secrets say about a family. Contains no passwords. Times are UTC, ISO 8601.
@@ -220,9 +220,9 @@ export function describeFamily(
 function outageStatus(regions: readonly Region[]): OutageStatus | null {
   const outage = outageOf(regions)
   if (outage === null) return null
-  const { at, by, reason, lost } = outage
+  const { lost } = outage
   const answering = regions.map(({ name }) => name).filter((name) => lost.includes(name))
-  return { at, by: String(by), reason: reason ? String(reason) : null, lost, answering }
+  return { ...attributionOf(outage), lost, answering }
 }
 
 /** Says that a family is failed over, since when and why, and whether a lost Region answers again. */
@@ -315,7 +315,7 @@ function regionState(
       includesCredential(published, credential) &&
       running.every(({ clusterId }) => wasVerified(document, clusterId, credential)),
   )
-  return emptySlots(settings, inPlace).length === 0 ? 'current' : 'behind'
+  return fillsAllSlots(settings, inPlace) ? 'current' : 'behind'
 }
 
 function describePublished(

@@ -1,6 +1,7 @@
 // What several kinds of change need to know about the passwords that users have now. A Region
 // has "published" the passwords that its applications get: see `publishedCredentials`.
 
+import { keepPasswordSetByHand } from '../advice/changes.js'
 import type { Step } from '../advice/step.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
@@ -16,8 +17,13 @@ import {
   type UserSource,
 } from '../family/given-passwords.js'
 import { isLockedEverywhere } from '../hsm/listed-users.js'
-import { clearRefusal, describeFailedLogins, type FailedLogin } from '../regions/logins/login.js'
-import { credentialsSetByHand, publishedAnywhere } from '../regions/region.js'
+import {
+  clearRefusal,
+  describeFailedLogins,
+  type FailedLogin,
+  hasRefused,
+} from '../regions/logins/login.js'
+import { credentialsSetByHand, publishedCredentials } from '../regions/region.js'
 import {
   credentialFor,
   credentialsOf,
@@ -29,8 +35,7 @@ import type { ActiveClusterWithState } from '../regions/targets.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import type { Generation } from '../state/document.js'
 import { desiredGeneration, generationById, hasCredential } from '../state/history.js'
-import { wasRefused } from '../state/refusals.js'
-import { stepForPasswordSetByHand } from './remedies.js'
+import { inputsOf } from './remedies.js'
 import {
   type GivenPasswords,
   type LoginSituation,
@@ -40,8 +45,7 @@ import {
 
 /** Returns the passwords that the Regions have published, in the order of the Regions. */
 export function publishedInSituation({ family, regions }: Situation): Credential[] {
-  const read = regions.map(({ region }) => region)
-  return publishedAnywhere(family.settings, read)
+  return regions.flatMap(({ region }) => publishedCredentials(family.settings, region))
 }
 
 /**
@@ -125,7 +129,7 @@ export function requireNotSetByHand(
         `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      stepForPasswordSetByHand(situation),
+      keepPasswordSetByHand(inputsOf(situation)),
     )
   }
 }
@@ -141,9 +145,7 @@ export async function tryCurrentPassword(
   clusters: readonly ActiveClusterWithState[],
   credential: Credential,
 ): Promise<Message | null> {
-  const untried = clusters.filter(
-    ({ state, clusterId }) => !wasRefused(state.document, { clusterId }, credential),
-  )
+  const untried = clusters.filter((cluster) => !hasRefused(cluster, credential))
   const failures: FailedLogin[] = []
   for (const cluster of clusters) {
     const result = await guard.tryPassword(cluster, credential)
@@ -158,16 +160,14 @@ export async function tryCurrentPassword(
 
 /**
  * Returns the error for a current password that was refused.
- * @param refusal.otherWay how to go on without that password
+ * @param otherWay how to go on without that password
  */
 export function currentRefusedError(
   { family, regions }: Situation,
   given: GivenPasswords,
-  {
-    credential,
-    message,
-    otherWay,
-  }: { credential: Credential; message: Message; otherWay: Step | null },
+  credential: Credential,
+  message: Message,
+  otherWay: Step | null,
 ): LockstepError {
   const listings = regions.flatMap((region) => region.listings)
   if (isLockedEverywhere(listings, credential.user)) {

@@ -18,7 +18,6 @@ import type { Situation } from './situation.js'
 /** A Region that doesn't answer, or whose cluster can't be changed. */
 export interface UnusableRegion {
   readonly name: RegionName
-  readonly isUnreachable: boolean
   /** Whether it's unreachable, or has no active HSM. */
   readonly mayBeLost: boolean
   /** Whether any other Region has no blocker. */
@@ -38,11 +37,6 @@ export function failOverIfLost(situation: Situation, unusable: UnusableRegion): 
 /** Returns the family's next step, for an error that it covers. */
 export function familyStep(situation: Situation, facts?: RunFacts): Step | null {
   return nextStep(situation.family, regionsByName(situation), situation.request.skip, facts)
-}
-
-/** Returns the step for a secret with a password that lockstep didn't set. */
-export function stepForPasswordSetByHand(situation: Situation): Step | null {
-  return keepPasswordSetByHand(inputsOf(situation))
 }
 
 /** Returns the step for a person's password that no HSM accepts. */

@@ -18,12 +18,15 @@ import { rotationKind } from './kinds/rotate.js'
 import { planChange, runChange } from './run-change.js'
 import { rotateIfDue } from './schedule.js'
 
+/** A family that has failed, or wasn't read, has only an `Ending`. */
+type FamilyResult = Ending | ChangeResult
+
 /** What `rotate start --all` was asked to do. */
 export interface AllRequest extends ChangeRequest {
   /** Whether to rotate only the families that are due, as with `--due`. */
   readonly due?: boolean | undefined
   /** Called with each family's result as soon as that family's run has ended. */
-  onEnd?(result: Ending | ChangeResult): void
+  onEnd?(result: FamilyResult): void
 }
 
 /** The part of a request that differs between the families. */
@@ -42,14 +45,14 @@ const NEEDS_NO_RESUME: readonly RegionStatus['state'][] = ['current', 'empty', '
  */
 export async function rotateAll(
   families: Families,
-  { onEnd, due, ...request }: AllRequest,
-): Promise<(Ending | ChangeResult)[]> {
+  { due, ...request }: AllRequest,
+): Promise<FamilyResult[]> {
   // While a family is stopped, no other will begin, so no plan may tell a person to stop applications.
   if (!due && ![...(await readBlockers(families)).values()].some(Boolean))
-    return changeJointly(families, request, onEnd, (family, skip) =>
+    return changeJointly(families, request, (family, skip) =>
       planChange(family, rotationKind(), { ...request, skip }),
     )
-  return changeAll(families, onEnd, async (family, own) => {
+  return changeAll(families, request, async (family, own) => {
     const { name, everyMs } = family.settings
     if (!due) return runChange(family, rotationKind(), { ...request, ...own })
     if (everyMs) return rotateIfDue(family, { ...request, ...own })
@@ -63,9 +66,9 @@ export async function rotateAll(
  */
 export async function resumeAll(
   families: Families,
-  { onEnd, ...request }: ChangeRequest & Pick<AllRequest, 'onEnd'>,
-): Promise<(Ending | ChangeResult)[]> {
-  return changeJointly(families, request, onEnd, async (family, skip) => {
+  request: Omit<AllRequest, 'due'>,
+): Promise<FamilyResult[]> {
+  return changeJointly(families, request, async (family, skip) => {
     const { regions } = await readOwnStatus(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
     return planChange(family, repairKind(), { ...request, skip })
@@ -75,13 +78,12 @@ export async function resumeAll(
 /** Plans every family's change, asks one question, and then applies the plans. */
 async function changeJointly(
   families: Families,
-  request: ChangeRequest,
-  onEnd: AllRequest['onEnd'],
+  request: AllRequest,
   planOne: Parameters<typeof planJointly>[1],
-): Promise<(Ending | ChangeResult)[]> {
+): Promise<FamilyResult[]> {
   const joint = await planJointly(families, planOne)
   const isConfirmed = await confirmJointly(joint, request)
-  return changeAll(families, onEnd, async (family, own) => {
+  return changeAll(families, request, async (family, own) => {
     const result = await applyInTurn(joint, family, isConfirmed, own)
     const reason = 'there is nothing to do'
     return result ?? { ...unchanged(family.settings.name, 'up-to-date'), reason }
@@ -90,9 +92,9 @@ async function changeJointly(
 
 async function changeAll(
   families: Families,
-  onEnd: AllRequest['onEnd'],
-  changeOne: (family: OpenFamily, own: OwnRequest) => Promise<Ending | ChangeResult>,
-): Promise<(Ending | ChangeResult)[]> {
+  { onEnd }: AllRequest,
+  changeOne: (family: OpenFamily, own: OwnRequest) => Promise<FamilyResult>,
+): Promise<FamilyResult[]> {
   const blockers = await readBlockers(families)
   const ends = await families.changeEach(async (family, skip) => {
     const blockerElsewhere = () =>
@@ -110,7 +112,7 @@ async function changeAll(
 async function readBlockers(families: Families): Promise<Map<OpenFamily, string | null>> {
   const blockers = new Map<OpenFamily, string | null>()
   await families.readEach(async (family, skip) => {
-    blockers.set(family, describeStopped(family, await findStopped(family, skip, null)))
+    blockers.set(family, await findStopped(family, skip))
   })
   return blockers
 }
@@ -119,13 +121,12 @@ async function readBlockers(families: Families): Promise<Map<OpenFamily, string 
 async function findBlockerForOthers(
   family: OpenFamily,
   skip: Skip,
-  result: Ending | ChangeResult,
+  result: FamilyResult,
 ): Promise<string | null> {
   const { name } = family.settings
   if (result.error instanceof TakenOver) return `another run has taken over ${name}`
-  if (!('status' in result)) return describeStopped(family, await findStopped(family, skip, null))
-  if (result.outcome !== 'paused')
-    return describeStopped(family, await findStopped(family, skip, result.status))
+  if (!('status' in result)) return findStopped(family, skip)
+  if (result.outcome !== 'paused') return describeStopped(family, leftStopped(result.status))
   const isLocked = hasCode(result.error, 'LOGIN_REFUSED') && result.undone.length === 0
   if (isLocked) return `a login of ${name} was refused after its change`
   return describeStopped(family, result.stopped)
@@ -136,22 +137,17 @@ function describeStopped({ settings }: OpenFamily, regions: readonly RegionName[
   return `the applications of ${settings.name} are stopped in ${formatList(regions)}`
 }
 
-/**
- * Returns the Regions that are stopped, except those in which another run is still at work.
- * @param known the family's status, or null to read it
- */
-async function findStopped(
-  family: OpenFamily,
-  skip: Skip,
-  known: Status | null,
-): Promise<RegionName[]> {
+/** Reads a family, and says where its applications were left stopped, if anywhere. */
+async function findStopped(family: OpenFamily, skip: Skip): Promise<string | null> {
   // Don't ask for a passphrase just for this.
-  if (known === null && asksForPassphrase(family.settings)) return []
-  const status = known ?? (await orError(readOwnStatus(family, skip)))
-  if (status instanceof LockstepError) return []
-  return status.regions
-    .filter(({ stopped, inUse }) => stopped && !inUse)
-    .map(({ region }) => region)
+  if (asksForPassphrase(family.settings)) return null
+  const status = await orError(readOwnStatus(family, skip))
+  return status instanceof LockstepError ? null : describeStopped(family, leftStopped(status))
+}
+
+/** Returns the Regions that are stopped, except those in which another run is still at work. */
+function leftStopped({ regions }: Status): RegionName[] {
+  return regions.filter(({ stopped, inUse }) => stopped && !inUse).map(({ region }) => region)
 }
 
 async function readOwnStatus(family: OpenFamily, given: Skip): Promise<Status> {

@@ -144,14 +144,12 @@ async function requireKnownOutage({
 export function resultOfUnappliedPlan(plan: PlannedChange): ChangeResult {
   const { family, allRegions, request, summary, blocker } = plan
   if (blocker) throw blocker
-  const next = nextStep(family, allRegions, request.skip)
-  if (request.dryRun)
-    return {
-      ...resultWithoutChange(family, allRegions, 'planned', request.skip),
-      plan: summary,
-      next,
-    }
-  return { ...resultWithoutChange(family, allRegions, 'declined', request.skip), next }
+  const outcome = request.dryRun ? 'planned' : 'declined'
+  return {
+    ...resultWithoutChange(family, allRegions, outcome, request.skip),
+    plan: request.dryRun ? summary : undefined,
+    next: nextStep(family, allRegions, request.skip),
+  }
 }
 
 /** Returns the result of a run that has only read the Regions. */

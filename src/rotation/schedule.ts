@@ -1,5 +1,6 @@
 // `rotate start --due`, which a scheduler runs without a person. Such a run is called a job.
 
+import type { Outcome } from '../advice/ending.js'
 import { nextStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
 import { LockstepError, Message } from '../common/errors.js'
@@ -12,7 +13,7 @@ import type { Status } from '../regions/status.js'
 import { describeFamily } from '../regions/status.js'
 import { rulesOfLastDecision } from '../state/decisions.js'
 import { type RegionState, unlessExpired } from '../state/document.js'
-import { awaitsJob, hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
+import { hasSameDecision, isUnfinished, mergeHistories } from '../state/history.js'
 import type { ChangeRequest, ChangeResult } from './change.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
@@ -56,30 +57,30 @@ export async function rotateIfDue(
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
   const status = describeFamily(family, allRegions, skip)
   const next = nextStep(family, allRegions, skip, { needs: [{ needs: 'rotation' }] })
+  function withoutChange(outcome: Outcome, why: string): ChangeResult {
+    return { ...resultWithoutChange(family, allRegions, outcome, skip), reason: why, next }
+  }
+
   // Only `status` has an outage whose Regions have left lockstep.yaml, and only `skip` one whose Region
   // has a readable state, but another error.
   if (status.outage || skip.lost.length > 0) {
     const why = `it's failed over from ${formatList(status.outage?.lost ?? skip.lost)}`
-    return { ...resultWithoutChange(family, allRegions, 'on-hold', skip), reason: why, next }
+    return withoutChange('on-hold', why)
   }
   requireReadAndFree(status, next, family.clock.now())
   const states = readableRegions(allRegions).map(({ state }) => state.document)
   const attempts = Math.max(...states.map((state) => state.attempts))
   const isResuming = states.some(isUnfinished)
 
-  function blocked(why: string): ChangeResult {
-    return { ...resultWithoutChange(family, allRegions, 'blocked'), reason: why, next }
-  }
-
   const blocker = findBlocker(status, states)
-  if (blocker !== null) return blocked(blocker)
+  if (blocker !== null) return withoutChange('blocked', blocker)
   const earlyMs = Math.min(everyMs * EARLY_FRACTION, MAX_EARLY_MS)
   if (!isResuming && status.dueAt && family.clock.now() < Date.parse(status.dueAt) - earlyMs) {
     const due = `the next rotation is on ${formatMinute(status.dueAt)}`
     return { ...resultWithoutChange(family, allRegions, 'not-due'), reason: due }
   }
   if (attempts >= MAX_ATTEMPTS)
-    return blocked(`${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
+    return withoutChange('blocked', `${MAX_ATTEMPTS} scheduled attempts in a row have failed`)
 
   const request = { attempt: attempts + 1, reason, dryRun, confirm, blockerElsewhere }
   const kind = isResuming ? repairKind() : rotationKind()
@@ -87,7 +88,8 @@ export async function rotateIfDue(
   if (plan.summary.risk === null) return askAndApply(plan)
   await plan.sessions.close()
   const { stops, down } = plan.summary.risk
-  return blocked(
+  return withoutChange(
+    'blocked',
     `it would stop the applications in ${formatList(stops)} while ${formatList(down)} may be down`,
   )
 }
@@ -124,7 +126,9 @@ function findBlocker(status: Status, states: readonly RegionState[]): string | n
   if (unfinished.length > 0) {
     // Resume only if a job's decision is still the latest. A person may have made a newer decision
     // while skipping the Region in which the job had stopped.
-    const isOfJob = unfinished.every((state) => awaitsJob(state) && hasSameDecision(state, history))
+    const isOfJob = unfinished.every(
+      (state) => state.attempts > 0 && hasSameDecision(state, history),
+    )
     return isOfJob ? null : 'a change is unfinished that a person began, or took over from a job'
   }
   if (status.state === 'empty') {

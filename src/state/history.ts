@@ -83,20 +83,13 @@ export function awaitsDecidedChange(state: RegionState): boolean {
 
 /**
  * Returns what a Region's `changing` calls a run's change.
- * @param histories the merged history as it's `stored`, and with what the run has `chosen`
+ * @param stored the merged history as it's stored
+ * @param chosen the same, with what the run has chosen
  */
-export function changingKindOf(
-  state: RegionState,
-  { stored, chosen }: { stored: History; chosen: History },
-): ChangingKind {
+export function changingKindOf(state: RegionState, stored: History, chosen: History): ChangingKind {
   return hasSameDecision(stored, chosen)
     ? (unfinishedKind(state) ?? 'repair')
     : rulesOfLastDecision(chosen).carriedOutBy
-}
-
-/** Tells whether a job has left a change unfinished in a Region, so that the next job resumes it. */
-export function awaitsJob(state: RegionState): boolean {
-  return isUnfinished(state) && state.attempts > 0
 }
 
 /** Tells whether two histories end with the same decision. */

@@ -1,15 +1,13 @@
 // `admin-state` is the separate state in which `rotate admin` keeps the two admins' passwords.
 // Other commands read it to find out how to log in as an admin.
+
 import { LockstepError, Message } from '../../common/errors.js'
-import { canonicalUser, type HsmUserRef } from '../../common/hsm-user.js'
-import type { ClusterId } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
 import type { Secret } from '../../common/secret.js'
 import type { AdminCluster, AdminCredential } from '../../family/admin-passwords.js'
 import type { OpenFamily } from '../../family/family.js'
-import { type RegionState, userRecord } from '../../state/document.js'
-import { generationById } from '../../state/history.js'
 import type { StoredState } from '../../state/stored-state.js'
+import { verifiedCredentials } from '../keys.js'
 import { readState } from '../region.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 
@@ -74,22 +72,11 @@ export async function* adminCredentials(
   const isTyped = adminPasswords.isTyped(cluster)
   if (adminPasswords.wasGiven(clusterId))
     yield { user, password: await adminPasswords.read(cluster), isTyped }
-  if (admins && adminState)
-    yield* knownCredentials(adminState.document, clusterId, admins.settings.users)
+  if (admins && adminState) {
+    for (const known of verifiedCredentials(admins.settings, adminState.document, clusterId))
+      yield { ...known, isTyped: false }
+  }
   yield { user, password: await adminPasswords.read(cluster), isTyped }
-}
-
-/** Returns the credentials that a state records for these admins on a cluster. */
-function knownCredentials(
-  state: RegionState,
-  clusterId: ClusterId,
-  admins: readonly HsmUserRef[],
-): AdminCredential[] {
-  return admins.flatMap((user) => {
-    const { generation } = userRecord(state, clusterId, user)
-    const password = generationById(state, generation)?.passwords[canonicalUser(user)]
-    return password === undefined ? [] : [{ user, password, isTyped: false }]
-  })
 }
 
 /** Returns the most trusted of `adminCredentials`, without trying it. */

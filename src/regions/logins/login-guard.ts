@@ -18,6 +18,7 @@ import { adminScopeOf } from './admin-scope.js'
 import {
   clearRefusal,
   type FailedLogin,
+  hasRefused,
   logIn,
   recordRefusal,
   refusalScopeOf,
@@ -99,7 +100,7 @@ export class LoginGuard {
    * Calling this again with the same cluster and login returns the first result.
    */
   async tryPassword(cluster: GuardedCluster, credential: Credential): Promise<LoginResult> {
-    const { clusterId, state } = cluster
+    const { clusterId } = cluster
     const earlier = this.#results.find(
       (made) => made.clusterId === clusterId && includesCredential([made.credential], credential),
     )
@@ -110,8 +111,7 @@ export class LoginGuard {
       includesCredential(this.typed, credential) ||
       (await this.#spendRetry(cluster, credential))
     const toTry = cluster.targets.filter(
-      (target) =>
-        isAllowed || !state || !wasRefused(state.document, locationOf(target), credential),
+      (target) => isAllowed || !hasRefused(cluster, credential, target),
     )
     const accepted: Target[] = []
     const failures: FailedLogin[] = []
@@ -218,15 +218,12 @@ export class LoginGuard {
   }
 
   async #requireLogin(session: HsmSession, { cluster, credential }: ClusterLogin): Promise<void> {
-    const {
-      state,
-      targets: [target],
-    } = cluster
+    const [target] = cluster.targets
     // A password that was just set works, although the state keeps its refusal until the stage ends.
     const wasAccepted = this.#accepted
       .get(mapKeyOf(cluster, credential))
       ?.password.equals(credential.password)
-    if (!wasAccepted && state && wasRefused(state.document, locationOf(target), credential))
+    if (!wasAccepted && hasRefused(cluster, credential, target))
       throw refusedError(target, credential)
     const failure = await this.#logIn(session, target, credential)
     if (failure === null) return

@@ -135,22 +135,32 @@ export function refusalScopeOf(clusterId: ClusterId, targets: readonly Target[])
   return targets.some(isCluster) ? { clusterId } : { clusterId, hsmIds: hsmIdsOf(targets) }
 }
 
+/** Tells whether the state remembers that a cluster, or this target of it, has refused a password. */
+export function hasRefused(
+  { state, clusterId }: RecordingCluster,
+  credential: Credential,
+  target?: Target,
+): boolean {
+  const scope = target ? locationOf(target) : { clusterId }
+  return state !== null && wasRefused(state.document, scope, credential)
+}
+
 /** Records that these targets refuse a password. Writes nothing if the state says so already. */
 export async function recordRefusal(
-  { state, clusterId }: RecordingCluster,
+  cluster: RecordingCluster,
   credential: Credential,
   targets: readonly Target[],
 ): Promise<void> {
-  if (state === null) return
-  if (targets.every((target) => wasRefused(state.document, locationOf(target), credential))) return
-  await state.update((draft) => addRefusal(draft, refusalScopeOf(clusterId, targets), credential))
+  if (targets.every((target) => hasRefused(cluster, credential, target))) return
+  const scope = refusalScopeOf(cluster.clusterId, targets)
+  await cluster.state?.update((draft) => addRefusal(draft, scope, credential))
 }
 
 /** Clears a cluster's refusal of a password. Writes nothing if the state has none. */
 export async function clearRefusal(
-  { state, clusterId }: RecordingCluster,
+  cluster: RecordingCluster,
   credential: Credential,
 ): Promise<void> {
-  if (state === null || !wasRefused(state.document, { clusterId }, credential)) return
-  await state.update((draft) => forgetRefusal(draft, clusterId, credential))
+  if (!hasRefused(cluster, credential)) return
+  await cluster.state?.update((draft) => forgetRefusal(draft, cluster.clusterId, credential))
 }

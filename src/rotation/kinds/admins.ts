@@ -11,7 +11,7 @@ import type { Member } from '../../family/settings.js'
 import { firstAdminCredential, requireAdmins } from '../../regions/logins/admin-state.js'
 import { readFamily } from '../../regions/read-family.js'
 import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
-import { credentialsOf, emptySlots } from '../../regions/slots.js'
+import { credentialsOf, fillsAllSlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
 import { desiredGeneration, isKnown, newGeneration, withGeneration } from '../../state/history.js'
 import type { ChangeRequest, ChangeResult } from '../change.js'
@@ -150,6 +150,6 @@ function unfinishedGeneration(situation: Situation): Generation | undefined {
   const { settings } = situation.family
   const desired = desiredGeneration(storedHistory(situation))
   const isUnfinished = situation.regions.some(({ region }) => region.state.document.changing)
-  const hasBoth = emptySlots(settings, credentialsOf(settings, desired)).length === 0
+  const hasBoth = fillsAllSlots(settings, credentialsOf(settings, desired))
   return isUnfinished && hasBoth ? desired : undefined
 }

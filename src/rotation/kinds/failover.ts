@@ -6,7 +6,7 @@ import type { RegionName } from '../../common/ids.js'
 import { rerunStep } from '../../common/operator.js'
 import { CONDITIONS } from '../../regions/condition.js'
 import { credentialsSetByHand, type Region } from '../../regions/region.js'
-import { credentialsOf, emptySlots } from '../../regions/slots.js'
+import { credentialsOf, fillsAllSlots } from '../../regions/slots.js'
 import type { Generation } from '../../state/document.js'
 import {
   desiredGeneration,
@@ -92,9 +92,7 @@ function generationFor({ family, inFlight }: Situation, region: Region): Generat
     inFlight.get(region.name)?.generation === changing.generation
   const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
   const generation = own ?? desiredGeneration(state)
-  return emptySlots(settings, credentialsOf(settings, generation)).length === 0
-    ? generation
-    : undefined
+  return fillsAllSlots(settings, credentialsOf(settings, generation)) ? generation : undefined
 }
 
 /** A failover stops no Region that works, so it's always safe to skip one. */

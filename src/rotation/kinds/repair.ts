@@ -143,7 +143,7 @@ async function confirmCurrent(
     const otherWay = wasTyped(given, credential)
       ? stepForRefusedPassword(situation, credential.user, SURE)
       : stepForUnknownPassword(situation, credential.user)
-    throw currentRefusedError(situation, given, { credential, message, otherWay })
+    throw currentRefusedError(situation, given, credential, message, otherWay)
   }
   return unknown
 }

@@ -4,7 +4,7 @@ import { typeCurrentPassword } from '../../advice/changes.js'
 import type { Step } from '../../advice/step.js'
 import { LockstepError } from '../../common/errors.js'
 import { formatMinute } from '../../common/text.js'
-import { credentialsOf, emptySlots } from '../../regions/slots.js'
+import { credentialsOf, fillsAllSlots } from '../../regions/slots.js'
 import {
   desiredGeneration,
   isKnown,
@@ -41,7 +41,7 @@ export function rollbackKind(): ChangeKind {
 function requireReady(situation: Situation, given: GivenPasswords): void {
   const { family } = situation
   const credentials = credentialsOf(family.settings, rollbackTarget(storedHistory(situation)))
-  if (emptySlots(family.settings, credentials).length > 0) {
+  if (!fillsAllSlots(family.settings, credentials)) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `${family.settings.name} has no previous password to roll back to`,

@@ -8,7 +8,12 @@ import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.
 import { PROMPT } from '../../family/password-source.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { publishedCredentials } from '../../regions/region.js'
-import { emptySlots, includesCredential, oneForEachSlot } from '../../regions/slots.js'
+import {
+  emptySlots,
+  fillsAllSlots,
+  includesCredential,
+  oneForEachSlot,
+} from '../../regions/slots.js'
 import { isKnown, newGeneration } from '../../state/history.js'
 import type { ChangeKind } from '../change-kind.js'
 import {
@@ -110,7 +115,7 @@ async function confirmCurrent(
   const history = storedHistory(situation)
   const current = credentialsInUse(situation, given.current)
   const unknown = current.filter((credential) => !isKnown(history, credential))
-  const canAdopt = unknown.length > 0 && emptySlots(family.settings, current).length === 0
+  const canAdopt = unknown.length > 0 && fillsAllSlots(family.settings, current)
   if (canAdopt && (await sourceAccepts(situation, given, unknown))) return current
   if (request.attempt && history.decisions.length === 0) {
     throw new LockstepError(
@@ -142,7 +147,7 @@ async function sourceAccepts(
         instruction:
           'A rotation also works if you give no current password, but then you may have no rollback.',
       }
-      throw currentRefusedError(situation, given, { credential, message, otherWay })
+      throw currentRefusedError(situation, given, credential, message, otherWay)
     }
     const warning = message.withDetails("So you can't roll back to the current password.")
     situation.family.operator.report({ type: 'warning', message: warning })
@@ -184,7 +189,7 @@ function notesOnRollback(
   sources: PasswordSources,
 ): string[] {
   const current = credentialsInUse(situation, placeholders.current)
-  if (emptySlots(situation.family.settings, current).length > 0)
+  if (!fillsAllSlots(situation.family.settings, current))
     return [
       "You won't be able to roll back, unless you rotate this family by itself with --current-password",
     ]

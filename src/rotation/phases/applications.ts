@@ -6,7 +6,7 @@ import { formatDuration } from '../../common/text.js'
 import { HookFailure } from '../../family/family.js'
 import type { HookName } from '../../family/settings.js'
 import { isStopped } from '../../regions/condition.js'
-import { credentialFor, emptySlots, slotsOf } from '../../regions/slots.js'
+import { credentialFor, fillsAllSlots, slotsOf } from '../../regions/slots.js'
 import { regionNames } from '../plan/stages.js'
 import { logInAgain, requireUnlocked } from './contact.js'
 import type { RegionGoal } from './goal.js'
@@ -104,7 +104,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
   // that before the next stage begins.
   const testable = goals.filter(
     ({ clusters, credentials }) =>
-      clusters.length > 0 && emptySlots(family.settings, credentials).length === 0,
+      clusters.length > 0 && fillsAllSlots(family.settings, credentials),
   )
   const toTry = testable.filter(
     (goal) => kind.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),

@@ -10,7 +10,7 @@ import type { LoginGuard, LoginResult } from '../../regions/logins/login-guard.j
 import { credentialsSetByHand, publishedCredentials } from '../../regions/region.js'
 import {
   credentialsOf,
-  emptySlots,
+  fillsAllSlots,
   includesCredential,
   includesCredentials,
 } from '../../regions/slots.js'
@@ -159,8 +159,7 @@ async function tryLogins(
     for (const credential of toTry)
       results.push({ cluster, credential, ...(await guard.tryPassword(cluster, credential)) })
   }
-  const isAccepted =
-    emptySlots(settings, toTry).length === 0 && results.every((one) => one.isAccepted)
+  const isAccepted = fillsAllSlots(settings, toTry) && results.every((one) => one.isAccepted)
   return { credentials, isAccepted, results }
 }
 
@@ -209,14 +208,14 @@ function goalOf(
     listings,
     generation,
     credentials,
-    changingKind: changingKindOf(before, { stored: storedHistory(plan), chosen: choice.history }),
+    changingKind: changingKindOf(before, storedHistory(plan), choice.history),
     published: published.credentials,
     publishedId: publishedGenerationId(plan, planned, published, choice),
     before,
     wasRefusing: published.results.some(({ accepted }) => accepted.length === 0),
     inactiveToSet: inactiveToSet(plan, kind, planned, credentials),
     stops: kind.applicationsStop === 'everywhere' || (kind.hasApplications && losesService),
-    accepted: acceptedIn(planned, published, choice),
+    accepted: [...acceptedByWholeClusters(published), ...choice.confirmed],
     needsOnlyLogin: (target, credential) =>
       trusted.some(
         (result) =>
@@ -226,20 +225,10 @@ function goalOf(
   }
 }
 
-function acceptedIn(
-  { region }: RegionPlan,
-  { results }: PublishedCredentials,
-  { confirmed }: ConfirmedChoice,
-): RegionGoal['accepted'] {
-  const ofApplications = results
+function acceptedByWholeClusters({ results }: PublishedCredentials): ConfirmedCredential[] {
+  return results
     .filter(({ isAccepted, cluster }) => isAccepted && cluster.isWhole)
-    .map(({ cluster, credential }) => ({ clusterId: cluster.clusterId, credential }))
-  const others = region.clusters.flatMap(({ clusterId }) =>
-    confirmed
-      .filter((one) => one.clusterId === clusterId)
-      .map((credential) => ({ clusterId, credential })),
-  )
-  return [...ofApplications, ...others]
+    .map(({ cluster, credential }) => ({ ...credential, clusterId: cluster.clusterId }))
 }
 
 /**

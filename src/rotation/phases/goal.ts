@@ -1,11 +1,10 @@
-import type { ClusterId } from '../../common/ids.js'
 import type { Credential } from '../../common/password.js'
 import type { Target } from '../../hsm/target.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import type { ChangingKind, Generation, RegionState } from '../../state/document.js'
 import { countsAsStopped } from '../../state/document.js'
 import type { InactiveUser } from '../plan/inactive-user.js'
-import type { ListedRegion } from '../situation.js'
+import type { ConfirmedCredential, ListedRegion } from '../situation.js'
 
 /** A Region's goal: the passwords that the run must set there, and what it found at the start. */
 export interface RegionGoal extends ListedRegion {
@@ -33,8 +32,8 @@ export interface RegionGoal extends ListedRegion {
   readonly wasRefusing: boolean
   /** Whether the Region's applications must stop before the passwords are set. */
   readonly stops: boolean
-  /** The passwords that a whole cluster accepted at the start of the run. */
-  readonly accepted: readonly { readonly clusterId: ClusterId; readonly credential: Credential }[]
+  /** The passwords that were accepted at the start of the run. Only those that name a cluster here count. */
+  readonly accepted: readonly ConfirmedCredential[]
   /**
    * Tells whether a target should have this password already, so that a login replaces the write.
    */

@@ -18,13 +18,12 @@ import {
 import { lacksUser, requireRotatable } from '../../hsm/listed-users.js'
 import type { SessionPool } from '../../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target, type TargetId } from '../../hsm/target.js'
-import { type FailedLogin, refusedError } from '../../regions/logins/login.js'
+import { type FailedLogin, hasRefused, refusedError } from '../../regions/logins/login.js'
 import type { LoginGuard } from '../../regions/logins/login-guard.js'
 import { includesCredential } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { type RegionState, setUserRecord, userRecord } from '../../state/document.js'
 import { wasVerified } from '../../state/history.js'
-import { wasRefused } from '../../state/refusals.js'
 import type { RegionGoal } from './goal.js'
 import type { Leases } from './leases.js'
 import type { Retries } from './retries.js'
@@ -166,7 +165,7 @@ export class HsmWriter {
     for (const target of cluster.targets) {
       for (const credential of this.goalOf(cluster).credentials) {
         // An undo leaves a target alone that got no write, even if it has refused this password.
-        const isRefused = wasRefused(cluster.state.document, locationOf(target), credential)
+        const isRefused = hasRefused(cluster, credential, target)
         if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, credential)
         const failure = await this.guard.verifyLogin(cluster, target, credential)
         if (failure === null) continue
@@ -237,7 +236,7 @@ export class HsmWriter {
   async #hasAlready(subject: Omit<Write, 'session'>): Promise<boolean> {
     const { cluster, target, credential } = subject
     if (!this.goalOf(cluster).needsOnlyLogin(target, credential)) return false
-    if (wasRefused(cluster.state.document, locationOf(target), credential)) return false
+    if (hasRefused(cluster, credential, target)) return false
     return (await this.#verify(subject, 'verified')) === null
   }
 
@@ -339,7 +338,7 @@ export class HsmWriter {
    */
   #isLikelyThere({ cluster, target, credential }: Write): boolean {
     const { published, before } = this.goalOf(cluster)
-    if (wasRefused(cluster.state.document, locationOf(target), credential)) return false
+    if (hasRefused(cluster, credential, target)) return false
     return (
       includesCredential(published, credential) ||
       wasVerified(before, cluster.clusterId, credential)

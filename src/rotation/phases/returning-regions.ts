@@ -40,12 +40,12 @@ function accessTo(run: Run, starting?: RegionGoal): RunAccess {
   const regions = run.regions.map((listed): RegionAccess => {
     const { region } = listed
     const isAccepted = run.progress.lastContact.get(region.name) === null
-    const stage = run.progress.begun.get(region.name)
-    const goal = stage?.goals.find((one) => one.region === region)
-    if (stage === undefined || goal === undefined) {
+    const begun = run.progress.begun.get(region.name)
+    if (begun === undefined) {
       const credentials = isStopped(listed) ? [] : publishedCredentials(run.family.settings, region)
       return { ...listed, credentials, isAccepted }
     }
+    const { stage, goal } = begun
     const isSet = goal.clusters.every(({ targets }) => stage.writer.verifiedAt(targets) !== null)
     if (isSet || goal === starting) return { ...goal, isAccepted }
     const isUnknown = isStopped(goal) && mayBeWritten(stage, goal)

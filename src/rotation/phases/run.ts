@@ -34,8 +34,8 @@ export interface Run
 
 /** What has happened in a run so far. */
 interface RunProgress {
-  /** For each Region, the stage or undo that has begun there most recently. */
-  readonly begun: Map<RegionName, StageRun>
+  /** For each Region, the stage or undo that has begun there most recently, with its goal there. */
+  readonly begun: Map<RegionName, { stage: StageRun; goal: RegionGoal }>
   /** The goals whose stages have ended. */
   readonly ended: RegionGoal[]
   /**
@@ -89,7 +89,7 @@ export function newProgress(
 /** Returns a run's next stage, and notes that it has begun. */
 export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.writer): StageRun {
   const stage = { ...run, goals, writer, failures: new Map() }
-  for (const { region } of goals) run.progress.begun.set(region.name, stage)
+  for (const goal of goals) run.progress.begun.set(goal.region.name, { stage, goal })
   return stage
 }
 

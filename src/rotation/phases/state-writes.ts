@@ -127,9 +127,9 @@ export function recordRelease(
   const endedAt = endOfDecision(run)
   return run.leases.release((draft, region) => {
     markEnded(draft, run, endedAt)
-    const last = run.progress.begun.get(region)
-    const goal = last?.goals.find((one) => one.region.name === region)
-    if (last === undefined || goal === undefined || draft.changing === null) return
+    const begun = run.progress.begun.get(region)
+    if (begun === undefined || draft.changing === null) return
+    const { stage, goal } = begun
     draft.changing.error = pause ? new ForeignText(pause.code) : undefined
     // A write whose answer was lost may have marked applications as stopped that nothing has touched.
     if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
@@ -138,7 +138,7 @@ export function recordRelease(
     // person, and stops a repair (see `credentialsSetByHand`). So don't mark any while the applications
     // still have a password from before lockstep.
     if (goal.published.every((credential) => isKnown(run.history, credential)))
-      markVerified(draft, last, goal)
+      markVerified(draft, stage, goal)
   })
 }
 
@@ -206,9 +206,11 @@ function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
   draft.changing = changingTo(goal, { stopped: goal.stops })
   // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
   // return to a user whose applications are still logged in, and so block a write.
-  for (const { clusterId, credential } of goal.accepted) {
-    const generation = generationWith(history, [credential])?.id ?? null
-    setUserRecord(draft, clusterId, credential.user, { generation })
+  for (const { clusterId } of goal.region.clusters) {
+    for (const credential of goal.accepted.filter((one) => one.clusterId === clusterId)) {
+      const generation = generationWith(history, [credential])?.id ?? null
+      setUserRecord(draft, clusterId, credential.user, { generation })
+    }
   }
   writer.markUnknown(draft, goal)
   for (const { cluster, credential } of goal.inactiveToSet)

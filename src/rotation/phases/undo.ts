@@ -7,7 +7,7 @@ import type { Credential } from '../../common/password.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import type { Target } from '../../hsm/target.js'
 import { isStopped } from '../../regions/condition.js'
-import { credentialsOf, emptySlots, includesCredentials } from '../../regions/slots.js'
+import { credentialsOf, fillsAllSlots, includesCredentials } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
 import { fallbackGeneration, generationById, isKnown } from '../../state/history.js'
 import { safeFrom } from '../plan/in-flight-writes.js'
@@ -97,7 +97,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   const canReturn = wasStopped(goal)
     ? !isSame && goal.published.every((credential) => isKnown(history, credential))
     : wasTried && !goal.wasRefusing && includesCredentials(credentials, goal.published)
-  if (!canReturn || emptySlots(family.settings, credentials).length > 0) return null
+  if (!canReturn || !fillsAllSlots(family.settings, credentials)) return null
 
   function mayHaveChanged(target: Target, credential: Credential): boolean {
     // An earlier run may have written to any target.

@@ -1,12 +1,12 @@
 import { hsmIdsOf } from '../../clusters/cluster.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { Credential } from '../../common/password.js'
+import { hasRefused } from '../../regions/logins/login.js'
 import { publishedCredentials } from '../../regions/region.js'
 import { credentialFor, credentialsOf } from '../../regions/slots.js'
 import type { ActiveClusterWithState } from '../../regions/targets.js'
-import { type RegionState, userRecord } from '../../state/document.js'
+import { userRecord } from '../../state/document.js'
 import { generationById } from '../../state/history.js'
-import { wasRefused } from '../../state/refusals.js'
 import type { ChangeRules } from '../change-rules.js'
 import { type ListedRegion, type Situation, storedHistory } from '../situation.js'
 
@@ -38,37 +38,27 @@ export function inactiveToSet(
     .findLast(({ user }) => !credentialFor([user], active))
   if (credential === undefined) return []
 
-  const state = region.state.document
   const inUse = credentialFor([credential.user], publishedCredentials(settings, region))
+  const refusing = situation.regions
+    .flatMap((one) => one.clusters)
+    .filter((one) => hasRefused(one, credential))
   return clusters
-    .filter((cluster) => isFromBackup(state, cluster, credential.user))
-    .filter(({ clusterId }) => !inUse || wasRefused(state, { clusterId }, inUse))
+    .filter((cluster) => isFromBackup(cluster, credential.user))
+    .filter((cluster) => !inUse || hasRefused(cluster, inUse))
     .map((cluster) => ({
       cluster,
       credential,
-      isSuspect: isRefusedElsewhere(situation, cluster, credential),
+      isSuspect: refusing.some(({ clusterId }) => clusterId !== cluster.clusterId),
     }))
-}
-
-function isRefusedElsewhere(
-  { regions }: Situation,
-  started: ActiveClusterWithState,
-  credential: Credential,
-): boolean {
-  return regions
-    .flatMap(({ clusters }) => clusters)
-    .filter(({ clusterId }) => clusterId !== started.clusterId)
-    .some(({ state, clusterId }) => wasRefused(state.document, { clusterId }, credential))
 }
 
 /** Tells whether the state has verified none of a cluster's HSMs, and can't vouch for this user there. */
 function isFromBackup(
-  state: RegionState,
-  { clusterId, role, targets }: ActiveClusterWithState,
+  { state, clusterId, role, targets }: ActiveClusterWithState,
   user: HsmUserRef,
 ): boolean {
-  const verified = state.clusters[clusterId]?.hsms ?? []
+  const verified = state.document.clusters[clusterId]?.hsms ?? []
   if (hsmIdsOf(targets).some((hsmId) => verified.includes(hsmId))) return false
   // A cluster that was never cold keeps its passwords, even if AWS has replaced all its HSMs.
-  return role === 'cold' || userRecord(state, clusterId, user).generation === null
+  return role === 'cold' || userRecord(state.document, clusterId, user).generation === null
 }

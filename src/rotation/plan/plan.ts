@@ -4,7 +4,7 @@
 import type { Step } from '../../advice/step.js'
 import { describeCaller, findCaller } from '../../aws/aws.js'
 import { requireClones } from '../../clusters/clones.js'
-import { activeHsms, requireDistinctAddresses } from '../../clusters/cluster.js'
+import { activeHsms, type Cluster, requireDistinctAddresses } from '../../clusters/cluster.js'
 import {
   hasCode,
   LockstepError,
@@ -348,12 +348,11 @@ function remedyForBlocker(
 ): Step | null {
   const isUnreachable = isUnreachableError(error)
   if (!isUnreachable && !hasCode(error, 'CLUSTER_UNUSABLE')) return null
-  const read = readableRegions(draft.allRegions).find((region) => region.name === name)
-  const mayBeLost = isUnreachable || read === undefined || !hasActiveHsm(read)
-  const unusable = { name, isUnreachable, mayBeLost, hasOthers: others.length > 0 }
+  const clusters = draft.regions.find(({ region }) => region.name === name)?.region.clusters ?? []
+  const mayBeLost = isUnreachable || clusters.every((cluster) => activeHsms(cluster).length === 0)
   return (
-    (read && remedyForUnreachableHsms(draft, read, error)) ??
-    draft.kind.remedyForUnusableRegion(draft, unusable)
+    remedyForUnreachableHsms(draft, clusters, error) ??
+    draft.kind.remedyForUnusableRegion(draft, { name, mayBeLost, hasOthers: others.length > 0 })
   )
 }
 
@@ -364,22 +363,18 @@ function isUnreachableError(error: LockstepError): boolean {
 /** Returns the remedy for HSMs that don't answer, if their cluster has others that may. */
 function remedyForUnreachableHsms(
   { family, request }: PlanInput,
-  region: Region,
+  clusters: readonly Cluster[],
   error: LockstepError,
 ): Step | null {
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return null
   const { clusterId, hsmIds } = error.where
-  const cluster = region.clusters.find((one) => one.clusterId === clusterId)
+  const cluster = clusters.find((one) => one.clusterId === clusterId)
   const active = cluster ? activeHsms(cluster, request.skip) : []
   if (hsmIds.length === 0 || hsmIds.length >= active.length) return null
   const purpose = `If the other HSMs work, go on without ${formatList(hsmIds)}`
   // A job and `rotate admin` take no --skip.
   const wait = { instruction: 'Try again when every HSM answers.' }
   return rerunStep(family.operator, purpose, { skip: hsmIds }) ?? wait
-}
-
-function hasActiveHsm({ clusters }: Region): boolean {
-  return clusters.some(({ hsms }) => hsms.some(({ state }) => state === 'ACTIVE'))
 }
 
 /** Returns who makes a decision. Without a role, the plan has asked AWS already. */

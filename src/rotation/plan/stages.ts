@@ -4,7 +4,7 @@ import { formatList } from '../../common/text.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { CONDITIONS, isRefusing, isStopped } from '../../regions/condition.js'
 import { publishedCredentials } from '../../regions/region.js'
-import { emptySlots } from '../../regions/slots.js'
+import { fillsAllSlots } from '../../regions/slots.js'
 import { rulesOfLastDecision } from '../../state/decisions.js'
 import type { History } from '../../state/history.js'
 import type { ChangeRequest } from '../change.js'
@@ -59,8 +59,8 @@ export function stagesOf<T extends ListedRegion>(
 /** Tells whether a Region is down, or has HSMs for which it has never published a password. */
 export function hasNoLogin(scope: ChangeScope, listed: ListedRegion): boolean {
   const { settings } = scope.family
-  const unknown = emptySlots(settings, publishedCredentials(settings, listed.region))
-  const isUnknown = listed.clusters.length > 0 && unknown.length > 0
+  const published = publishedCredentials(settings, listed.region)
+  const isUnknown = listed.clusters.length > 0 && !fillsAllSlots(settings, published)
   return isUnknown || CONDITIONS[conditionInChange(scope, listed)].isDown
 }
 
