@@ -231,7 +231,7 @@ export function userFlagOf({ type, name }: HsmUserRef): string {
  * targets. It's undefined if the usual admin can do that, and null if no admin can. Another admin
  * must have no failed login there, which would suggest that its password is outdated too.
  */
-export function actingAdminFor(
+function actingAdminFor(
   family: OpenFamily | null,
   user: HsmUserRef,
   listings: readonly UserListing[],

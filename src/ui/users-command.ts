@@ -51,10 +51,10 @@ export const userChangeFlags = {
 }
 
 /** How a command that changes a user shows its plan and its result. */
-interface ChangeViews<Plan extends UserPlan> {
+interface ChangeViews {
   readonly question: string
-  plan(plan: Plan): Block[]
-  result(result: UserResult<Plan>): Block[]
+  plan(plan: UserPlan): Block[]
+  result(result: UserResult): Block[]
 }
 
 /** The base class of the `users` commands. */
@@ -91,11 +91,11 @@ export abstract class UsersCommand extends ClustersCommand {
    * Runs a change, and shows its plan, its result, its error and last its next step. With a family, a
    * write sends a notification.
    */
-  protected async changeUser<Plan extends UserPlan>(
+  protected async changeUser(
     { family, clusters }: OpenClones,
-    views: ChangeViews<Plan>,
-    change: (confirm: (plan: Plan) => Promise<boolean>) => Promise<UserResult<Plan>>,
-  ): Promise<UserResult<Plan>> {
+    views: ChangeViews,
+    change: (confirm: (plan: UserPlan) => Promise<boolean>) => Promise<UserResult>,
+  ): Promise<UserResult> {
     if (family) this.outbox.addFamily(family, this.skip.regions)
     const result = await change((plan) => this.confirm(views.plan(plan), views.question))
     const { outcome, changed, error, next } = result

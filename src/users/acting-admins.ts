@@ -1,23 +1,15 @@
-import type { Step } from '../advice/step.js'
-import { actingAdminFor } from '../advice/user-steps.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { findUser, type HsmUserRef, isReserved, sameName, sameUser } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { groupBy } from '../common/maps.js'
-import { rerunStep } from '../common/operator.js'
 import type { Secret } from '../common/secret.js'
-import { formatList, nearest, shortenList } from '../common/text.js'
-import { type AdminCluster, AdminPasswords } from '../family/admin-passwords.js'
+import { formatList, shortenList } from '../common/text.js'
+import { AdminPasswords } from '../family/admin-passwords.js'
 import { adminOf } from '../family/family.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
-import type { RequiredSigners } from '../hsm/approvals/signers.js'
+import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
-import {
-  describeMissingOrLocked,
-  lacksUser,
-  mayTryLogin,
-  requireAdmin,
-} from '../hsm/listed-users.js'
+import { requireAdmin } from '../hsm/listed-users.js'
 import { formatTarget, type Target } from '../hsm/target.js'
 import {
   clearAdminRefusal,
@@ -77,17 +69,17 @@ export class ActingAdmins {
     this.#scope = { ...clones, adminPasswords, admins, retry: false }
   }
 
-  /**
-   * Returns a target's cluster, with the AWS identity that listed it and the admin to use there.
-   */
-  clusterOf({ clusterId, region }: Pick<Target, 'clusterId' | 'region'>): AdminCluster {
+  /** Returns a target's cluster, with the AWS identity that listed it and the admin to use there. */
+  clusterOf({ clusterId, region }: Pick<Target, 'clusterId' | 'region'>): AdminLoginCluster {
     const { clusters, family } = this.clones
     const listed = clusters.find((cluster) => cluster.clusterId === clusterId)
     const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
     const admin = this.options.admin ?? adminOf(family, clusterId)
     const adminPassword = member?.admin.name === admin.name ? member.adminPassword : PROMPT
     const identity = { profile: listed?.profile ?? undefined, roleArn: listed?.roleArn }
-    return { clusterId, region, ...identity, admin, adminPassword }
+    const state = this.#states.get(region) ?? null
+    const targets = this.clones.targets.filter((target) => target.clusterId === clusterId)
+    return { clusterId, region, ...identity, admin, adminPassword, state, targets }
   }
 
   /** @throws {LockstepError} `USER_NOT_ROTATABLE` for AWS's own users, and for the acting admin */
@@ -98,44 +90,46 @@ export class ActingAdmins {
     throw new LockstepError(
       'USER_NOT_ROTATABLE',
       `${user.name} is the acting admin, and can't be changed by itself`,
-      this.#otherAdminStep(user, listings) ?? 'Name another admin with --admin.',
+      "Name another admin with --admin, and give that admin's password.",
     )
   }
 
   /**
-   * Checks that the admin can change a user on the target of `listing`, and returns who must sign.
-   * @param all the listings of all targets on which the admin must log in
+   * Checks that the admin may log in on the targets of these listings, and can change a user there.
+   * @param quorumOf gives the number of admins who must approve on a target
+   * @returns the plan's notes on who must sign
    */
-  requireAdmin(
-    listing: UserListing,
-    quorum: number,
-    user: HsmUserRef,
-    all: readonly UserListing[],
-  ): RequiredSigners[] {
-    const { admin } = this.clusterOf(listing.target)
-    const fault = !mayTryLogin(listing, admin) && describeMissingOrLocked([listing], admin)
-    const step = fault && this.#otherAdminStep(user, all)
-    if (fault && step) {
-      const code = lacksUser(listing.users, admin) ? 'USER_NOT_FOUND' : 'ADMIN_REFUSED'
-      throw new LockstepError(code, fault, step)
-    }
-    if (!findUser(listing.users, admin) && (this.options.admin || !this.clones.family)) {
-      const names = listing.users.filter(({ type }) => type === 'CO').map(({ name }) => name)
-      const [similar] = nearest(admin.name, names)
-      throw new LockstepError(
-        'USER_NOT_FOUND',
-        `${formatTarget(listing.target)} has no admin named ${admin.name}`,
-        similar ? `Did you mean ${similar}?` : `In --admin, name ${formatList(names, 'or')}.`,
+  async requireAble(
+    listings: readonly UserListing[],
+    quorumOf: (target: Target) => Promise<number>,
+  ): Promise<string[]> {
+    const { family } = this.clones
+    const signers: RequiredSigners[] = []
+    for (const listing of listings) {
+      const { target, users } = listing
+      const { admin } = this.clusterOf(target)
+      // The remedy of `requireAdmin` is to edit lockstep.yaml, which these commands don't need.
+      if (!findUser(users, admin)) {
+        const names = users.filter(({ type }) => type === 'CO').map(({ name }) => name)
+        throw new LockstepError(
+          'USER_NOT_FOUND',
+          `${formatTarget(target)} has no admin named ${admin.name}`,
+          `In --admin, name ${formatList(names, 'or')}.`,
+        )
+      }
+      signers.push(
+        ...requireAdmin(listing, admin, await quorumOf(target), family?.settings.signers),
       )
     }
-    return requireAdmin(listing, admin, quorum, this.clones.family?.settings.signers)
+    await this.#checkStates(listings.map(({ target }) => target))
+    return describeRequiredSigners(signers, 1)
   }
 
   /**
    * Reads the family's states, and throws if they forbid a login on these targets, for example
    * because another run has the lease, or the admin's password was refused earlier.
    */
-  async checkStates(targets: readonly Target[]): Promise<void> {
+  async #checkStates(targets: readonly Target[]): Promise<void> {
     const { family } = this.clones
     if (family === null) return
     const { settings } = family
@@ -153,19 +147,19 @@ export class ActingAdmins {
       this.#states.set(region, state)
     }
     for (const [target] of byCluster(targets))
-      await requireAdminAllowed(this.#scope, this.#withState(target))
+      await requireAdminAllowed(this.#scope, this.clusterOf(target))
   }
 
   /** Returns the passwords of a target's admins. It prompts only the first time. */
   async readPasswords(target: Target): Promise<Secret[]> {
-    const cluster = this.#withState(target)
+    const cluster = this.clusterOf(target)
     return readAdminPasswords(this.#scope, cluster, await readAdminState(this.#scope, cluster))
   }
 
-  /** Logs in on targets that `checkStates` has allowed, and stops at the first refusal. */
+  /** Logs in on targets that `requireAble` has allowed, and stops at the first refusal. */
   async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
     for (const targets of byCluster(allowed))
-      await logInAdmin(this.#scope, session, this.#withState(targets[0]), targets)
+      await logInAdmin(this.#scope, session, this.clusterOf(targets[0]), targets)
   }
 
   /** Lets a person type the admins' passwords again, after a typo. */
@@ -180,25 +174,8 @@ export class ActingAdmins {
    */
   async forgetRefusalOf(user: HsmUserRef, target: Target): Promise<void> {
     if (user.type === 'CU') return
-    const cluster = { ...this.#withState(target), admin: user }
+    const cluster = { ...this.clusterOf(target), admin: user }
     await orError(clearAdminRefusal(this.clones.family, cluster))
-  }
-
-  /** Returns this command with an admin who can act, or null if there is none, or one was named. */
-  #otherAdminStep(user: HsmUserRef, listings: readonly UserListing[]): Step | null {
-    const { family, operator } = this.clones
-    const admin = actingAdminFor(family, user, listings)
-    if (!admin || this.options.admin) return null
-    // The usual admin's password would cost the other one a failed login.
-    return rerunStep(operator, 'Log in as another admin', { admin, 'admin-password': false })
-  }
-
-  #withState(target: Target): AdminLoginCluster {
-    return {
-      ...this.clusterOf(target),
-      state: this.#states.get(target.region) ?? null,
-      targets: this.clones.targets.filter(({ clusterId }) => clusterId === target.clusterId),
-    }
   }
 }
 

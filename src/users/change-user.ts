@@ -1,23 +1,30 @@
 // What `users sync` and `users set-password` share: a plan, a question, the admin's login, and then
 // one write after another.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Ending, EndingSummary } from '../advice/ending.js'
+import { stepAfterFailedWrite } from '../advice/user-steps.js'
 import { accountOf } from '../aws/arn.js'
-import { findCaller } from '../aws/aws.js'
+import { type AwsScope, findCaller } from '../aws/aws.js'
 import { serverIdOf } from '../client-config/host-config.js'
-import { LockstepError, orError, throwIfInterrupted } from '../common/errors.js'
+import { LockstepError, Message, orError, Quotation, throwIfInterrupted } from '../common/errors.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { rerunStep } from '../common/operator.js'
 import { withSecondTry } from '../common/second-try.js'
-import type { HsmSession, WriteOptions } from '../hsm/hsm-client.js'
+import {
+  type CommandResult,
+  type HsmSession,
+  isRefusedAsLoggedIn,
+  type WriteOptions,
+} from '../hsm/hsm-client.js'
 import { SessionPool } from '../hsm/session-pool.js'
-import { locationOf, type Target, type TargetId } from '../hsm/target.js'
+import { formatTarget, locationOf, type Target, type TargetId } from '../hsm/target.js'
 import { ActingAdmins, type AdminOptions } from './acting-admins.js'
 import type { OpenClones } from './clones.js'
 import { askBeforeLastLogins } from './last-login.js'
 
 /** What the operator is shown and asked to confirm. */
-export interface UserPlan extends PlanContext {
+export interface UserPlan {
   /** AWS's command, such as `syncUser`. */
   readonly command: string
   /** The user's row. In a sync, it's that of `from`. */
@@ -29,10 +36,6 @@ export interface UserPlan extends PlanContext {
     readonly target: Target
     readonly action: 'create' | 'overwrite' | 'keep'
   }[]
-}
-
-/** The facts of a plan that don't depend on the command. */
-interface PlanContext {
   /**
    * Each target's server ID in the host's client config, or null if it has none there.
    * `clientConfig` is the path of that file.
@@ -57,31 +60,32 @@ interface PlanContext {
 type Sent = Record<TargetId, 'unknown' | 'confirmed' | 'verified' | 'accepted'>
 
 /** The result of a change. If an error occurs before the first write, it's thrown instead. */
-export interface UserResult<Plan extends UserPlan = UserPlan>
-  extends EndingSummary,
-    Pick<Ending, 'next'> {
-  readonly plan: Plan
+export interface UserResult extends EndingSummary, Pick<Ending, 'next'> {
+  readonly plan: UserPlan
   readonly sent: Sent
 }
 
 /** What every command that changes a user is given. */
-export interface UserRequest<Plan extends UserPlan = UserPlan> extends AdminOptions {
+export interface UserRequest extends AdminOptions {
   readonly dryRun?: boolean
   /** Shows the plan, and returns whether to carry it out. In a dry run, the answer is ignored. */
-  confirm(plan: Plan): Promise<boolean>
+  confirm(plan: UserPlan): Promise<boolean>
 }
 
-/** The steps in which one command differs from the other. */
-interface UserChange<Plan extends UserPlan> {
-  /** Plans without a login, and throws at the first blocker. The session reaches all targets. */
-  plan(sessions: SessionPool, admins: ActingAdmins): Promise<{ plan: Plan; session: HsmSession }>
-  /** Runs once after the plan is confirmed, and returns the function that changes one target. */
-  prepare(plan: Plan, admins: ActingAdmins): Promise<(write: Write<Plan>) => Promise<void>>
+/** A command's plan, with the means to carry it out. */
+export interface UserChange {
+  readonly plan: UserPlan
+  /** It reaches all targets, and nobody is logged in yet. */
+  readonly session: HsmSession
+  /** Runs once after the plan is confirmed, before the admin's login. */
+  prepare(): Promise<Writer>
 }
+
+/** Changes one target, and throws unless that has succeeded. */
+export type Writer = (write: Write) => Promise<void>
 
 /** One write to one target, on which the admin is logged in. */
-export interface Write<Plan extends UserPlan = UserPlan> {
-  readonly plan: Plan
+export interface Write {
   readonly target: Target
   readonly session: HsmSession
   readonly admins: ActingAdmins
@@ -92,34 +96,37 @@ export interface Write<Plan extends UserPlan = UserPlan> {
 
 /**
  * Plans a change, asks, and changes one target after another. It stops at the first failure.
+ * @param planChange plans without a login, and throws at the first blocker
+ * @returns a result that has a next step only if a write has failed
  * @throws {LockstepError} only if no HSM has changed
  */
-export async function changeUser<Plan extends UserPlan>(
+export async function changeUser(
   clones: OpenClones,
-  request: UserRequest<Plan>,
-  change: UserChange<Plan>,
-): Promise<Omit<UserResult<Plan>, 'next'>> {
+  request: UserRequest,
+  planChange: (sessions: SessionPool, admins: ActingAdmins) => Promise<UserChange>,
+): Promise<UserResult> {
   const { client, operator } = clones
   const sessions = new SessionPool(client, operator)
   const admins = new ActingAdmins(clones, request)
   try {
-    const { plan } = await change.plan(sessions, admins)
+    const { plan, prepare } = await planChange(sessions, admins)
     await sessions.close()
     if (!(await request.confirm(plan)) || request.dryRun) {
       const outcome = request.dryRun ? 'planned' : 'declined'
-      return { outcome, error: null, changed: false, plan, sent: {} }
+      return { outcome, error: null, changed: false, plan, sent: {}, next: null }
     }
-    const write = await change.prepare(plan, admins)
+    const write = await prepare()
+    const written = writtenTargets(plan)
 
     const session = await withSecondTry(operator, async (typo) => {
       if (typo) admins.forgetPasswords()
       // After a typo, the admin may still be logged in on some HSMs.
       await sessions.close()
-      const targets = [plan.from ?? [], writtenTargets(plan)].flat()
+      const targets = [plan.from ?? [], written].flat()
       for (const target of targets) await admins.readPasswords(target)
       operator.report({ type: 'phase-started', phase: 'prepare' })
       // Plan again, because the confirmation and the password prompts may have taken hours.
-      const now = await change.plan(sessions, admins)
+      const now = await planChange(sessions, admins)
       requireSamePlan(clones, plan, now.plan)
       askBeforeLastLogins(operator, now.session)
       await admins.logIn(now.session, targets)
@@ -128,17 +135,16 @@ export async function changeUser<Plan extends UserPlan>(
 
     operator.report({ type: 'phase-started', phase: 'set' })
     const sent: Sent = {}
-    for (const target of writtenTargets(plan)) {
+    for (const [index, target] of written.entries()) {
       const options = writeOptions(clones, plan.user, target, sent)
-      const error = await orError(write({ plan, target, session, admins, options, sent }))
-      if (error && Object.keys(sent).length === 0) throw error
-      if (error) return { outcome: 'partial', error, changed: true, plan, sent }
+      const error = await orError(write({ target, session, admins, options, sent }))
+      if (!error) continue
+      if (Object.keys(sent).length === 0) throw error
+      const left = written.slice(index).map(({ id }) => id)
+      const next = stepAfterFailedWrite(operator, plan.user, error, left)
+      return { outcome: 'partial', error, changed: true, plan, sent, next }
     }
-    return { outcome: 'done', error: null, changed: true, plan, sent }
-  } catch (error) {
-    if (!(error instanceof LockstepError) || error.code !== 'ADMIN_REFUSED') throw error
-    const again = 'Once the admin can log in, run your command again.'
-    throw new LockstepError(error.code, error.text.withDetails(again), error.remedy)
+    return { outcome: 'done', error: null, changed: true, plan, sent, next: null }
   } finally {
     await sessions.close()
   }
@@ -149,29 +155,35 @@ export function writtenTargets({ to }: Pick<UserPlan, 'to'>): Target[] {
   return to.filter(({ action }) => action !== 'keep').map(({ target }) => target)
 }
 
-/** Returns the IDs of the targets that were to get a write, and haven't reached one of these states. */
-export function targetsLeft(
-  { plan, sent }: Pick<UserResult, 'plan' | 'sent'>,
-  ...finished: Sent[TargetId][]
-): TargetId[] {
-  const ids = writtenTargets(plan).map(({ id }) => id)
-  return ids.filter((id) => !finished.some((state) => sent[id] === state))
+/** Returns the error for a write that the utility hasn't confirmed. */
+export function unconfirmedError(
+  target: Target,
+  { name }: HsmUserRef,
+  answer: Exclude<CommandResult, { kind: 'done' }>,
+): LockstepError {
+  const where = formatTarget(target)
+  const words = new Quotation(answer.text)
+  if (isRefusedAsLoggedIn(answer))
+    return new LockstepError(
+      'USER_LOGGED_IN',
+      new Message(`${name} is logged in on ${where}`, words),
+    )
+  return new LockstepError(
+    'WRITE_FAILED',
+    new Message(`${where} didn't confirm the change of ${name}`, words),
+  )
 }
 
-/** Collects the facts that both plans show, and adds to the command's own notes. */
+/** Collects the facts of a plan that don't depend on the command. */
 export async function planContext(
   { aws, host, targets, families }: OpenClones,
-  admins: ActingAdmins,
-  first: Target,
-  notes: readonly string[],
-): Promise<PlanContext> {
-  const scope = admins.clusterOf(first)
+  scope: AwsScope,
+): Promise<Omit<UserPlan, 'command' | 'user' | 'to' | 'notes'>> {
   return {
     serverIds: Object.fromEntries(targets.map((target) => [target.id, serverIdOf(host, target)])),
     clientConfig: host.path,
     account: accountOf(await findCaller(aws, scope)),
     simulated: await aws.isSimulated(scope),
-    notes,
     hasSettings: families.length > 0,
   }
 }

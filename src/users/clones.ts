@@ -41,9 +41,8 @@ export interface OpenClones extends CommandScope {
   readonly host: HostConfig
   /** The clusters that have HSMs. The source comes first. */
   readonly clusters: readonly [Cluster, ...Cluster[]]
+  /** They leave out the HSMs that are skipped, or aren't ACTIVE. */
   readonly targets: readonly Target[]
-  /** An error for each HSM that is neither ACTIVE nor skipped. These HSMs aren't in `targets`. */
-  readonly inactive: readonly LockstepError[]
   /** The clusters that are cold, or in a skipped Region. */
   readonly omitted: readonly ClusterId[]
   /**
@@ -84,9 +83,6 @@ export async function openClones(
       })
   const host = await readHostConfig(client.utility, family?.settings)
   const targets = clusters.flatMap((cluster) => activeTargets(client.utility, cluster, skip))
-  const inactive = clusters.flatMap((cluster) =>
-    inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
-  )
   const families = [family, ...otherFamilies]
     .flatMap((each) => [each, each?.admins ?? null])
     .filter((each) => each !== null)
@@ -126,7 +122,6 @@ export async function openClones(
     host,
     clusters,
     targets,
-    inactive,
     skip,
     omitted,
     command,
@@ -143,7 +138,10 @@ export async function openClones(
 export async function listEachTarget(
   clones: OpenClones,
 ): Promise<{ listings: UserListing[]; errors: LockstepError[] }> {
-  const { client, operator, targets, inactive } = clones
+  const { client, operator, targets, clusters, skip } = clones
+  const inactive = clusters.flatMap((cluster) =>
+    inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
+  )
   const results = await forEachTarget(clones, targets, async (target) => ({
     target,
     users: await readUsers(client, target, operator.signal),

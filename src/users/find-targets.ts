@@ -1,13 +1,11 @@
 // Resolves the `--from`, `--to` and `--user` flags of the `users` commands to targets and a user.
 
-import { LockstepCommand } from '../advice/command.js'
-import { userFlagOf } from '../advice/user-steps.js'
 import { LOCATIONS } from '../client-config/installation.js'
 import { formatCluster, hasAddress, parseClusterRef } from '../clusters/cluster.js'
-import { Listing, LockstepError, Message } from '../common/errors.js'
+import { LockstepError, Message } from '../common/errors.js'
 import { findUser, formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
 import { looksLikeLocation } from '../common/ids.js'
-import { formatList, nearest } from '../common/text.js'
+import { formatList } from '../common/text.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import type { UserListing } from '../hsm/hsm-client.js'
 import { similarUsers, targetIdsOf } from '../hsm/listed-users.js'
@@ -23,7 +21,7 @@ const FROM_REMEDY = '--from must name a place that has the user, and --to one th
  */
 export function findTargets(clones: OpenClones, name: string): Target[] {
   const { utility, targets } = clones
-  const { title, target, hasServerIds } = capabilitiesOf(utility)
+  const { target, hasServerIds } = capabilitiesOf(utility)
   if (hasServerIds && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
   const place = parseClusterRef(name)?.clusterId ?? name
   const found = targets.filter(
@@ -33,20 +31,12 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
   )
   if (found.length > 0) return found
   const shown = looksLikeLocation(name) ? name : 'that place'
-  const [similar] = nearest(
-    name,
-    targets.map(({ region }) => region),
+  const places = new Set([...targets.map(({ region }) => region), ...targets.map(({ id }) => id)])
+  throw new LockstepError(
+    'USAGE',
+    `can't find ${shown} among these ${target}s`,
+    `Name one of these: ${formatList([...places], 'or')}.`,
   )
-  if (similar) throw new LockstepError('USAGE', `can't find ${shown}`, `Did you mean ${similar}?`)
-  const names = `Name one of these: ${formatList(targets.map(({ id }) => id))}.`
-  const remedy =
-    target === 'HSM'
-      ? {
-          instruction: `${names} To see each HSM's ID and address:`,
-          command: new LockstepCommand('clusters list', { verbose: true }),
-        }
-      : `${title} works on whole clusters, and has no server IDs or user IDs. ${names}`
-  throw new LockstepError('USAGE', `can't find ${shown} among these ${target}s`, remedy)
 }
 
 /**
@@ -60,11 +50,7 @@ function findServer({ utility, host, targets, command }: OpenClones, serverId: n
   )
   if (found !== undefined && others.length === 0) return found
 
-  let reason = `Server IDs come from ${host.path}, which is missing or has no servers.`
-  if (hostname !== undefined)
-    reason = `${host.path} has ${hostname} for it, which isn't the address of one of these HSMs.`
-  else if (host.servers.length > 0)
-    reason = `The server IDs of ${host.path} go from 0 to ${host.servers.length - 1}.`
+  const reason = `Server IDs come from ${host.path}, which is missing, or doesn't give that ID to one of these HSMs.`
   throw new LockstepError(
     'USAGE',
     new Message(`can't tell which HSM is server ${serverId}`, reason),
@@ -104,36 +90,20 @@ export function findOrigin(
       'Copy the user from another cluster.',
     )
   }
-  if (typeof user === 'number') {
-    const searched = formatList(targetIdsOf(listings))
-    const hasIds = listings[0]?.users.some(({ userId }) => userId !== null)
-    const names = listings[0]?.users.map(({ name, userId }) =>
-      userId === null ? name : `${name} (ID ${userId})`,
-    )
-    const message = new Message(
-      `found no user with the ID ${user} on ${searched}`,
-      new Listing('The users there are', names ?? []),
-    )
-    throw new LockstepError(
-      'USER_NOT_FOUND',
-      message,
-      hasIds ? FROM_REMEDY : 'CloudHSM CLI has no user IDs, so give the name.',
-    )
-  }
   throw notFound(listings, user).withRemedy(FROM_REMEDY)
 }
 
-function notFound(listings: readonly UserListing[], user: HsmUserRef): LockstepError {
-  const withId = listings[0]?.users.find(({ userId }) => String(userId) === user.name)
-  if (withId)
+function notFound(listings: readonly UserListing[], user: HsmUserRef | number): LockstepError {
+  const searched = formatList(targetIdsOf(listings))
+  if (typeof user === 'number')
     return new LockstepError(
-      'USAGE',
-      "this command needs the user's name",
-      `ID ${user.name} is ${userFlagOf(withId)} on ${listings[0]?.target.id}.`,
+      'USER_NOT_FOUND',
+      `found no user with the ID ${user} on ${searched}`,
+      "Give the user's name instead.",
     )
   return new LockstepError(
     'USER_NOT_FOUND',
-    `found no user ${formatUser(user)} on ${formatList(targetIdsOf(listings))}`,
+    `found no user ${formatUser(user)} on ${searched}`,
     similarUsers(user, listings[0]?.users ?? []).join(' ') || null,
   )
 }

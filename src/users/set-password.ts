@@ -2,29 +2,16 @@
 // gives, and verifies it by a login.
 
 import type { Step } from '../advice/step.js'
-import {
-  stepAfterFailedWrite,
-  stepsForUser,
-  userFlagOf,
-  verifyStep,
-  withSameSecret,
-} from '../advice/user-steps.js'
+import { stepsForUser, userFlagOf, verifyStep, withSameSecret } from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
-import { hsmIdsOf } from '../clusters/cluster.js'
-import { hasCode, LockstepError, Message, orError, Quotation } from '../common/errors.js'
-import { findUser, formatUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
-import { personAgrees, rerunStep } from '../common/operator.js'
+import { hasCode, LockstepError, orError } from '../common/errors.js'
+import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
+import { personAgrees } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
 import { formatList } from '../common/text.js'
 import type { PasswordSource } from '../family/password-source.js'
-import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
-import {
-  HsmFailure,
-  type HsmSession,
-  isRefusedAsLoggedIn,
-  readListings,
-} from '../hsm/hsm-client.js'
+import { isRefusedAsLoggedIn, readListings } from '../hsm/hsm-client.js'
 import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, locationOf, type Target } from '../hsm/target.js'
@@ -33,11 +20,13 @@ import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
   planContext,
-  targetsLeft,
+  type UserChange,
   type UserPlan,
   type UserRequest,
   type UserResult,
+  unconfirmedError,
   type Write,
+  type Writer,
   writtenTargets,
 } from './change-user.js'
 import { listEachTarget, type OpenClones, type PasswordOf } from './clones.js'
@@ -65,32 +54,15 @@ export async function setPassword(
   request: SetPasswordRequest,
 ): Promise<UserResult> {
   const to = request.to ?? (request.unlocks ? await findLocked(clones, request.user) : undefined)
-  const result = await changeUser(clones, request, {
-    plan: (sessions, admins) => planWrites(clones, request, to, sessions, admins),
-    async prepare(plan, admins) {
-      const { user } = plan
-      const label = `the password to set for ${user.name}`
-      const passwordOf = clones.passwordsFrom(request.password, { label, user, isNew: true })
-      // Each write calls this again, since the admin's password may have been retyped by then.
-      async function checkedCredential(target: Target): Promise<Credential> {
-        const credential = { user, password: await passwordOf(target) }
-        requireNoAdminPassword([credential], await admins.readPasswords(target))
-        return credential
-      }
-
-      for (const target of writtenTargets(plan)) await checkedCredential(target)
-      await confirmSplit(clones, plan, passwordOf)
-      return async (write) => setAndVerify(clones, write, await checkedCredential(write.target))
-    },
-  }).catch((error) => {
-    throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, request, error)) : error
-  })
-  if (!result.changed) return { ...result, next: null }
+  const result = await changeUser(clones, request, (sessions, admins) =>
+    planWrites(clones, request, to, sessions, admins),
+  )
+  if (!result.changed) return result
   const hasSkipped = request.to === undefined && clones.skip.names.length > 0
   const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
-  const next = withSameSecret(await stepAfterWrites(clones, request, result), request.password)
-  return { ...result, outcome, next }
+  const next = result.next ?? (await stepAfterWrites(clones, request, result.plan))
+  return { ...result, outcome, next: withSameSecret(next, request.password) }
 }
 
 /**
@@ -99,12 +71,8 @@ export async function setPassword(
  * @throws {LockstepError} if a target doesn't answer, or none has locked the user
  */
 async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<string[]> {
-  const {
-    listings,
-    errors: [error],
-  } = await listEachTarget(clones)
-  if (error)
-    throw error instanceof HsmFailure ? error.withRemedy(skipStep(clones, {}, error)) : error
+  const { listings, errors } = await listEachTarget(clones)
+  if (errors[0]) throw errors[0]
   const row = requireUser(listings, user)
   const locked = listings.filter(({ users }) => isLocked(findUser(users, row)))
   if (locked.length > 0) return targetIdsOf(locked)
@@ -173,7 +141,7 @@ async function planWrites(
   places: readonly string[] | undefined,
   sessions: SessionPool,
   admins: ActingAdmins,
-): Promise<{ plan: UserPlan; session: HsmSession }> {
+): Promise<UserChange> {
   const named = places?.flatMap((name) => findTargets(clones, name))
   const targets = clones.targets.filter((target) => named?.includes(target) ?? true)
   for (const cluster of clones.clusters) {
@@ -198,64 +166,42 @@ async function planWrites(
     })
   }
 
-  const signers: RequiredSigners[] = []
-  for (const listing of having) {
-    requireRotatable(listing, user)
-    const quorum = await session.quorum(listing.target)
-    signers.push(...admins.requireAdmin(listing, quorum.change, user, having))
-  }
-  await admins.checkStates(writtenTargets({ to }))
-  const stopFirst = `Stop the applications of ${user.name} first: they block this, or lock the user`
-  const notes = [
-    ...(user.type === 'CU' ? [stopFirst] : []),
-    ...describeAdminSource(clones, user, writtenTargets({ to })),
-    ...describeOmitted(clones, request),
-    ...describeRequiredSigners(signers, 1),
-  ]
+  for (const listing of having) requireRotatable(listing, user)
+  const signers = await admins.requireAble(
+    having,
+    async (target) => (await session.quorum(target)).change,
+  )
+  const caution =
+    user.type === 'CU'
+      ? `Stop the applications of ${user.name} first: they block this, or lock the user`
+      : `If ${user.name} is a family's admin, its admin-password must have the same password`
+  const notes = [caution, ...describeOmitted(clones, request), ...signers]
   const command = capabilitiesOf(clones.utility).commands.setPassword
-  const context = await planContext(clones, admins, having[0].target, notes)
-  return { plan: { command, user, to, ...context }, session }
+  const context = await planContext(clones, admins.clusterOf(having[0].target))
+  const plan = { command, user, to, notes, ...context }
+  return { plan, session, prepare: () => prepareWrites(clones, request.password, plan, admins) }
 }
 
-/** Every later command would be refused if `admin-password` kept another password. */
-function describeAdminSource(
-  { families }: OpenClones,
-  user: HsmUserRef,
-  targets: readonly Target[],
-): string[] {
-  const sources = families
-    .flatMap(({ settings }) => settings.members)
-    .filter(({ admin, adminPassword }) => sameUser(admin, user) && adminPassword.kind !== 'prompt')
-    .filter(({ clusterId }) => targets.some((target) => target.clusterId === clusterId))
-    // A command may contain the password itself.
-    .map(({ adminPassword: { kind, value } }) =>
-      kind === 'command' ? 'a command' : `${kind}:${value}`,
-    )
-  return [...new Set(sources)].map(
-    (source) =>
-      `admin-password (${source}) must have the same password. This command doesn't change it.`,
-  )
-}
+/** Reads and checks the password, and returns the function that sets it on one target. */
+async function prepareWrites(
+  clones: OpenClones,
+  source: PasswordSource,
+  plan: UserPlan,
+  admins: ActingAdmins,
+): Promise<Writer> {
+  const { user } = plan
+  const label = `the password to set for ${user.name}`
+  const passwordOf = clones.passwordsFrom(source, { label, user, isNew: true })
+  // Each write calls this again, since the admin's password may have been retyped by then.
+  async function checkedCredential(target: Target): Promise<Credential> {
+    const credential = { user, password: await passwordOf(target) }
+    requireNoAdminPassword([credential], await admins.readPasswords(target))
+    return credential
+  }
 
-/** Offers to go on without HSMs that don't answer, or without their Region if that is all of a cluster. */
-function skipStep(
-  { operator, targets }: OpenClones,
-  { to }: Pick<SetPasswordRequest, 'to'>,
-  { code, where }: HsmFailure,
-): Step | null {
-  const { region, clusterId, hsmIds } = where
-  const all = hsmIdsOf(targets.filter((target) => target.clusterId === clusterId))
-  const names: readonly string[] =
-    hsmIds.length > 0 && hsmIds.length < all.length ? hsmIds : [region]
-  const isNeeded =
-    to?.some((name) => names.includes(name)) ||
-    targets.every((target) => names.includes(target.region))
-  if (code !== 'HSM_UNREACHABLE' || isNeeded) return null
-  return rerunStep(
-    operator,
-    `Go on without ${formatList(names)}, where the password then stays as it is`,
-    { skip: names },
-  )
+  for (const target of writtenTargets(plan)) await checkedCredential(target)
+  await confirmSplit(clones, plan, passwordOf)
+  return async (write) => setAndVerify(clones, write, await checkedCredential(write.target))
 }
 
 function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordRequest): string[] {
@@ -275,50 +221,35 @@ async function setAndVerify(
   credential: Credential,
 ): Promise<void> {
   const { target, session, admins, options, sent } = write
-  const where = formatTarget(target)
-  const user = credential.user.name
-  const wasLocked = isLocked(findUser(await session.listUsers(target), credential.user))
+  const { user, password } = credential
+  const wasLocked = isLocked(findUser(await session.listUsers(target), user))
   await session.prepareWrites?.(target)
-  const answer = await session.setPassword(target, credential.user, credential.password, options)
+  const answer = await session.setPassword(target, user, password, options)
   if (answer.kind === 'done') sent[target.id] = 'confirmed'
-  else if (!isRefusedAsLoggedIn(answer)) {
-    const headline = `${where} didn't confirm the change of ${user}`
-    throw new LockstepError('WRITE_FAILED', new Message(headline, new Quotation(answer.text)))
-  }
+  else if (!isRefusedAsLoggedIn(answer) || !wasLocked) throw unconfirmedError(target, user, answer)
 
-  const login =
-    answer.kind === 'done' || wasLocked ? await tryLogin(clones, target, credential) : null
-  if (login?.outcome === 'accepted') {
+  const { outcome, refusal } = await tryLogin(clones, target, credential)
+  if (outcome === 'accepted') {
     const type = answer.kind === 'done' ? 'verified' : 'accepted'
     sent[target.id] = type
-    clones.operator.report({ type, user: formatUser(credential.user), ...locationOf(target) })
-    return admins.forgetRefusalOf(credential.user, target)
+    clones.operator.report({ type, user: formatUser(user), ...locationOf(target) })
+    return admins.forgetRefusalOf(user, target)
   }
   sent[target.id] = 'unknown'
-  if (answer.kind === 'done')
-    throw (
-      login?.refusal ??
-      new LockstepError('LOGIN_REFUSED', `${user} is ${login?.outcome} on ${where}`)
-    )
-  const message = new Message(`${user} is logged in on ${where}`, new Quotation(answer.text))
-  throw new LockstepError('USER_LOGGED_IN', message)
+  if (answer.kind !== 'done') throw unconfirmedError(target, user, answer)
+  throw (
+    refusal ??
+    new LockstepError('LOGIN_REFUSED', `${user.name} is ${outcome} on ${formatTarget(target)}`)
+  )
 }
 
 async function stepAfterWrites(
   clones: OpenClones,
   { admin, to, unlocks }: SetPasswordRequest,
-  result: Omit<UserResult, 'next'>,
+  plan: UserPlan,
 ): Promise<Step | null> {
-  const { plan, error } = result
   const { user } = plan
   const skip = clones.skip.names
-  if (error)
-    return stepAfterFailedWrite(
-      clones.operator,
-      user,
-      error,
-      targetsLeft(result, 'verified', 'accepted'),
-    )
   if (to === undefined && skip.length > 0) {
     if (unlocks)
       return {

@@ -1,31 +1,24 @@
 // The `users sync` command: copies a user between clones with `syncUser` or `user replicate`.
 
-import { setPasswordStep, stepAfterFailedWrite, verifyStep } from '../advice/user-steps.js'
+import { setPasswordStep, verifyStep } from '../advice/user-steps.js'
 import { requireActive } from '../clusters/active.js'
-import { LockstepError, Message, Quotation } from '../common/errors.js'
-import { findUser, type HsmUserRef } from '../common/hsm-user.js'
+import { LockstepError, Message } from '../common/errors.js'
+import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
 import { Skip } from '../common/skip.js'
-import { formatList } from '../common/text.js'
-import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { planDestination, type SyncDestination } from '../hsm/copy-rules.js'
-import {
-  type HsmSession,
-  isRefusedAsLoggedIn,
-  readListings,
-  type UserListing,
-} from '../hsm/hsm-client.js'
-import { isLocked, lacksUser, targetIdsOf } from '../hsm/listed-users.js'
+import { type HsmSession, readListings, type UserListing } from '../hsm/hsm-client.js'
+import { lacksUser } from '../hsm/listed-users.js'
 import type { SessionPool } from '../hsm/session-pool.js'
 import { formatTarget, type Target } from '../hsm/target.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
   planContext,
-  targetsLeft,
-  type UserPlan,
+  type UserChange,
   type UserRequest,
   type UserResult,
+  unconfirmedError,
   type Write,
   writtenTargets,
 } from './change-user.js'
@@ -37,7 +30,7 @@ import { requireUnmanaged } from './managed-users.js'
  * What `users sync` was asked to do. `from` and `to` name a Region or a cluster. With CMU, they can
  * also name an HSM or its server ID.
  */
-export interface SyncRequest extends UserRequest<SyncPlan> {
+export interface SyncRequest extends UserRequest {
   /** The user, or its numeric ID at `from`, which is the form that CMU's `syncUser` takes. */
   readonly user: HsmUserRef | number
   readonly from: string
@@ -45,30 +38,17 @@ export interface SyncRequest extends UserRequest<SyncPlan> {
   readonly to?: readonly string[] | undefined
 }
 
-/** The plan of a sync, which always has a source. */
-export interface SyncPlan extends UserPlan {
-  readonly from: Target
-}
-
 /**
  * Replicates a user, with whatever password it has, to one target after another. It stops at the
  * first failure.
  * @throws {LockstepError} only if no HSM has changed
  */
-export async function syncUser(
-  clones: OpenClones,
-  request: SyncRequest,
-): Promise<UserResult<SyncPlan>> {
-  const result = await changeUser(clones, request, {
-    plan: (sessions, admins) => planSync(clones, request, sessions, admins),
-    prepare: async () => replicate,
-  })
-  if (!result.changed) return { ...result, next: null }
-  const { plan, error } = result
-  const next = error
-    ? stepAfterFailedWrite(clones.operator, plan.user, error, targetsLeft(result, 'confirmed'))
-    : verifyStep(clones, plan.user, 'Test the password')
-  return { ...result, next }
+export async function syncUser(clones: OpenClones, request: SyncRequest): Promise<UserResult> {
+  const result = await changeUser(clones, request, (sessions, admins) =>
+    planSync(clones, request, sessions, admins),
+  )
+  if (result.outcome !== 'done') return result
+  return { ...result, next: verifyStep(clones, result.plan.user, 'Test the password') }
 }
 
 /**
@@ -80,7 +60,7 @@ async function planSync(
   request: SyncRequest,
   sessions: SessionPool,
   admins: ActingAdmins,
-): Promise<{ plan: SyncPlan; session: HsmSession }> {
+): Promise<UserChange> {
   const waitRemedy = "Wait until it's ACTIVE, or name only the other clusters with --cluster."
   for (const cluster of clones.clusters) requireActive(cluster, Skip.NOTHING, waitRemedy)
   const origins = findTargets(clones, request.from)
@@ -101,26 +81,14 @@ async function planSync(
   requireSomethingToCopy(clones, request, row, to, listings)
 
   const used = [from, ...writtenTargets({ to })]
-  const usedListings = listings.filter(({ target }) => used.includes(target))
-  const requiredSigners: RequiredSigners[] = []
-  for (const listing of usedListings) {
-    const { target } = listing
-    const quorum = target === from ? 0 : await quorumOfSync(clones, session, target)
-    requiredSigners.push(...admins.requireAdmin(listing, quorum, row, usedListings))
-  }
-  await admins.checkStates(used)
-  const notes = [...describeLock(row, usedListings), ...describeRequiredSigners(requiredSigners, 1)]
+  const notes = await admins.requireAble(
+    listings.filter(({ target }) => used.includes(target)),
+    async (target) => (target === from ? 0 : quorumOfSync(clones, session, target)),
+  )
   const command = capabilitiesOf(clones.utility).commands.copyUser
-  const context = await planContext(clones, admins, from, notes)
-  return { plan: { command, user: row, from, to, ...context }, session }
-}
-
-/** Returns a sentence that says where the user is locked, or an empty list if nowhere. */
-function describeLock(user: HsmUserRef, listings: readonly UserListing[]): string[] {
-  const locked = listings.filter(({ users }) => isLocked(findUser(users, user)))
-  if (locked.length === 0) return []
-  const where = formatList(targetIdsOf(locked))
-  return [`${user.name} is locked on ${where}, and a sync doesn't unlock a user.`]
+  const context = await planContext(clones, admins.clusterOf(from))
+  const plan = { command, user: row, from, to, notes, ...context }
+  return { plan, session, prepare: async () => (write) => replicate(row, from, write) }
 }
 
 /**
@@ -177,21 +145,17 @@ function requireSomethingToCopy(
   )
 }
 
-async function replicate({ plan, target, session, options, sent }: Write<SyncPlan>): Promise<void> {
-  const answer = await session.replicate(plan.from, target, plan.user, options)
-  const failure = `${formatTarget(target)} didn't confirm ${plan.user.name}`
-  if (answer.kind !== 'done') {
-    const message = new Message(failure, new Quotation(answer.text))
-    throw new LockstepError(
-      isRefusedAsLoggedIn(answer) ? 'USER_LOGGED_IN' : 'WRITE_FAILED',
-      message,
-    )
-  }
-  if (lacksUser(await session.listUsers(target), plan.user)) {
+async function replicate(
+  user: HsmUser,
+  from: Target,
+  { target, session, options, sent }: Write,
+): Promise<void> {
+  const answer = await session.replicate(from, target, user, options)
+  if (answer.kind !== 'done') throw unconfirmedError(target, user, answer)
+  if (lacksUser(await session.listUsers(target), user))
     throw new LockstepError(
       'WRITE_FAILED',
-      new Message(failure, `The utility reported success, but doesn't list the user.`),
+      `the utility reported success, but ${formatTarget(target)} doesn't list ${user.name}`,
     )
-  }
   sent[target.id] = 'confirmed'
 }

@@ -14,7 +14,6 @@ import { skipping } from '../helpers/skip.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,
-  ADMIN_SECRET,
   AP,
   EU,
   FIRST_PASSWORD,
@@ -173,7 +172,7 @@ describe('users set-password', () => {
     expect([outcome, accepts(world, FIRST_PASSWORD)]).toEqual(['done', true])
   })
 
-  test("for a family's admin, the plan names the source of admin-password", async () => {
+  test("for a family's admin, the plan says that admin-password must follow", async () => {
     const world = newWorld({
       secondAdmin: 'existing',
       settings: { users: [OWN_USER], adminState: undefined, secondAdmin: undefined },
@@ -184,7 +183,7 @@ describe('users set-password', () => {
       admin,
       confirm: async () => false,
     })
-    expect(plan.notes.join()).toContain(`admin-password (secretsmanager:${ADMIN_SECRET}) must have`)
+    expect(plan.notes.join()).toContain('admin-password must have')
   })
 
   test.each([

@@ -106,10 +106,11 @@ test('users unlock replaces no password where the user can log in', async () => 
 test.each([
   'unlock',
   'set-password',
-])("the step of users %s skips an HSM that doesn't answer", async (name) => {
+])("users %s stops at an HSM that doesn't answer, until --skip names it", async (name) => {
   await start(CMU, { 0: [{ ...CHANGED, failures: 5 }] })
   await fleet.fault('unreachable', `--hsm=${HSMS[3]}`)
-  await lockstep(onlyCommandOf((await run(`users:${name} --user app ${CLUSTERS}`)).stderr))
+  expect((await run(`users:${name} --user app ${CLUSTERS}`)).exitCode).toBe(3)
+  await lockstep(`users ${name} --user app --skip ${HSMS[3]} ${CLUSTERS}`)
   expect(await wrongHsms()).not.toContain(HSMS[0])
 })
 
@@ -123,15 +124,6 @@ test.each([
   const { hsms } = await fleet.state()
   const admin = hsms[0]?.users.find(({ name }) => name === 'admin')
   expect([exitCode, admin?.failures]).toEqual([3, failures])
-})
-
-test("a step that names another admin doesn't repeat the usual admin's password", async () => {
-  const second = { type: 'CO', name: 'second', password: 'TEST-second-1' }
-  const locked = { ...ADMIN, failures: 5 }
-  await start(CLI, { 0: [locked, second], 1: [locked, second], 2: [second], 3: [second] })
-  const { stderr } = await run(`users:set-password --user app --admin-password prompt ${CLUSTERS}`)
-  expect(onlyCommandOf(stderr)).toMatch(/--admin second$/)
-  expect(onlyCommandOf(stderr)).not.toContain('--admin-password')
 })
 
 test('a wrong passphrase is asked for again, and after three it is reported once', async () => {

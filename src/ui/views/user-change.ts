@@ -3,7 +3,6 @@
 import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/target.js'
 import type { UserPlan, UserResult } from '../../users/change-user.js'
 import { writtenTargets } from '../../users/change-user.js'
-import type { SyncPlan } from '../../users/sync-user.js'
 import type { Block, Fact } from '../blocks.js'
 import { Facts, Headline, paragraphs, Table, warnings } from '../blocks.js'
 import type { Text } from '../style.js'
@@ -17,11 +16,14 @@ const MAY_DIFFER = paint('unknown', 'password not known, and its HSMs may now ha
 const PASSED_OVER = paint('warning', 'left out: the user is missing')
 
 /** Renders what a sync will do to each target. */
-export function renderSyncPlan(plan: SyncPlan): Block[] {
+export function renderSyncPlan(plan: UserPlan): Block[] {
   const { user, from, serverIds } = plan
   const actions = {
     create: 'create',
-    overwrite: paint('warning', isCluster(from) ? 'create if missing; may overwrite' : 'overwrite'),
+    overwrite: paint(
+      'warning',
+      from && isCluster(from) ? 'create if missing; may overwrite' : 'overwrite',
+    ),
     keep: 'has the user already',
   }
   const remark = describeUser(user)
@@ -31,7 +33,7 @@ export function renderSyncPlan(plan: SyncPlan): Block[] {
     targetTable(plan, 'What', ({ action }) => actions[action]),
     renderFacts(
       plan,
-      ['From', `${nameHsm(from.id, serverIds[from.id])} in ${from.region}`],
+      ['From', from ? `${nameHsm(from.id, serverIds[from.id])} in ${from.region}` : ''],
       ['At the source', remark === 'ok' ? '' : remark],
     ),
   )
