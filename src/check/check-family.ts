@@ -35,7 +35,7 @@ import { Skip } from '../common/skip.js'
 import { formatDay, formatList } from '../common/text.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
-import { isLocked, lacksUser, rowsByUser } from '../hsm/listed-users.js'
+import { canLogIn, rowsByUser } from '../hsm/listed-users.js'
 import type { TargetId } from '../hsm/target.js'
 import { compareKeys, countKeys } from '../regions/compare-keys.js'
 import type { Condition } from '../regions/condition.js'
@@ -160,12 +160,44 @@ export async function checkFamily(
   options: CheckOptions = {},
 ): Promise<FamilyCheck> {
   const results = await runChecks(family, options)
-  const scopes = results.checked
+  const { settings } = family
+  const { checked, shared, status } = results
+  const scopes = checked
     .filter(({ clusters }) => options.identifiesCaller && clusters !== null)
     .map(({ name }) => family.scopeOf(name))
   const callers = await findCallers(family.aws, scopes)
+  const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
+  const next = stepAfterCheck(family, results, findings)
+  const listings = checked.flatMap(({ keys }) => keys)
+  const lacksCheckValue = listings.some(({ keys }) => keys.some((key) => key.checkValue === null))
   return {
-    ...conclude(family, results, options),
+    family: settings.name,
+    state: readinessOf(findings),
+    needsAttention:
+      checked.some(({ lacksKeys }) => lacksKeys) ||
+      findings.some(
+        (one) => one.severity !== 'note' && !isAboutKeys(one) && !isExpected(one, status),
+      ),
+    outage: status.outage,
+    regions: settings.regions.map((name) => summarizeCheckedRegion(name, results)),
+    findings: withNextStep(findings, next),
+    next,
+    users: settings.users.map(formatUser),
+    password:
+      status.passwordSince === null
+        ? null
+        : { createdAt: status.passwordSince, dueAt: status.dueAt },
+    history: status.history,
+    notChecked: [
+      ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
+      ...(listings.length > 0 ? [] : ['keys']),
+      ...(lacksCheckValue ? ['the values of keys that have no check value'] : []),
+      ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
+    ],
+    simulated: (await orError(family.aws.isSimulated(settings.members[0]))) === true,
+    accepted: checked
+      .filter((health) => checkedCondition(health) === 'works')
+      .flatMap((health) => health.listings.map(({ target }) => target.id)),
     by: callers.map(({ arn, behindRole }) => behindRole ?? arn),
     accounts: callers.flatMap(({ arn }) => accountOf(arn) ?? []),
   }
@@ -178,7 +210,6 @@ interface CheckResults extends FamilyReading {
   readonly shared: Pick<Findings, 'all' | 'needs'>
   readonly status: Status
   readonly restorePoints: readonly RestorePoint[]
-  readonly simulated: boolean
 }
 
 /** Runs every check. A new one belongs here, unless a failover should make it too. */
@@ -209,9 +240,8 @@ async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promi
   }
   const status = describeFamily(family, allRegions, skip)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
-  const [restorePoints, simulated] = await Promise.all([
+  const [restorePoints] = await Promise.all([
     waitForAll(checked.map(checkBackups)),
-    answering[0] && orError(family.aws.isSimulated(family.scopeOf(answering[0]))),
     waitForAll(checked.map((health) => checkSecrets(health, [...regions.values()]))),
     shared.tryOrAdd(() => searchClones(family, answering, shared)),
   ])
@@ -227,7 +257,6 @@ async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promi
     shared,
     status,
     restorePoints: restorePoints.flat(),
-    simulated: simulated === true,
   }
 }
 
@@ -238,49 +267,6 @@ async function askFirst(family: OpenFamily, name: RegionName) {
     orError(fetchState(family, name)),
   ])
   return { name, clusters, state }
-}
-
-/** Sums up what the checks have found, and chooses the next step. */
-function conclude(
-  family: OpenFamily,
-  results: CheckResults,
-  options: RegionCheckOptions,
-): Omit<FamilyCheck, 'by' | 'accounts'> {
-  const { settings } = family
-  const { checked, shared, status, simulated } = results
-  const findings = worstFirst([...checked.flatMap((health) => health.findings.all), ...shared.all])
-  const next = stepAfterCheck(family, results, findings)
-  const listings = checked.flatMap(({ keys }) => keys)
-  const lacksCheckValue = listings.some(({ keys }) => keys.some((key) => key.checkValue === null))
-  return {
-    family: settings.name,
-    state: readinessOf(findings),
-    needsAttention:
-      checked.some(({ lacksKeys }) => lacksKeys) ||
-      findings.some(
-        (one) => one.severity !== 'note' && !isAboutKeys(one) && !isExpected(one, status),
-      ),
-    outage: status.outage,
-    regions: settings.regions.map((name) => summarizeCheckedRegion(name, results)),
-    findings: withNextStep(findings, next),
-    next,
-    users: settings.users.map(formatUser),
-    password:
-      status.passwordSince === null
-        ? null
-        : { createdAt: status.passwordSince, dueAt: status.dueAt },
-    history: status.history,
-    notChecked: [
-      ...(settings.secret === undefined ? ["your applications' copy of the password"] : []),
-      ...(listings.length > 0 ? [] : ['keys']),
-      ...(lacksCheckValue ? ['the values of keys that have no check value'] : []),
-      ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
-    ],
-    simulated,
-    accepted: checked
-      .filter((health) => checkedCondition(health) === 'works')
-      .flatMap((health) => health.listings.map(({ target }) => target.id)),
-  }
 }
 
 /** Tells whether a finding is only about a failover, or a run that is at work or has yet to come. */
@@ -402,11 +388,8 @@ function compareOtherUsers(
 ): void {
   const listings = checked.flatMap((health) => health.listings)
   const differing = rowsByUser(listings)
-    .filter(
-      (rows) =>
-        rows.length < listings.length || rows.some((row) => isLocked(row) || lacksUser([row], row)),
-    )
     .map(([user]) => user)
+    .filter((user) => !listings.every((listing) => canLogIn(listing, user)))
     .filter((user) => !family.settings.users.some((own) => sameUser(own, user)))
   if (differing.length === 0) return
   findings.note(

@@ -70,7 +70,13 @@ export async function checkRegion(
   if (changing) reportUnfinished(health, changing.stopped)
   if (state && !mayLogIn(health, state, request)) return health
 
-  await tryPasswords(health, state, request.peers ?? listed, request)
+  const published = health.region ? publishedCredentials(family.settings, health.region) : []
+  if (health.region) reportMissingPasswords(health, published)
+  const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
+  await findings.tryOrAdd(async () => {
+    const client = await family.openClient(request.peers ?? listed)
+    await checkLogins(health, client, isWritable ? state : null, published, request)
+  })
   if (family.settings.alternate) reportKeyless(health)
   else reportKeylessBackup(health, request)
   return health
@@ -118,24 +124,6 @@ function mayLogIn(
       needs: 'repair',
     })
   return otherRun === null
-}
-
-/** Tries the applications' passwords, and sets `health.contact`. */
-async function tryPasswords(
-  health: RegionHealth,
-  state: StoredState | null,
-  peers: readonly Cluster[],
-  request: RegionCheckRequest,
-): Promise<void> {
-  const { family, findings } = health
-  const published = health.region ? publishedCredentials(family.settings, health.region) : []
-  if (health.region) reportMissingPasswords(health, published)
-  const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
-  const isAccepted = await findings.tryOrAdd(async () => {
-    const client = await family.openClient(peers)
-    return checkLogins(health, client, { state: isWritable ? state : null, published }, request)
-  })
-  if (isAccepted !== null) health.contact ??= isAccepted ? 'accepted' : 'refused'
 }
 
 /** An alternating user may be able to log in, and still have no key to use. Its Region doesn't work then. */

@@ -33,16 +33,6 @@ import { desiredGeneration, hasCredential, hasUser } from '../state/history.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
-/** The passwords that a Region's applications get, and the state that records their refusals. */
-interface Passwords {
-  /**
-   * Null if the state can't be read or written. A refusal couldn't be recorded then, so no password
-   * is tried.
-   */
-  readonly state: StoredState | null
-  readonly published: readonly Credential[]
-}
-
 /** What the logins in one Region share. */
 interface LoginContext {
   readonly health: RegionHealth
@@ -54,23 +44,24 @@ interface LoginContext {
 }
 
 /**
- * Logs in on a Region's clusters in turn, and adds the findings, users and keys to `health`.
- * @returns true if all clusters accepted a password for every user (with `alternate`, for one of
- *   the two), false if a login failed, and null if the check couldn't tell
+ * Logs in on a Region's clusters in turn, and adds the findings, users and keys to `health`. Its
+ * `contact` becomes `accepted` if all clusters accepted a password for every user (with `alternate`,
+ * for one of the two), and `refused` if a login failed.
+ * @param state null if it can't be read or written. A refusal couldn't be recorded then, so no
+ *   password is tried.
  */
 export async function checkLogins(
   health: RegionHealth,
   client: HsmClient,
-  passwords: Passwords,
+  state: StoredState | null,
+  published: readonly Credential[],
   options: RegionCheckOptions,
-): Promise<boolean | null> {
+): Promise<void> {
   const { settings, operator } = health.family
-  const { state, published } = passwords
   const credentials = state ? oneForEachSlot(settings, published) : []
   const sessions = new SessionPool(client, operator)
   const watch = watchForChange(health.family, state && !options.isFailover ? [state] : [])
-  const retry = options.retryStored ? 'stored-once' : (options.retry ?? false)
-  const guard = new LoginGuard(health.family, sessions, retry, [], watch)
+  const guard = new LoginGuard(health.family, sessions, options.retry ?? false, [], watch)
   const context = { health, options, sessions, guard, credentials }
   const verdicts: (boolean | null)[] = []
   try {
@@ -84,9 +75,9 @@ export async function checkLogins(
   } finally {
     await sessions.close()
   }
-  if (verdicts.includes(false)) return false
   const isComplete = emptySlots(settings, credentials).length === 0 && !verdicts.includes(null)
-  return isComplete && verdicts.length > 0 ? true : null
+  if (verdicts.includes(false)) health.contact ??= 'refused'
+  else if (isComplete && verdicts.length > 0) health.contact ??= 'accepted'
 }
 
 /**
@@ -272,7 +263,7 @@ async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promi
     requireAdmin(listing, cluster.admin, quorum.change, health.family.settings.signers)
   const { family } = health
   if (logsIn) {
-    const scope = adminScopeOf(family, cluster, options.retry)
+    const scope = adminScopeOf(family, cluster, options.retry === true)
     const credential = await logInAdmin(
       scope,
       await sessions.get('admin', cluster.targets),

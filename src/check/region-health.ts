@@ -35,10 +35,11 @@ export interface RegionHealth extends Evidence {
 export interface RegionCheckOptions {
   /** The Regions and HSMs to leave out. */
   readonly skip?: Skip | undefined
-  /** Whether passwords that were refused may be tried once more. */
-  readonly retry?: boolean | undefined
-  /** Whether a stored password may be tried once more, unless a failover or failback has done so. */
-  readonly retryStored?: boolean
+  /**
+   * Whether passwords that were refused may be tried once more. `stored-once` allows that for a stored
+   * password, unless a failover or failback has done so.
+   */
+  readonly retry?: boolean | 'stored-once' | undefined
   /**
    * Whether to list the users' keys. By default, they are listed if the utility can do that. With CMU,
    * `true` causes a finding.

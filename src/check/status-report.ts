@@ -1,6 +1,12 @@
 import { nextStep } from '../advice/next-step.js'
 import type { Step } from '../advice/step.js'
-import { hasCode, LockstepError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
+import {
+  hasCode,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../common/errors.js'
 import { Skip } from '../common/skip.js'
 import type { Families } from '../family/families.js'
 import type { OpenFamily } from '../family/family.js'
@@ -31,7 +37,8 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
   const ends = await chosen.readEach(async (family, skip) => {
     const status = await readStatus(family, skip)
     throwIfInterrupted(family.operator.signal)
-    if (await isSimulated(family, status)) simulated = true
+    if ((await orError(family.aws.isSimulated(family.settings.members[0]))) === true)
+      simulated = true
     return status
   })
   const families = withoutErrors(ends.map(({ result }) => result))
@@ -51,9 +58,4 @@ export async function readStatus(
 ): Promise<StatusWithStep> {
   const { allRegions, skip } = await readFamily(family, given)
   return { ...describeFamily(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
-}
-
-async function isSimulated(family: OpenFamily, { regions }: Status): Promise<boolean> {
-  const read = regions.find(({ state }) => !['skipped', 'lost', 'unknown'].includes(state))
-  return read !== undefined && family.aws.isSimulated(family.scopeOf(read.region))
 }

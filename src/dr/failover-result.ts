@@ -11,12 +11,16 @@ import {
   worstFirst,
 } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
-import { joinSteps } from '../advice/step.js'
-import { checkedCondition, evidenceOfChecks, regionsOf } from '../check/region-health.js'
+import {
+  checkedCondition,
+  evidenceOfChecks,
+  type RegionHealth,
+  regionsOf,
+} from '../check/region-health.js'
 import type { RegionName } from '../common/ids.js'
 import { formatList } from '../common/text.js'
 import { outageOf } from '../regions/region.js'
-import type { FailoverFacts } from './family-failover.js'
+import type { FamilyFailover } from './family-failover.js'
 import { noteUnseenCopy, type Recovery } from './recovery.js'
 import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
 
@@ -37,16 +41,16 @@ export interface Failover extends Recovery {
  * If a family has only cold Regions left, and none was to be started, returns the best one to start:
  * one with a cluster and a backup, if there is such a one.
  */
-export function findRegionToStart({ regions, toStart }: FailoverFacts): RegionName | undefined {
+export function findRegionToStart({ regions, toStart }: FamilyFailover): RegionName | undefined {
   if (toStart.length > 0 || !regions.every(({ hsms }) => hsms === 0)) return undefined
   const withBackup = regions.filter(({ backupAt }) => backupAt !== null)
   return (withBackup.find(({ create }) => create.length === 0) ?? withBackup[0])?.region
 }
 
 /** @param suggested what `findRegionToStart` has returned for all families, so one step starts all */
-export function concludeFailover(facts: FailoverFacts, suggested: readonly RegionName[]): Failover {
-  const { family, skip, checked, regions, toStart, started, repairs, interrupted } = facts
-  const candidates = [...toStart, findRegionToStart(facts)]
+export function concludeFailover(run: FamilyFailover, suggested: readonly RegionName[]): Failover {
+  const { family, skip, checked, regions, toStart, started, repairs, interrupted } = run
+  const candidates = [...toStart, findRegionToStart(run)]
   const needsCluster = regions.some(
     (one) => candidates.includes(one.region) && one.create.length > 0,
   )
@@ -54,25 +58,25 @@ export function concludeFailover(facts: FailoverFacts, suggested: readonly Regio
   const change = repairs.findLast((one) => 'status' in one) ?? null
   const failover = {
     family: family.settings.name,
-    outcome: outcomeOf(facts, changed, needsCluster),
+    outcome: outcomeOf(run, changed, needsCluster),
     error: [...repairs, ...started].find(({ error }) => error !== null)?.error ?? null,
     changed,
     lost: skip.lost,
     interrupted,
     regions,
     needsCluster,
-    holdsJobs: isRecorded(facts) && family.settings.everyMs !== undefined,
-    isDryRun: facts.request.dryRun === true,
-    findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notesOn(facts)],
+    holdsJobs: isRecorded(checked) && family.settings.everyMs !== undefined,
+    isDryRun: run.request.dryRun === true,
+    findings: [...worstFirst(mergeFindings([...repairs, ...regions])), ...notesOn(run)],
     change,
     delivery: change?.delivery,
   }
-  const next = nextStep(family, regionsOf(checked), skip, stepFacts(facts, failover, suggested))
+  const next = nextStep(family, regionsOf(checked), skip, stepFacts(run, failover, suggested))
   return { ...failover, findings: withNextStep(failover.findings, next), next }
 }
 
 function outcomeOf(
-  { request, checked, starts, started, repairs }: FailoverFacts,
+  { request, checked, starts, started, repairs }: FamilyFailover,
   changed: boolean,
   needsCluster: boolean,
 ): Failover['outcome'] {
@@ -89,7 +93,7 @@ function outcomeOf(
 }
 
 /** Says what the verdict doesn't rest on, and what follows from the failover. */
-function notesOn({ family, skip, request, checked, regions }: FailoverFacts): Finding[] {
+function notesOn({ family, skip, request, checked, regions }: FamilyFailover): Finding[] {
   const { settings } = family
   const notes = new Findings(null)
   if (regions.some(({ works }) => works)) {
@@ -104,8 +108,7 @@ function notesOn({ family, skip, request, checked, regions }: FailoverFacts): Fi
     if (findings.some(({ code }) => code === 'STARTED'))
       notes.note('NOT_CHECKED', `Other users and admins in ${region} have the backup's passwords`)
   }
-  if (skip.lost.length === 0 || request.dryRun) return notes.all
-  if (!isRecorded({ checked }))
+  if (skip.lost.length > 0 && !request.dryRun && !isRecorded(checked))
     notes.note(
       'FAILED_OVER',
       "lockstep couldn't record the failover, so scheduled jobs aren't held",
@@ -113,17 +116,17 @@ function notesOn({ family, skip, request, checked, regions }: FailoverFacts): Fi
   return notes.all
 }
 
-function isRecorded({ checked }: Pick<FailoverFacts, 'checked'>): boolean {
+function isRecorded(checked: readonly RegionHealth[]): boolean {
   return outageOf([...regionsOf(checked).values()]) !== null
 }
 
 /** Collects what the choice of the next step goes by. */
 function stepFacts(
-  facts: FailoverFacts,
+  run: FamilyFailover,
   { outcome, error, findings, change, needsCluster }: Omit<Failover, 'next'>,
   suggested: readonly RegionName[],
 ): RunFacts {
-  const { skip, request, checked } = facts
+  const { skip, request, checked } = run
   const broken = checked.filter(needsRepair)
   // A repair that has ended leaves a Region broken if its state has no password to set.
   const wasLeftAlone =
@@ -132,23 +135,19 @@ function stepFacts(
       (one) =>
         checkedCondition(one) === 'stopped' || one.region?.state.document.generations.length === 0,
     )
-  const remedy = (error ?? uncuredByChange(findings)[0])?.remedy ?? null
-  const instruction =
-    'If one Region is in the way, add --skip with its name to repair the others first.'
-  const canSkip = error !== null && broken.length > 1
-  const added = findRegionToStart(facts) ? suggested : []
-  const isUnstarted = facts.starts.length > facts.started.length
+  const added = findRegionToStart(run) ? suggested : []
+  const isUnstarted = run.starts.length > run.started.length
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
     seen: evidenceOfChecks(checked),
     needs: needsOf(findings),
-    urgentRemedy: canSkip ? joinSteps({ instruction }, remedy) : remedy,
+    urgentRemedy: (error ?? uncuredByChange(findings)[0])?.remedy ?? null,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:
         error === null &&
         (wasLeftAlone || findings.some(({ code }) => code === 'PASSWORD_UNKNOWN')),
-      startable: needsCluster ? [] : [...added, ...(isUnstarted ? facts.toStart : [])],
+      startable: needsCluster ? [] : [...added, ...(isUnstarted ? run.toStart : [])],
       again: { lost: [...new Set([...request.lost, ...skip.lost])], start, skip: skip.names },
     },
   }

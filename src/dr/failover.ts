@@ -55,12 +55,11 @@ export async function failOver(
   }
 
   // Listing the backups can take long, so it comes after the logins and the repairs.
-  const ends = await waitForAll(runs.map((run) => run.end()))
-  const toStart = [...new Set(ends.flatMap((end) => findRegionToStart(end) ?? []))]
-  const results = ends.map((end) => concludeFailover(end, toStart))
+  await waitForAll(runs.map((run) => run.end()))
+  const toStart = [...new Set(runs.flatMap((run) => findRegionToStart(run) ?? []))]
   return checked
     .map(endingOf)
-    .map((run) => (run instanceof Failure ? run : (results[runs.indexOf(run)] as Failover)))
+    .map((run) => (run instanceof Failure ? run : concludeFailover(run, toStart)))
 }
 
 /** Adds a family's lost Regions to its `skip`: those of `--lost`, or else those that it remembers. */

@@ -56,31 +56,22 @@ export interface FailoverRequest extends ChangeRequest {
   onRegion?(region: RemainingRegion, family: string): void
 }
 
-/** All that one family's failover has seen and done. */
-export interface FailoverFacts {
-  readonly family: OpenFamily
-  readonly skip: Skip
-  readonly request: FailoverRequest
+/**
+ * One family's failover, with all that it has seen and done. Only `check` throws. The other steps keep
+ * their errors for `concludeFailover`.
+ */
+export class FamilyFailover {
   readonly interrupted: ChangingKind | null
-  /** The last check of each remaining Region. */
-  readonly checked: readonly TimedHealth[]
-  readonly regions: readonly RemainingRegion[]
   /** The Regions that `--start` applies to in this family. */
   readonly toStart: readonly RegionName[]
-  readonly starts: readonly StartPlan[]
-  /** How each of `starts` has ended. Empty if they weren't confirmed. */
-  readonly started: readonly ClusterStart[]
-  /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
-  readonly repairs: readonly (ChangeResult | Failure)[]
-}
-
-/** One family's failover. Only `check` throws. The other steps keep their errors for `end`. */
-export class FamilyFailover {
   readonly starts: StartPlan[] = []
-  readonly #toStart: readonly RegionName[]
-  readonly #interrupted: ChangingKind | null
-  readonly #repairs: (ChangeResult | Failure)[] = []
-  #started: Promise<ClusterStart[]> = Promise.resolve([])
+  /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
+  readonly repairs: (ChangeResult | Failure)[] = []
+  /** How each of `starts` has ended. Empty before `end`, and if they weren't confirmed. */
+  started: readonly ClusterStart[] = []
+  /** Empty before `end`. */
+  regions: readonly RemainingRegion[] = []
+  #starting: Promise<ClusterStart[]> = Promise.resolve([])
   /** Each Region's backups are listed once, since starting a cluster makes a new one. */
   readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
 
@@ -98,11 +89,11 @@ export class FamilyFailover {
     const outage = { lost, at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
     const isRecorded = lost.length > 0 && !request.dryRun
     // With `--retry`, the repair makes the one more try.
-    const retryStored = isRecorded && !request.retry
+    const retry = isRecorded && !request.retry ? 'stored-once' : false
     const checked = await waitForAll(
       includedRegions(family.settings, skip).map(async (name) => {
         const found = isRecorded ? await recordOutage(family, name, outage) : {}
-        const health = await checkRemainingRegion(family, name, { ...found, retryStored, skip })
+        const health = await checkRemainingRegion(family, name, { ...found, retry, skip })
         throwIfInterrupted(family.operator.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
@@ -112,7 +103,7 @@ export class FamilyFailover {
     for (const message of describeNotFailedBack(checked))
       family.operator.report({ type: 'warning', message })
     const run = new FamilyFailover(family, skip, request, checked)
-    for (const health of checked.filter(({ name }) => run.#toStart.includes(name)))
+    for (const health of checked.filter(({ name }) => run.toStart.includes(name)))
       run.starts.push(...(await planStart(health, await run.#backupsOf(health))))
     return run
   }
@@ -120,11 +111,12 @@ export class FamilyFailover {
   private constructor(
     readonly family: OpenFamily,
     readonly skip: Skip,
-    private readonly request: FailoverRequest,
-    private checked: readonly TimedHealth[],
+    readonly request: FailoverRequest,
+    /** The last check of each remaining Region. */
+    public checked: readonly TimedHealth[],
   ) {
-    this.#interrupted = interruptedIn(regionsOf(checked).values())
-    this.#toStart = chooseRegionsToStart(checked, request).map(({ name }) => name)
+    this.interrupted = interruptedIn(regionsOf(checked).values())
+    this.toStart = chooseRegionsToStart(checked, request)
   }
 
   /** Plans the change that the Regions need before any is started. Null if they need none. */
@@ -155,13 +147,13 @@ export class FamilyFailover {
 
   /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
   beginStart(start: (cluster: Member) => Promise<ClusterStart>): void {
-    this.#started = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
+    this.#starting = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
   }
 
   /** Waits for the new HSMs, and sets the password on those that are ACTIVE by then. */
   async finishStart(): Promise<void> {
     const { family, request } = this
-    const ends = await this.#started
+    const ends = await this.#starting
     const mayStopWorking = this.checked.some(
       (one) => works(one) && this.#isStarting(one) && one.clusters?.length !== 1,
     )
@@ -192,32 +184,20 @@ export class FamilyFailover {
     await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]), created)
   }
 
-  /** Lists the Regions' backups, and returns all that is known. */
-  async end(): Promise<FailoverFacts> {
-    const { family, skip, request, checked, starts } = this
-    const started = await this.#started
-    const restored = starts.filter(({ restores }) => restores && started.length > 0)
-    const regions = checked.map(async (health) => {
+  /** Lists the Regions' backups, and sums up each Region. */
+  async end(): Promise<void> {
+    this.started = await this.#starting
+    const restored = this.starts.filter(({ restores }) => restores && this.started.length > 0)
+    const regions = this.checked.map(async (health) => {
       const isRestored = restored.some(({ cluster }) => cluster.region === health.name)
       return summarizeRegion(health, await this.#backupsOf(health), isRestored)
     })
-    return {
-      family,
-      skip,
-      request,
-      interrupted: this.#interrupted,
-      checked,
-      regions: await waitForAll(regions),
-      toStart: this.#toStart,
-      starts,
-      started,
-      repairs: this.#repairs,
-    }
+    this.regions = await waitForAll(regions)
   }
 
   #addRepair(result: ChangeResult | LockstepError): Ending {
     const ending = endingOf({ family: this.family.settings.name, result })
-    this.#repairs.push(ending)
+    this.repairs.push(ending)
     return ending
   }
 

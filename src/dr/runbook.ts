@@ -88,7 +88,6 @@ async function collectFamilyFacts(family: OpenFamily) {
   const { members, regions, users, state } = settings
   const clusters = await listReachableClusters(family)
   const utility = chooseUtility(settings, clusters)
-  const rows = describeClusterRows(family)
   const secrets = regions.flatMap((region) => secretsOf(family, region))
   return {
     family: settings.name,
@@ -99,8 +98,8 @@ async function collectFamilyFacts(family: OpenFamily) {
     listsKeys: capabilitiesOf(utility).listsKeys,
     regions,
     members,
-    rows,
-    hasCold: rows.length > members.length || members.some(({ role }) => role === 'cold'),
+    rows: describeClusterRows(family),
+    hasCold: settings.backupRegions.length > 0 || members.some(({ role }) => role === 'cold'),
     hasHooks: settings.hooks['before-change'] !== undefined,
     alternate: settings.alternate,
     users: users.map((user) => ({ ...user, role: user.type === 'CU' ? 'crypto-user' : 'admin' })),
@@ -179,23 +178,17 @@ async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...C
 }
 
 /** Returns a row for each cluster, and for each Region that has only backups. */
-function describeClusterRows(family: OpenFamily) {
-  const { members, regions } = family.settings
-  const withOnlyBackups = regions
-    .filter((region) => !members.some((member) => member.region === region))
-    .map((region) => ({
-      ...family.scopeOf(region),
-      clusterId: '',
-      role: 'cold, only backups',
-      admin: members[0].admin,
-    }))
-  return [...members, ...withOnlyBackups].map((row) => ({
-    region: row.region,
-    clusterId: row.clusterId,
-    kind: row.role,
-    admin: row.admin.name,
-    at: shellWord(awsFlags(row)),
-  }))
+function describeClusterRows({ settings }: OpenFamily) {
+  return localSettingsOf(settings).map((local) => {
+    const member = settings.members.find((one) => one === local)
+    return {
+      region: local.region,
+      clusterId: member?.clusterId ?? '',
+      kind: member?.role ?? 'cold, only backups',
+      admin: local.admin.name,
+      at: shellWord(awsFlags(local)),
+    }
+  })
 }
 
 function describeAdminSecrets({ settings }: OpenFamily) {

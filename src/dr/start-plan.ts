@@ -46,20 +46,20 @@ export function requireStartable(families: Families, start: readonly RegionName[
  * Returns those of a family's remaining Regions that `--start` applies to. HSMs cost money, so with
  * `--all` that is at most one, and only if the family has no other Region left.
  */
-export function chooseRegionsToStart<Health extends RegionHealth>(
-  remaining: readonly Health[],
+export function chooseRegionsToStart(
+  remaining: readonly RegionHealth[],
   { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
-): Health[] {
+): RegionName[] {
   const named = remaining.filter(
     ({ family, name }) => start.includes(name) && isListedAsCold(family.settings, name),
   )
-  if (!all) return named
+  if (!all) return named.map(({ name }) => name)
   const chosen =
     named.find(({ hsmCount }) => hsmCount) ??
     named.find(({ clusters }) => clusters?.length) ??
     named[0]
   const isLast = remaining.every((health) => health === chosen || health.hsmCount === 0)
-  return chosen && isLast ? [chosen] : []
+  return chosen && isLast ? [chosen.name] : []
 }
 
 /** Plans a Region's cold clusters. It leaves out those that have started, and need nothing more. */
