@@ -12,7 +12,14 @@ import {
 } from '../client-config/installation.js'
 import { requireActive } from '../clusters/active.js'
 import { activeHsms, type Cluster } from '../clusters/cluster.js'
-import { hasCode, LockstepError, orError, throwIfInterrupted, tryOrNull } from '../common/errors.js'
+import {
+  hasCode,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  tryOrNull,
+  withoutErrors,
+} from '../common/errors.js'
 import { formatUser, summarizeUsers } from '../common/hsm-user.js'
 import type { RegionName } from '../common/ids.js'
 import { distinctBy } from '../common/maps.js'
@@ -63,15 +70,15 @@ export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
 }
 
 async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
-  const { name, users, regions: names } = family.settings
-  const regions = await Promise.all(names.map((region) => diagnoseRegion(family, region)))
+  const { name, users, regions } = family.settings
   // A state is compared with the clusters, so all of them are listed first.
-  await Promise.all(
-    regions.map(async ({ region, checks, answers }) => {
-      if (answers) checks.push(...(await diagnoseSecrets(family, region)))
-    }),
+  const answers = await Promise.all(
+    regions.map(async (region) => ({ region, listed: await orError(family.listClusters(region)) })),
   )
-  const clusters = regions.flatMap((region) => region.clusters)
+  const ofRegions = await Promise.all(
+    answers.map(({ region, listed }) => diagnoseRegion(family, region, listed)),
+  )
+  const clusters = withoutErrors(answers.map(({ listed }) => listed)).flat()
   // Without clusters, the utility can't be checked: their HSM type decides which one is needed.
   const ofHost = clusters.length === 0 ? [] : await diagnoseClusters(family, clusters)
   for (const signer of Object.values(family.settings.signers).flat()) {
@@ -83,7 +90,7 @@ async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
     const unchecked = `whoever can read the state of ${name} is an admin of the HSMs, since "users" has ${formatUser(admin)}`
     ofHost.push(await runCheck('state', null, Promise.resolve({ unchecked })))
   }
-  return [...regions.flatMap(({ checks }) => checks), ...ofHost]
+  return [...ofRegions.flat(), ...ofHost]
 }
 
 /**
@@ -131,24 +138,19 @@ function stepForProblems(checks: readonly DoctorCheck[], again: LockstepCommand)
 async function diagnoseRegion(
   family: OpenFamily,
   region: RegionName,
-): Promise<{
-  region: RegionName
-  answers: boolean
-  checks: DoctorCheck[]
-  clusters: readonly Cluster[]
-}> {
-  const [identity, clusters] = await Promise.all([
-    runCheck('identity', region, checkIdentity(family.aws, family.scopeOf(region))),
-    orError(family.listClusters(region)),
-  ])
-  if (!(clusters instanceof LockstepError))
-    return { region, answers: true, checks: [identity], clusters }
-
+  listed: readonly Cluster[] | LockstepError,
+): Promise<DoctorCheck[]> {
+  const identity = await runCheck(
+    'identity',
+    region,
+    checkIdentity(family.aws, family.scopeOf(region)),
+  )
   const checks = [identity]
-  if (clusters.code !== identity.code) checks.push(failedCheck('route', region, clusters))
+  if (listed instanceof LockstepError && listed.code !== identity.code)
+    checks.push(failedCheck('route', region, listed))
   // After one of these errors, reading the secrets would only fail with the same error.
-  const answers = !hasCode(clusters, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED', 'AWS_FAILED')
-  return { region, answers, checks, clusters: [] }
+  if (hasCode(listed, 'AWS_UNREACHABLE', 'AWS_SIGN_IN_FAILED', 'AWS_FAILED')) return checks
+  return [...checks, ...(await diagnoseSecrets(family, region))]
 }
 
 async function diagnoseClusters(
