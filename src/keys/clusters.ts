@@ -4,9 +4,8 @@
 import { nextStep } from '../advice/next-step.js'
 import { requireClones } from '../clusters/clones.js'
 import { requireDistinctAddresses } from '../clusters/cluster.js'
-import { hasCode, LockstepError, waitForAll } from '../common/errors.js'
+import { LockstepError, waitForAll } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
-import { rerunStep } from '../common/operator.js'
 import type { Credential } from '../common/password.js'
 import type { Skip } from '../common/skip.js'
 import type { OpenFamily } from '../family/family.js'
@@ -96,13 +95,7 @@ function requireUsable(
   skip: Skip,
 ): Region {
   const region = allRegions.get(name) as Region | LockstepError
-  if (region instanceof LockstepError) {
-    const purpose = `If you don't need ${name}, go on without it`
-    const isUnreachable = hasCode(region, 'AWS_UNREACHABLE')
-    throw region.withRemedy(
-      isUnreachable ? rerunStep(family.operator, purpose, { skip: name }) : null,
-    )
-  }
+  if (region instanceof LockstepError) throw region
   const damage = damageError(family, region.state)
   if (damage) throw damage
   const blocker = describeChange(family, name, region.state.document)

@@ -285,9 +285,8 @@ function reportUnfinished(
       gap.kind === 'missing'
         ? `copy ${counted(keys.length, 'key')} from ${formatCluster(gap.from)} to ${formatCluster(gap.to)}`
         : `share ${counted(keys.length, 'key')} with ${gap.user.name} on ${formatCluster(gap.to)}`
-    let headline = `didn't get to ${what}`
-    if (result === 'sent') headline = `began to ${what}, but didn't get to confirm that`
-    if (result === 'failed') headline = `couldn't ${what}`
+    const headline =
+      result === 'failed' ? `couldn't ${what}` : `didn't get to ${what}, or to confirm that`
     const message = new Message(headline, keysDetail(keys), words !== null && new Quotation(words))
     const { region } = gap.kind === 'missing' ? gap.from : gap.to
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: region })
