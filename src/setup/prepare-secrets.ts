@@ -146,12 +146,8 @@ function stepAfterInit(family: OpenFamily, [error]: readonly LockstepError[]): S
       command: family.command('doctor'),
     }
   if (error.remedy?.command) return error.remedy
-  const wasStopped = hasCode(error, 'INTERRUPTED', 'SECRET_UNUSABLE')
-  const when = wasStopped
-    ? 'Correct any wrong name in lockstep.yaml, and finish'
-    : 'Once you have fixed that, finish'
   return {
-    instruction: `${when} setting up the secrets:`,
+    instruction: 'Once that is fixed, and the names in lockstep.yaml are right, finish the setup:',
     command: family.command('init'),
   }
 }
