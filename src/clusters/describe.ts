@@ -10,7 +10,7 @@ import { type Aws, type AwsScope, asName } from '../aws/aws.js'
 import { awsError, timeoutSignal } from '../aws/errors.js'
 import { tryOrNull } from '../common/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../common/ids.js'
-import { cached } from '../common/maps.js'
+import { cached, distinctBy } from '../common/maps.js'
 import { foreignText } from '../common/printable.js'
 import { sha256Hex } from '../common/sha256.js'
 import { type Cluster, type Hsm, normalizeAddress } from './cluster.js'
@@ -77,17 +77,13 @@ export async function describeBackups(aws: Aws, scope: AwsScope): Promise<Backup
   const { paginateDescribeBackups } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
     const client = await aws.cloudHsm(scope)
-    const backups = new Map<string, Backup>()
+    const backups: Backup[] = []
     for (const isShared of [false, true]) {
       const request = isShared ? { Shared: true } : {}
-      for await (const page of paginateDescribeBackups({ client }, request)) {
-        for (const listed of page.Backups ?? []) {
-          const backup = toBackup(listed, scope.region, isShared)
-          if (!backups.has(backup.backupId)) backups.set(backup.backupId, backup)
-        }
-      }
+      for await (const { Backups = [] } of paginateDescribeBackups({ client }, request))
+        backups.push(...Backups.map((listed) => toBackup(listed, scope.region, isShared)))
     }
-    return [...backups.values()]
+    return distinctBy(backups, ({ backupId }) => backupId)
   } catch (error) {
     throw awsError(error, 'DescribeBackups', scope)
   }

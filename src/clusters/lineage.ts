@@ -1,6 +1,9 @@
-import { findDifference, pairsOf, shortFingerprint } from './clones.js'
+import { groupBy } from '../common/maps.js'
 import type { Cluster } from './cluster.js'
 import type { Backup } from './describe.js'
+
+/** This many digits tell an account's certificates apart. `requireClones` compares all of them. */
+const FINGERPRINT_DIGITS = 12
 
 /** Clusters that are clones of each other, or one cluster without clones. */
 export interface CloneGroup {
@@ -13,9 +16,8 @@ export interface CloneGroup {
 }
 
 /**
- * Groups clusters into clones, first by their certificates and then by their backups. Clusters with
- * the same cluster certificate share a backup history. Clusters whose certificates or modes differ
- * never end up in one group.
+ * Groups clusters into clones, which are those with the same cluster certificate. A cluster that shows
+ * no certificate goes with the cluster from whose backup it was created.
  * Sources: AWS CloudHSM User Guide on cloned clusters; KMS API,
  * `CloudHsmClusterNotRelatedException`.
  */
@@ -23,25 +25,11 @@ export function groupClones(
   clusters: readonly Cluster[],
   backups: readonly Backup[],
 ): CloneGroup[] {
-  let groups = clusters.map((cluster): CloneGroup => ({ clusters: [cluster], evidence: [] }))
-  for (const findLink of [linkByCertificate, linkByBackup]) {
-    for (const [first, second] of pairsOf(clusters)) {
-      // This rules out most pairs, and costs less than a search of the backups.
-      if (findDifference(first, second) !== null) continue
-      const link = findLink(first, second, backups)
-      if (link === null) continue
-      const linked = groups.filter(
-        (group) => group.clusters.includes(first) || group.clusters.includes(second),
-      )
-      const members = clusters.filter((cluster) =>
-        linked.some((group) => group.clusters.includes(cluster)),
-      )
-      if (pairsOf(members).some((pair) => findDifference(...pair) !== null)) continue
-      const evidence = new Set([...linked.flatMap((group) => group.evidence), link])
-      groups = groups.filter((group) => !linked.includes(group))
-      groups.push({ clusters: members.sort(originalFirst), evidence: [...evidence] })
-    }
-  }
+  const byOrigin = groupBy(clusters, (cluster) => describeLineage(cluster, clusters, backups))
+  const groups = [...byOrigin].map(([origin, clones]) => ({
+    clusters: clones.toSorted(originalFirst),
+    evidence: clones.length > 1 ? [`same ${origin}`] : [],
+  }))
   return groups.sort((a, b) => b.clusters.length - a.clusters.length)
 }
 
@@ -56,23 +44,19 @@ function originalFirst(a: Cluster, b: Cluster): number {
   return Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 }
 
-function linkByCertificate(first: Cluster, second: Cluster): string | null {
-  const fingerprint = first.certificateFingerprint
-  if (fingerprint === null || fingerprint !== second.certificateFingerprint) return null
-  return `same cluster certificate (SHA-256 ${shortFingerprint(fingerprint)})`
-}
-
-function linkByBackup(first: Cluster, second: Cluster, backups: readonly Backup[]): string | null {
-  const [one, other] = [first.clusterId, second.clusterId]
-  const parentOfOne = findSourceBackup(first, backups)?.clusterId
-  const parentOfOther = findSourceBackup(second, backups)?.clusterId
-  if (parentOfOne === other) return `${one} was created from a backup of ${other}`
-  if (parentOfOther === one) return `${other} was created from a backup of ${one}`
-  if (parentOfOne && parentOfOne === parentOfOther) {
-    return `several clusters were created from backups of ${parentOfOne}`
-  }
-  if (first.sourceBackupId && first.sourceBackupId === second.sourceBackupId) {
-    return `several clusters were created from ${first.sourceBackupId}`
-  }
-  return null
+/** Names what a cluster has in common with its clones: a certificate, or else its oldest known ancestor. */
+function describeLineage(
+  cluster: Cluster,
+  clusters: readonly Cluster[],
+  backups: readonly Backup[],
+): string {
+  const { certificateFingerprint: fingerprint, sourceBackupId, clusterId } = cluster
+  if (fingerprint !== null)
+    return `cluster certificate (SHA-256 ${fingerprint.slice(0, FINGERPRINT_DIGITS)})`
+  // Leaving this cluster out ends the search even if the backups lead in a circle.
+  const others = clusters.filter((other) => other !== cluster)
+  const parentId = findSourceBackup(cluster, backups)?.clusterId
+  const parent = others.find((other) => other.clusterId === parentId)
+  if (parent !== undefined) return describeLineage(parent, others, backups)
+  return `origin (${parentId ?? sourceBackupId ?? clusterId})`
 }
