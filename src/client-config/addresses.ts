@@ -2,7 +2,7 @@
 import { createConnection } from 'node:net'
 import {
   type Cluster,
-  type HsmAddresses,
+  type HsmEndpoint,
   hasAddress,
   normalizeAddress,
 } from '../clusters/cluster.js'
@@ -12,67 +12,51 @@ interface AddressOptions {
   readonly port: number
   /**
    * The hostnames that a client config lists for the cluster, or for a clone. Their IP version is
-   * tried first.
+   * preferred.
    */
   readonly hostnames?: readonly string[]
   /** All clusters that AWS has listed, to detect an IPv4 address that two HSMs share. */
   readonly listed?: readonly Pick<Cluster, 'hsms'>[]
-  /** How long to wait for the IPv4 address before trying the IPv6 address too. */
-  readonly headStartMs?: number
   readonly connect?: typeof tryConnection
 }
 
 /** A connection that takes longer counts as timed out. */
-export const CONNECT_MS = 3_000
-
-/** RFC 8305 calls this the "Connection Attempt Delay". */
-const HEAD_START_MS = 250
+const CONNECT_MS = 3_000
 
 /**
- * Finds the address at which an HSM accepts TCP connections.
- * @returns the address that answered, with empty `failures`. If none answered, the address that was
- * tried first, with one failure for each address.
+ * Finds the address at which an HSM accepts TCP connections. Both are tried at once, but the second
+ * counts only if the preferred one fails. In a race, a nearer host in another network could win with
+ * the same private IPv4 address.
+ * @returns the address that answered, with empty `failures`. If none answered, the preferred
+ * address, with one failure for each address.
  */
 export async function findReachableAddress(
-  hsm: HsmAddresses,
-  {
-    port,
-    hostnames = [],
-    listed = [],
-    headStartMs = HEAD_START_MS,
-    connect = tryConnection,
-  }: AddressOptions,
+  hsm: HsmEndpoint,
+  { port, hostnames = [], listed = [], connect = tryConnection }: AddressOptions,
 ): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
-  const [first, second] = addressesByPreference(hsm, hostnames, listed)
+  const addresses = addressesByPreference(hsm, hostnames, listed)
   const ended = new AbortController()
-  async function attempt(address: EniIp): Promise<EniIp> {
-    const fault = await connect(address, port, ended.signal)
-    return fault === null ? address : Promise.reject(`${address} ${fault}`)
+  const attempts = addresses.map((address) => ({
+    address,
+    outcome: connect(address, port, ended.signal),
+  }))
+  const failures: string[] = []
+  for (const { address, outcome } of attempts) {
+    const fault = await outcome
+    if (fault === null) {
+      ended.abort()
+      return { address, failures: [] }
+    }
+    failures.push(`${address} ${fault}`)
   }
-  const leading = attempt(first)
-  let timer: NodeJS.Timeout | undefined
-  const headStart = new Promise((resolve) => {
-    // Only IPv4's head start is limited. If IPv6 goes first, IPv4 waits until it has failed: a
-    // private IPv4 address may lead to a nearer host in another network, which would win a race.
-    if (first === hsm.eniIp) timer = setTimeout(resolve, headStartMs)
-    leading.catch(resolve)
-  })
-  const attempts = second ? [leading, headStart.then(() => attempt(second))] : [leading]
-  try {
-    return { address: await Promise.any(attempts), failures: [] }
-  } catch (error) {
-    return { address: first, failures: (error as AggregateError).errors }
-  } finally {
-    clearTimeout(timer)
-    ended.abort()
-  }
+  return { address: addresses[0], failures }
 }
 
 function addressesByPreference(
-  hsm: HsmAddresses,
+  hsm: HsmEndpoint,
   hostnames: readonly string[],
   listed: readonly Pick<Cluster, 'hsms'>[],
-): readonly [EniIp, EniIp?] {
+): readonly [EniIp, ...EniIp[]] {
   const { eniIp, eniIpV6 } = hsm
   if (eniIpV6 === undefined) return [eniIp]
   // If networks overlap, two HSMs can share an IPv4 address, and a utility doesn't say which
@@ -85,19 +69,14 @@ function addressesByPreference(
   return model?.includes(':') ? [eniIpV6, eniIp] : [eniIp, eniIpV6]
 }
 
-/** An HSM with the `address` chosen for a client config to list. Without one, `eniIp` applies. */
-export interface RoutedHsm extends HsmAddresses {
-  readonly address?: EniIp
-}
-
 /**
  * Chooses an address for each HSM that has both IPv4 and IPv6, by connecting to it. An HSM with
  * only one address is returned unchanged, without a connection.
  */
-export function chooseAddresses<Hsm extends HsmAddresses>(
-  hsms: readonly Hsm[],
+export function chooseAddresses(
+  hsms: readonly HsmEndpoint[],
   options: AddressOptions,
-): Promise<(Hsm & RoutedHsm)[]> {
+): Promise<HsmEndpoint[]> {
   return Promise.all(
     hsms.map(async (hsm) =>
       hsm.eniIpV6 === undefined
@@ -108,7 +87,7 @@ export function chooseAddresses<Hsm extends HsmAddresses>(
 }
 
 /** Returns the address that a utility connects to. */
-export function hostnameOf({ address, eniIp }: RoutedHsm): EniIp {
+export function hostnameOf({ address, eniIp }: HsmEndpoint): EniIp {
   return address ?? eniIp
 }
 

@@ -1,7 +1,8 @@
 // Reads and generates `cloudhsm-cli.cfg`, the client config of CloudHSM CLI.
+
 import * as z from 'zod'
-import { hasAddress, normalizeAddress } from '../clusters/cluster.js'
-import { hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
+import { type HsmEndpoint, hasAddress, normalizeAddress } from '../clusters/cluster.js'
+import { hostnameOf, isHostname } from './addresses.js'
 import { DEFAULT_CA_FILE, filesIn, type LocateFile } from './certificates.js'
 import type { ConfigEntry, KnownClusters, RoutedCluster } from './entries.js'
 import { PORTS } from './installation.js'
@@ -148,6 +149,6 @@ function updatedElement(element: CliElement, { clusterId, hsms }: RoutedCluster)
   return { ...element, cluster: { cluster_id: clusterId, ...element.cluster, servers } }
 }
 
-function newServer(hsm: RoutedHsm): CliServer {
+function newServer(hsm: HsmEndpoint): CliServer {
   return { hostname: hostnameOf(hsm), port: PORTS['cloudhsm-cli'], enable: true }
 }

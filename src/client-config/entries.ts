@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type Cluster, hasAddress } from '../clusters/cluster.js'
+import { type Cluster, type HsmEndpoint, hasAddress } from '../clusters/cluster.js'
 import type { ClusterId } from '../common/ids.js'
-import type { RoutedHsm } from './addresses.js'
 import { type Certificates, checkIssuer, DEFAULT_CA_FILE } from './certificates.js'
 
 /**
@@ -43,7 +42,7 @@ export interface KnownClusters {
  */
 export interface RoutedCluster {
   readonly clusterId: ClusterId
-  readonly hsms: readonly RoutedHsm[]
+  readonly hsms: readonly HsmEndpoint[]
   readonly entry: InheritedEntry
 }
 

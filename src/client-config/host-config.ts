@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type output, toDotPath } from 'zod/v4/core'
-import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
+import { type HsmEndpoint, hasAddress } from '../clusters/cluster.js'
 import { LockstepError, Message } from '../common/errors.js'
 import { readText } from '../common/files.js'
 import { parseJson } from '../common/json.js'
@@ -78,7 +78,7 @@ export function parseHostConfig(path: string, text: string): HostConfig {
  */
 export function serverIdOf(
   { servers }: Pick<HostConfig, 'servers'>,
-  { hsms }: { readonly hsms: readonly HsmAddresses[] },
+  { hsms }: { readonly hsms: readonly HsmEndpoint[] },
 ): number | null {
   const serverId = servers.findIndex((hostname) => hsms.some((hsm) => hasAddress(hsm, hostname)))
   return serverId < 0 ? null : serverId

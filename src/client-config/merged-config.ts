@@ -17,7 +17,7 @@ import type { ClusterId } from '../common/ids.js'
 import type { Skip } from '../common/skip.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
-import { CONNECT_MS, chooseAddresses, hostnameOf, isHostname, type RoutedHsm } from './addresses.js'
+import { chooseAddresses, hostnameOf, isHostname } from './addresses.js'
 import { type CliDocument, newCliConfig, updatedCliConfig } from './cloudhsm-cli.js'
 import { type CmuDocument, mergedCmuConfig } from './cmu.js'
 import { findEntry, type KnownClusters, type RoutedCluster } from './entries.js'
@@ -39,7 +39,7 @@ interface GenerateOptions {
 }
 
 /** An HSM as a merged config lists it. */
-interface Server extends HsmEndpoint, RoutedHsm, Pick<Cluster, 'clusterId' | 'region'> {
+interface Server extends HsmEndpoint, Pick<Cluster, 'clusterId' | 'region'> {
   /** The position in CMU's file, counted from 0. Null for CloudHSM CLI. */
   readonly serverId: number | null
 }
@@ -51,9 +51,7 @@ export interface GeneratedConfig {
   readonly warnings: readonly string[]
 }
 
-interface RoutedClone extends RoutedCluster, Pick<Cluster, 'region'> {
-  readonly hsms: readonly (HsmEndpoint & RoutedHsm)[]
-}
+type RoutedClone = RoutedCluster & Pick<Cluster, 'region'>
 
 const MERGERS = { cmu: mergeForCmu, 'cloudhsm-cli': mergeForCli } satisfies Record<
   UtilityName,
@@ -84,9 +82,6 @@ export async function generateConfig(
         port: PORTS[utility],
         hostnames: entry.hostnames,
         listed,
-        // Give the preferred address its full time to answer, so that the generated file doesn't
-        // change just because that address was slow once.
-        headStartMs: CONNECT_MS,
       })
       return { ...cluster, hsms, entry }
     }),
@@ -95,11 +90,7 @@ export async function generateConfig(
   return {
     config,
     servers,
-    warnings: [
-      ...inheritanceWarnings(base, members),
-      ...servers.flatMap((server) => sharingWarnings(server, listed)),
-      ...warnings,
-    ],
+    warnings: [...servers.flatMap((server) => sharingWarnings(server, listed)), ...warnings],
   }
 }
 
@@ -164,11 +155,10 @@ function mergeForCli(
   const old = base.content?.utility === 'cloudhsm-cli' ? base.content.document : undefined
   const document =
     isUpdate && old ? updatedCliConfig(members, known, old) : newCliConfig(members, old)
-  const servers = serversOf(members)
   return {
     config: { utility: 'cloudhsm-cli', document },
-    servers,
-    warnings: cliWarnings(document, servers, options),
+    servers: serversOf(members),
+    warnings: cliWarnings(document, options),
   }
 }
 
@@ -176,18 +166,6 @@ function serversOf(members: readonly RoutedClone[]): Server[] {
   return members.flatMap(({ hsms, clusterId, region }) =>
     hsms.map((hsm) => ({ serverId: null, ...hsm, clusterId, region })),
   )
-}
-
-/**
- * Warns if `base` lists servers, but none of this family, so that the certificates are a guess.
- * Checking the first cluster is enough, since any clone's entry would have matched it.
- */
-function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[]): string[] {
-  const hasServers = base.entries.some(({ hostnames }) => hostnames.length > 0)
-  if (!hasServers || !member || ['own', 'clone'].includes(member.entry.from)) return []
-  return [
-    `${base.path} listed none of these HSMs. Check that the new config has the right CA certificate (${member.entry.caFile}) and mutual TLS key for them.`,
-  ]
 }
 
 /**
@@ -226,18 +204,9 @@ function cmuWarnings(
   return warnings
 }
 
-function cliWarnings(
-  { clusters }: CliDocument,
-  own: readonly Server[],
-  { base, isUpdate }: GenerateOptions,
-): string[] {
+function cliWarnings({ clusters }: CliDocument, { base, isUpdate }: GenerateOptions): string[] {
   const warnings: string[] = []
   for (const { cluster } of clusters) {
-    if (!own.some(({ clusterId }) => clusterId === cluster.cluster_id)) {
-      const name = cluster.cluster_id ?? "a cluster that has no ID, so --cluster-id can't select it"
-      warnings.push(`The file also lists ${name}. That entry wasn't checked or changed.`)
-      continue
-    }
     for (const { hostname } of cluster.servers.filter(({ enable }) => enable === false)) {
       warnings.push(
         `${hostname} has "enable": false, so changes made with this file may miss that HSM.`,

@@ -128,22 +128,20 @@ export function normalizeAddress(text: string): string {
   return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
 }
 
-/** Where an HSM listens. */
-export interface HsmAddresses {
+/** An HSM that a utility can connect to. */
+export interface HsmEndpoint {
+  readonly hsmId: HsmId
   /** The address by which lockstep identifies the HSM. IPv4, unless the HSM has only IPv6. */
   readonly eniIp: EniIp
   /** The IPv6 address of an HSM that has both kinds. */
   readonly eniIpV6?: EniIp
+  /** Which of the two `chooseAddresses` has chosen for a client config. Without it, `eniIp` applies. */
+  readonly address?: EniIp
 }
 
 /** Tells whether `hostname` is one of the HSM's addresses. A client config may list either. */
-export function hasAddress({ eniIp, eniIpV6 }: HsmAddresses | Hsm, hostname: string): boolean {
+export function hasAddress({ eniIp, eniIpV6 }: HsmEndpoint | Hsm, hostname: string): boolean {
   return [eniIp, eniIpV6].includes(normalizeAddress(hostname) as EniIp)
-}
-
-/** An HSM that a utility can connect to. */
-export interface HsmEndpoint extends HsmAddresses {
-  readonly hsmId: HsmId
 }
 
 /** Returns the HSMs that are ACTIVE, have an address, and aren't skipped. */

@@ -5,20 +5,21 @@ import {
   hostnameOf,
 } from '../../src/client-config/addresses.js'
 import type { Hsm } from '../../src/clusters/cluster.js'
-import type { EniIp } from '../../src/common/ids.js'
+import type { EniIp, HsmId } from '../../src/common/ids.js'
 
 const [V4, V6] = ['10.1.0.2', '2001:db8::2'] as [EniIp, EniIp]
-const hsm = { eniIp: V4, eniIpV6: V6 }
+const hsmId = 'hsm-aaaaaaaaaa2' as HsmId
+const hsm = { hsmId, eniIp: V4, eniIpV6: V6 }
 const WAYS = {
   open: async () => null,
   refused: async () => 'refused' as const,
   slow: () => new Promise<null>((resolve) => setTimeout(resolve, 5, null)),
+  timeout: () => new Promise<string>((resolve) => setTimeout(resolve, 5, 'silent')),
   unreachable: () => new Promise<never>(() => {}),
 }
 function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
   return {
     port: 2223,
-    headStartMs: 0,
     connect: (host: string) => WAYS[host === V4 ? v4 : v6](),
   }
 }
@@ -26,7 +27,8 @@ function network(v4: keyof typeof WAYS, v6: keyof typeof WAYS) {
 test.each([
   ['open', 'open', [], V4],
   ['refused', 'open', [], V6],
-  ['unreachable', 'open', [V4], V6],
+  ['timeout', 'open', [V4], V6],
+  ['open', 'unreachable', [], V4],
   ['open', 'refused', [V6], V4],
   ['open', 'slow', [V6], V6],
   ['open', 'open', ['10.1.0.9', '[2001:0DB8:0::2]'], V6],
@@ -37,9 +39,9 @@ test.each([
 })
 
 test('choosing the address of an HSM that has only one waits for no connection', async () => {
-  expect(await chooseAddresses([{ eniIp: V4 }], network('unreachable', 'unreachable'))).toEqual([
-    { eniIp: V4 },
-  ])
+  expect(
+    await chooseAddresses([{ hsmId, eniIp: V4 }], network('unreachable', 'unreachable')),
+  ).toEqual([{ hsmId, eniIp: V4 }])
 })
 
 test('an unreachable HSM has a failure for each address', async () => {

@@ -87,11 +87,10 @@ describe('for CloudHSM CLI', () => {
     expect(warnings).toEqual([])
   })
 
-  test('an update drops an omitted member and a replaced HSM, and keeps an unrelated cluster with a warning', async () => {
+  test('an update drops an omitted member and a replaced HSM, and keeps an unrelated cluster', async () => {
     const clusters = [UNRELATED, element(a.clusterId, [A2]), element(undefined, ['10.2.0.99', B3])]
-    const { config, warnings } = await generate([b], { clusters }, { omitted: [a.clusterId] })
+    const { config } = await generate([b], { clusters }, { omitted: [a.clusterId] })
     expect(config.document).toEqual({ clusters: [UNRELATED, element(b.clusterId, [B3, B2])] })
-    expect(warnings).toEqual([expect.stringContaining('cluster-ddddddddddd')])
   })
 
   test("an update replaces the placeholder of AWS's package, and keeps its settings (pix-proxy-samples)", async () => {
