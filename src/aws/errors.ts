@@ -24,7 +24,6 @@ const NO_CONNECTION =
   /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
 const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded/
 const UNTRUSTED = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
-const OUT_OF_DATE = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)/
 
 /** The variables that choose credentials if no profile is named, the strongest first. */
 const CREDENTIAL_VARIABLES = ['AWS_ACCESS_KEY_ID', 'AWS_DEFAULT_PROFILE', 'AWS_PROFILE']
@@ -65,9 +64,8 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
     return new LockstepError('AWS_SIGN_IN_FAILED', message, signInRemedy(scope), error)
   }
   if (UNTRUSTED.test(code)) {
-    const remedy = OUT_OF_DATE.test(code)
-      ? "Check this host's clock, and whether the certificate of your proxy or a CA in AWS_CA_BUNDLE has expired."
-      : 'Set AWS_CA_BUNDLE to a PEM file with the CA of your proxy or endpoint.'
+    const remedy =
+      "Check this host's clock, and that AWS_CA_BUNDLE names a PEM file with the CA of your proxy or endpoint."
     return failure('AWS_FAILED', "this host can't verify the TLS certificate of AWS", remedy)
   }
   if (error instanceof ProxyError) {

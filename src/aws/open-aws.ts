@@ -1,17 +1,17 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
-import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
 import { cached } from '../common/maps.js'
 import type { Operator } from '../common/operator.js'
 import { type ShieldedOperator, withShield } from '../common/shield.js'
 import { type Aws, type AwsScope, scopeKey } from './aws.js'
-import type { Connections } from './connections.js'
+import { Connections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
 import { findEndpoint, type Service } from './profiles.js'
 import { regionsInPartition } from './regions.js'
-import type { SignIn } from './sign-in.js'
+import { SignIn } from './sign-in.js'
 
 /**
  * Short time limits for the Account service and STS. A private network may have a route to CloudHSM
@@ -22,7 +22,7 @@ const CALLER_MS = 5_000
 
 const SIMULATOR_HEADER = 'x-lockstep-simulator'
 
-/** Creates the `Aws` for a run. Does no I/O: each part of the SDK is loaded at its first use. */
+/** Creates the `Aws` for a run. Does no I/O: most parts of the SDK are loaded at their first use. */
 export function openAws(operator: Operator): Aws {
   // Otherwise the SDK warns on stderr that its future versions will need a newer Node.js.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
@@ -31,10 +31,14 @@ export function openAws(operator: Operator): Aws {
 
 class SdkAws implements Aws {
   readonly givenUp = new Set<RegionName>()
-  #shared: Promise<{ connections: Connections; signIn: SignIn }> | undefined
+  readonly #connections: Connections
+  readonly #signIn: SignIn
   readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
-  constructor(private readonly operator: ShieldedOperator) {}
+  constructor(private readonly operator: ShieldedOperator) {
+    this.#connections = new Connections(operator, this.givenUp)
+    this.#signIn = new SignIn(operator, this.#connections, this)
+  }
 
   uninterrupted<T>(work: () => Promise<T>): Promise<T> {
     return this.operator.shield.during(work)
@@ -46,19 +50,17 @@ class SdkAws implements Aws {
       ...(await this.#signedOptions('cloudhsm_v2', scope)),
       ...(!retries && { maxAttempts: 1 }),
     })
-    client.middlewareStack.use((await this.#load()).connections.silenceWatcher(scope))
+    client.middlewareStack.use(this.#connections.silenceWatcher(scope))
     return client
   }
 
   async secretsManager(scope: AwsScope) {
-    const { SecretsManagerClient } = await import('@aws-sdk/client-secrets-manager')
     const options = await this.#signedOptions('secrets_manager', scope)
-    const { connections } = await this.#load()
     // The client is cached, because a run makes dozens of these calls, and a new client for each
     // would add a third to their CPU time.
     return cached(this.#secretsClients, scopeKey(scope), () => {
       const client = new SecretsManagerClient(options)
-      client.middlewareStack.use(connections.silenceWatcher(scope))
+      client.middlewareStack.use(this.#connections.silenceWatcher(scope))
       return client
     })
   }
@@ -124,31 +126,18 @@ class SdkAws implements Aws {
     }
   }
 
-  async variablesForHook(scope: AwsScope): Promise<NodeJS.ProcessEnv> {
-    return (await this.#load()).signIn.variablesForHook(scope)
+  variablesForHook(scope: AwsScope): Promise<NodeJS.ProcessEnv> {
+    return this.#signIn.variablesForHook(scope)
   }
 
-  async renewCredentials(scope: AwsScope): Promise<number> {
-    return (await this.#load()).signIn.renewCredentials(scope)
+  renewCredentials(scope: AwsScope): Promise<number> {
+    return this.#signIn.renewCredentials(scope)
   }
 
   async #signedOptions(service: Service, scope: AwsScope) {
-    const { connections, signIn } = await this.#load()
     // Sign in before the call starts, so that an MFA prompt doesn't use up the call's time limit.
-    await signIn.credentialsFor(scope)
-    const options = await connections.optionsFor(service, scope)
-    return { ...options, credentials: () => signIn.credentialsFor(scope) }
+    await this.#signIn.credentialsFor(scope)
+    const options = await this.#connections.optionsFor(service, scope)
+    return { ...options, credentials: () => this.#signIn.credentialsFor(scope) }
   }
-
-  #load() {
-    this.#shared ??= loadShared(this.operator, this)
-    return this.#shared
-  }
-}
-
-async function loadShared(operator: Operator, aws: Aws) {
-  const { Connections } = await import('./connections.js')
-  const { SignIn } = await import('./sign-in.js')
-  const connections = new Connections(operator, aws.givenUp)
-  return { connections, signIn: new SignIn(operator, connections, aws) }
 }

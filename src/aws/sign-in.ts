@@ -1,16 +1,9 @@
 import type { AssumeRoleRequest, ServiceInputTypes, ServiceOutputTypes } from '@aws-sdk/client-sts'
-import {
-  fromEnv,
-  fromIni,
-  fromNodeProviderChain,
-  fromTemporaryCredentials,
-} from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import pLimit from 'p-limit'
 import { ExternalCommand } from '../advice/command.js'
 import { hasCode, LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import type { Operator } from '../common/operator.js'
-import { nearest } from '../common/text.js'
 import { isSessionOf, parseArn } from './arn.js'
 import { type Aws, type AwsScope, findCaller, type Identity } from './aws.js'
 import type { Connections } from './connections.js'
@@ -148,6 +141,7 @@ export class SignIn {
   }
 
   async #signIn(scope: AwsScope): Promise<Credentials> {
+    const { fromEnv } = await import('@aws-sdk/credential-providers')
     const { LOCKSTEP_SIGNED_IN, AWS_ACCESS_KEY_ID } = process.env
     try {
       // In a hook, the lockstep that runs it has signed in already.
@@ -160,6 +154,7 @@ export class SignIn {
   }
 
   async #assumeRole(roleArn: string, scope: AwsScope): Promise<Credentials> {
+    const { fromTemporaryCredentials } = await import('@aws-sdk/credential-providers')
     const base = { ...scope, region: scope.stsRegion ?? scope.region, roleArn: undefined }
     const masterCredentials = await this.credentialsFor(base)
     const caller = await findCaller(this.aws, base)
@@ -179,53 +174,45 @@ export class SignIn {
   }
 
   async #fromProfile(scope: AwsScope): Promise<Credentials> {
+    const { fromEnv, fromIni, fromNodeProviderChain } = await import(
+      '@aws-sdk/credential-providers'
+    )
     const profile = profileName(scope)
     const profiles = await readProfiles()
     if (profile !== 'default' && profiles[profile] === undefined) {
-      const guesses = nearest(profile, Object.keys(profiles)).map((name) => `Did you mean ${name}?`)
       const message = new Message(
         `the AWS profile "${profile}" doesn't exist`,
         describeOrigin(scope),
       )
       throw new LockstepError('AWS_SIGN_IN_FAILED', message, {
-        instruction: [...guesses, 'See your profiles:'].join(' '),
+        instruction: 'See your profiles:',
         command: ExternalCommand.of('aws configure list-profiles'),
       })
     }
     // As in the AWS CLI, keys in the environment override AWS_PROFILE, but not a named profile.
     if (scope.profile === undefined && process.env['AWS_ACCESS_KEY_ID']) return fromEnv()()
 
-    const sts = await this.connections.optionsFor('sts', scope)
-    const init = {
-      profile,
-      // No Region is set here, because the SSO client gets these options too, and has its own.
-      clientConfig: { requestHandler: sts.requestHandler },
-      // The SDK would warn on stderr that a named profile overrides keys in the environment.
-      logger: { debug() {}, info() {}, warn() {}, error() {} },
-      mfaCodeProvider: (device: string) => this.#askMfaCode(profile, device),
-      ...(await this.#roleAssumers(scope)),
-    }
-    // A profile with its own credentials bypasses the SDK's provider chain. If those credentials
-    // failed, the chain would move on to another identity.
-    const hasOwn = Object.keys(profiles[profile] ?? {}).some((key) => CREDENTIAL_SETTINGS.test(key))
-    return hasOwn ? fromIni(init)() : fromNodeProviderChain(init)()
-  }
-
-  /**
-   * Returns functions that assume a profile's roles through STS in the scope's Region. By default,
-   * the SDK would call STS in the profile's Region, which may be the one that is down.
-   */
-  async #roleAssumers(scope: AwsScope) {
     const sts = await import('@aws-sdk/client-sts')
     const options = await this.connections.optionsFor('sts', scope)
     const plugins = [this.connections.silenceWatcher<ServiceInputTypes, ServiceOutputTypes>(scope)]
-    return {
+    const init = {
+      profile,
+      // No Region is set here, because the SSO client gets these options too, and has its own.
+      clientConfig: { requestHandler: options.requestHandler },
+      // The SDK would warn on stderr that a named profile overrides keys in the environment.
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+      mfaCodeProvider: (device: string) => this.#askMfaCode(profile, device),
+      // By default, the SDK would call STS in the profile's Region, which may be the one that is down.
       // An assumer keeps the first source credentials that it's given, so each role in a chain
       // needs a new assumer.
       roleAssumer: (source: Credentials, role: AssumeRoleRequest) =>
         sts.getDefaultRoleAssumer(options, plugins)(source, role),
       roleAssumerWithWebIdentity: sts.getDefaultRoleAssumerWithWebIdentity(options, plugins),
     }
+    // A profile with its own credentials bypasses the SDK's provider chain. If those credentials
+    // failed, the chain would move on to another identity.
+    const hasOwn = Object.keys(profiles[profile] ?? {}).some((key) => CREDENTIAL_SETTINGS.test(key))
+    return hasOwn ? fromIni(init)() : fromNodeProviderChain(init)()
   }
 
   async #askMfaCode(profile: string, device: string): Promise<string> {
