@@ -1,11 +1,10 @@
 // CloudHSM CLI's formats for quorum and MFA: token files, and the answers of `quorum token-sign`.
+
 import * as z from 'zod'
 import { isUserName } from '../../common/hsm-user.js'
-import { parseJson } from '../../common/json.js'
-import { type ApproverSignature, parseOutput, type UnsignedToken } from '../hsm-client.js'
+import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
+import { digest, fromBase64, parseTokenFile, toBase64 } from '../token-file.js'
 import { count, entriesLike } from './fields.js'
-
-const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
 /**
  * A quorum token file, with one digest for all HSMs.
@@ -20,8 +19,8 @@ const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest }))
 
 /** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
 export function readCliQuorumToken(file: Uint8Array): UnsignedToken {
-  const document = documentOf(file, QUORUM)
-  return { file, digests: [bytesOf(document.token)] }
+  const document = parseTokenFile(file, QUORUM)
+  return { file, digests: [fromBase64(document.token)] }
 }
 
 /** Returns a token file with the approvers' signatures. */
@@ -32,26 +31,26 @@ export function signedQuorumToken(
   const signed = signatures.map(({ name, signature }) => ({
     username: name,
     role: 'admin',
-    signature: textOf(signature),
+    signature: toBase64(signature),
   }))
-  return JSON.stringify({ ...documentOf(file, QUORUM), signatures: signed }, null, 2)
+  return JSON.stringify({ ...parseTokenFile(file, QUORUM), signatures: signed }, null, 2)
 }
 
 /** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
 export function readCliMfaToken(file: Uint8Array): UnsignedToken {
-  const document = documentOf(file, MFA)
+  const document = parseTokenFile(file, MFA)
   return {
     file,
-    digests: document.tokens.map(({ unsigned }) => bytesOf(unsigned)),
+    digests: document.tokens.map(({ unsigned }) => fromBase64(unsigned)),
   }
 }
 
 /** Returns an MFA file with one signature for each of its tokens. */
 export function signedCliMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
-  const document = documentOf(file, MFA)
+  const document = parseTokenFile(file, MFA)
   const tokens = document.tokens.map((token, at) => ({
     ...token,
-    signed: textOf(signatures[at] ?? new Uint8Array()),
+    signed: toBase64(signatures[at]),
   }))
   return JSON.stringify({ ...document, tokens }, null, 2)
 }
@@ -84,20 +83,4 @@ const VALUES = z.looseObject({ user: count.pipe(z.int().nonnegative()) })
  */
 export function parseQuorumValues(data: unknown): number {
   return VALUES.safeParse(data).data?.user ?? 0
-}
-
-function documentOf<T>(file: Uint8Array, form: z.ZodType<T>): T {
-  return parseOutput(
-    form,
-    parseJson(Buffer.from(file).toString('utf8')),
-    'the token file has an unknown format',
-  )
-}
-
-function bytesOf(text: string): Buffer {
-  return Buffer.from(text, 'base64')
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64')
 }

@@ -1,10 +1,12 @@
 // CMU's formats for quorum and MFA: token files, and the replies of `listTokens` and `getMValue`.
+
 import * as z from 'zod'
 import { sameName } from '../../common/hsm-user.js'
-import { parseJson } from '../../common/json.js'
 import { sha256 } from '../../common/sha256.js'
-import { type ApproverSignature, parseOutput, type UnsignedToken } from '../hsm-client.js'
+import { firstLine } from '../../common/text.js'
+import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
+import { digest, fromBase64, parseTokenFile, toBase64 } from '../token-file.js'
 import { requireOneWord } from '../typable.js'
 
 /**
@@ -39,33 +41,23 @@ export function approvalFile(
 
 /** The file that `loginHSM -2fa` writes. Source: AWS CloudHSM User Guide, `reference-2fa`. */
 const MFA = z.looseObject({
-  Data: z
-    .array(z.looseObject({ HsmId: z.string(), Digest: z.string().regex(/^[A-Za-z0-9+/]{43}=$/) }))
-    .min(1),
+  Data: z.array(z.looseObject({ HsmId: z.string(), Digest: digest })).min(1),
 })
-
-function documentOf(file: Uint8Array): z.infer<typeof MFA> {
-  return parseOutput(
-    MFA,
-    parseJson(Buffer.from(file).toString('utf8')),
-    'the MFA data has an unknown format',
-  )
-}
 
 /** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
 export function readCmuMfaToken(file: Uint8Array): UnsignedToken {
   return {
     file,
-    digests: documentOf(file).Data.map(({ Digest }) => Buffer.from(Digest, 'base64')),
+    digests: parseTokenFile(file, MFA).Data.map(({ Digest }) => fromBase64(Digest)),
   }
 }
 
 /** Returns the MFA file with its signatures. */
 export function signedCmuMfaToken(file: Uint8Array, signatures: readonly Uint8Array[]): string {
-  const document = documentOf(file)
+  const document = parseTokenFile(file, MFA)
   const Data = document.Data.map((entry, at) => ({
     ...entry,
-    Signature: Buffer.from(signatures[at] ?? []).toString('base64'),
+    Signature: toBase64(signatures[at]),
   }))
   return JSON.stringify({ ...document, Data }, null, 2)
 }
@@ -76,16 +68,13 @@ export function signedCmuMfaToken(file: Uint8Array, signatures: readonly Uint8Ar
  * Source: AWS CloudHSM User Guide, `listTokens`.
  */
 export function validityOf(text: string, admin: string, service: number): number | null {
-  let shortest: number | null = null
-  let token = { service: Number.NaN, user: '' }
-  for (const [, key, value = ''] of matchLines(text, /^(Service|User|Token Validity):(.*)/)) {
-    if (key === 'Service') token = { service: Number(value), user: '' }
-    if (key === 'User') token.user = value.trim()
-    const seconds = key === 'Token Validity' ? /^ (\d+) sec$/.exec(value)?.[1] : undefined
-    if (seconds === undefined || token.service !== service || !sameName(token.user, admin)) continue
-    shortest = Math.min(Number(seconds), shortest ?? Number.POSITIVE_INFINITY)
-  }
-  return shortest
+  const times = text.split(/\bService:/).flatMap((token) => {
+    const user = /\bUser:(.*)/.exec(token)?.[1]?.trim() ?? ''
+    const seconds = /Token Validity: (\d+) sec/.exec(token)?.[1]
+    const isOwn = Number(firstLine(token)) === service && sameName(user, admin)
+    return isOwn && seconds ? Number(seconds) : []
+  })
+  return times.length > 0 ? Math.min(...times) : null
 }
 
 /**
