@@ -83,7 +83,6 @@ export class Dialog<Name extends string> {
   readonly #inTurn = pLimit(1)
   /** The targets of the running command. */
   #targets: readonly Target[] = []
-  #promptAt = 0
   /**
    * The failure that broke the session. Nothing more is typed once it's set, because the next
    * output could still belong to the failed command.
@@ -123,10 +122,8 @@ export class Dialog<Name extends string> {
   async execute(
     targets: readonly Target[],
     work: () => Promise<CommandResult>,
-    {
-      confirm,
-      mayRepeat = true,
-    }: { confirm: (target: Target) => Promise<unknown>; mayRepeat?: boolean },
+    confirm: (target: Target) => Promise<unknown>,
+    mayRepeat = true,
   ): Promise<CommandResult> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
@@ -179,16 +176,6 @@ export class Dialog<Name extends string> {
 
   /** Types a line, and waits for one of these prompts. */
   async enter(input: Input, prompts: readonly Name[]): Promise<Reply<Name>> {
-    await this.#awaitEchoOff(input)
-    return this.#type(input, prompts)
-  }
-
-  async #awaitEchoOff({ hidden }: Input): Promise<void> {
-    const pauseMs = hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
-    if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
-  }
-
-  #type(input: Input, prompts: readonly Name[]): Promise<Reply<Name>> {
     this.#requireOpen()
     this.driver.send(input)
     return this.#listen(prompts, this.options.responseMs)
@@ -211,13 +198,13 @@ export class Dialog<Name extends string> {
       if (ends.includes(reply.prompt)) return { reply, answered }
       if (answer instanceof Secret) input = { line: answer.reveal(), hidden: true }
       else input = { line: typeof answer === 'string' ? answer : await answer() }
+      if (input.hidden) await new Promise((resolve) => setTimeout(resolve, ECHO_OFF_MS))
     }
-    await this.#awaitEchoOff(input)
     this.#requireOpen()
     // Don't await anything between `beforeSend` and typing. For a write, `beforeSend` confirms the
     // leases. If the process were suspended after that, another run could take over first.
     await command.beforeSend()
-    return { reply: await this.#type(input, ends), answered: questions.length }
+    return { reply: await this.enter(input, ends), answered: questions.length }
   }
 
   /**
@@ -282,18 +269,13 @@ export class Dialog<Name extends string> {
     // keeps printing while it retries.
     const replyMs = silenceMs * (this.#targets.length + 1)
     try {
-      const reply = await this.driver
+      return await this.driver
         .expect(prompts, { silenceMs, replyMs, notice })
         .finally(() => endSilence())
-      this.#promptAt = performance.now()
-      return reply
     } catch (error) {
       if (!(error instanceof NoPrompt)) throw error
-      if (error.kind === 'silent')
-        throw await this.explainFailure('not-responding', error.message, suspects())
-      if (error.kind === 'ended')
-        throw await this.explainFailure('disconnected', error.message, suspects())
-      throw this.failure('not-understood', error.message)
+      if (error.kind === 'not-understood') throw this.failure(error.kind, error.message)
+      throw await this.explainFailure(error.kind, error.message, suspects())
     }
   }
 

@@ -80,14 +80,10 @@ export class CliClient implements HsmClient {
     return (await this.#inspect()).version
   }
 
-  open(targets: readonly Target[], signal: AbortSignal): Promise<UtilitySession> {
-    return this.#open(targets, signal, RESTARTS)
-  }
-
-  async #open(
+  async open(
     targets: readonly Target[],
     signal: AbortSignal,
-    restarts: number,
+    restarts = RESTARTS,
   ): Promise<UtilitySession> {
     const { options } = this
     // Cluster IDs are typed into every command, so check first that they are safe to type.
@@ -110,7 +106,7 @@ export class CliClient implements HsmClient {
       })
     } catch (error) {
       if (position !== undefined && !this.#positions.has(position))
-        return this.#open(targets, signal, restarts)
+        return this.open(targets, signal, restarts)
       // A slow failure isn't repeated, because applications may be stopped and waiting.
       const wasQuick =
         performance.now() - startedAt < Math.min(SILENT_AFTER_MS, this.responseTimeoutMs)
@@ -118,7 +114,7 @@ export class CliClient implements HsmClient {
       if (restarts === 0 || !wasQuick || !mayPass)
         throw explainFailedStart(error, start.targets, options)
       await systemClock.wait(RESTART_PAUSE_MS * (1 + Math.random()), signal)
-      return this.#open(targets, signal, restarts - 1)
+      return this.open(targets, signal, restarts - 1)
     }
   }
 

@@ -1,11 +1,9 @@
 // Recognizes CloudHSM CLI's prompts, and runs the commands that ask no questions.
 
-import { plainText } from '../../common/printable.js'
 import { isBusy } from '../busy.js'
 import type { Dialog } from '../dialog.js'
-import type { Reply } from '../process/output.js'
 import type { Target } from '../target.js'
-import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
+import { type CliAnswer, parseAnswer } from './json-answer.js'
 
 /**
  * CloudHSM CLI's prompts. Each pattern must match a whole line, so that an incomplete JSON answer
@@ -50,23 +48,8 @@ export async function runOn(
   command: string,
 ): Promise<CliAnswer> {
   const line = `${command} --cluster-id ${clusterId}`
-  return answerIn(await dialog.enter({ line }, ['command']))
-}
-
-/** Parses an answer that may show a key. */
-export function answerIn({ text, verbatim }: Reply<CliPrompt>): CliAnswer {
-  // JSON allows these control characters in a string, and a key's label can contain them. Escape
-  // them, because `parseAnswer` rejects raw control characters.
-  const escaped = verbatim.replace(
-    /[\u007f-\u009f]/g,
-    (control) => `\\u00${control.charCodeAt(0).toString(16)}`,
-  )
-  return parseAnswer(escaped === verbatim ? text : plainText(escaped), escaped)
-}
-
-/** Tells whether an answer is JSON with the code 0. */
-export function isSuccess(answer: CliAnswer): answer is CliAnswer & { kind: 'answered' } {
-  return answer.kind === 'answered' && answer.errorCode === 0
+  const { verbatim } = await dialog.enter({ line }, ['command'])
+  return parseAnswer(verbatim)
 }
 
 /**
@@ -77,15 +60,12 @@ export function isSuccess(answer: CliAnswer): answer is CliAnswer & { kind: 'ans
  * @throws {HsmFailure}
  */
 export async function requireEveryHsmAnswers(dialog: CliDialog, target: Target): Promise<unknown> {
-  const answer = await runOn(dialog, target, QUORUMS)
-  if (isSuccess(answer)) return answer.data
-  const text = failureText(answer)
-  const message = `"${QUORUMS}" failed: ${text}`
-  if (isBusy(text)) throw dialog.failure('busy', message, [target])
-  if (LOST.test(text)) throw await dialog.explainFailure('disconnected', message, [target])
-  if (NEEDS_LOGIN.test(text)) throw dialog.failure('not-understood', message, [target])
+  const answer = await requireAnswer(dialog, target, QUORUMS)
+  if (answer.succeeded) return answer.data
+  const { text } = answer
+  if (NEEDS_LOGIN.test(text)) throw dialog.failure('not-understood', text, [target])
   // Unknown words may still mean a lost HSM, so use a kind after which a change connects again.
-  throw await dialog.explainFailure('not-responding', message, [target])
+  throw await dialog.explainFailure('not-responding', text, [target])
 }
 
 /**
@@ -99,13 +79,26 @@ export async function queryData(
   command: string,
   orElse?: null,
 ): Promise<unknown> {
-  const answer = await runOn(dialog, target, command)
-  if (isSuccess(answer)) return answer.data
-  const message = `"${command}" failed: ${failureText(answer)}`
-  if (isBusy(failureText(answer))) throw dialog.failure('busy', message, [target])
-  if (LOST.test(failureText(answer)))
-    throw await dialog.explainFailure('disconnected', message, [target])
+  const answer = await requireAnswer(dialog, target, command)
+  if (answer.succeeded) return answer.data
   await requireEveryHsmAnswers(dialog, target)
   if (orElse !== undefined) return orElse
-  throw dialog.failure('not-understood', message, [target])
+  throw dialog.failure('not-understood', answer.text, [target])
+}
+
+/**
+ * Works like `runOn`, but a failure's text names the command.
+ * @throws {HsmFailure} if the answer says that an HSM is busy or was lost
+ */
+async function requireAnswer(
+  dialog: CliDialog,
+  target: Target,
+  command: string,
+): Promise<CliAnswer> {
+  const answer = await runOn(dialog, target, command)
+  if (answer.succeeded) return answer
+  const text = `"${command}" failed: ${answer.text}`
+  if (isBusy(answer.text)) throw dialog.failure('busy', text, [target])
+  if (LOST.test(answer.text)) throw await dialog.explainFailure('disconnected', text, [target])
+  return { ...answer, text }
 }

@@ -15,13 +15,13 @@ export function requireFixedConfig(
   targets: readonly Target[],
 ): void {
   for (const target of targets) {
-    const difference = findConfigDifference(entries, target)
-    if (difference === null) continue
+    const entry = entries.find(({ clusterId }) => clusterId === target.clusterId)
+    if (entry && listsExactly(entry.hostnames, target)) continue
     throw new LockstepError(
       'CLIENT_CONFIG_UNUSABLE',
       new Message(
         `the host's client config doesn't match ${formatCluster(target)}`,
-        `CloudHSM CLI rejected or ignored --config, so it only reads ${path}. ${difference}`,
+        `CloudHSM CLI rejected or ignored --config, so it only reads ${path}. That file must list this cluster's ID and exactly its HSMs.`,
       ),
       {
         instruction:
@@ -32,17 +32,9 @@ export function requireFixedConfig(
   }
 }
 
-function findConfigDifference(
-  entries: HostConfig['entries'],
-  { clusterId, hsms, ignored }: Target,
-): string | null {
-  const enabled = entries.find((entry) => entry.clusterId === clusterId)?.hostnames
-  if (enabled === undefined) return "That file doesn't list this cluster's ID."
-  const missing = hsms.find((hsm) => !enabled.some((hostname) => hasAddress(hsm, hostname)))
-  if (missing !== undefined) return `In that file, ${missing.eniIp} is missing or disabled.`
-  const others = enabled.filter((hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)))
+function listsExactly(hostnames: readonly string[], { hsms, ignored }: Target): boolean {
+  const hasAll = hsms.every((hsm) => hostnames.some((hostname) => hasAddress(hsm, hostname)))
+  const others = hostnames.filter((hostname) => !hsms.some((hsm) => hasAddress(hsm, hostname)))
   // The addresses of ignored HSMs aren't known here, so they are only counted.
-  return others.length > ignored.length
-    ? `That file has extra addresses: ${others.join(', ')}.`
-    : null
+  return hasAll && others.length <= ignored.length
 }

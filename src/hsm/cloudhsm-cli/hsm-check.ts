@@ -4,9 +4,8 @@ import { systemClock } from '../../common/clock.js'
 import { isBusy } from '../busy.js'
 import { type HsmFailure, parseOutput } from '../hsm-client.js'
 import type { Target, TargetId } from '../target.js'
-import { type CliDialog, isSuccess, queryData, runOn } from './commands.js'
+import { type CliDialog, queryData, runOn } from './commands.js'
 import { anyText } from './fields.js'
-import { failureText } from './json-answer.js'
 
 const HSM_INFO = 'cluster hsm-info'
 
@@ -54,7 +53,7 @@ export class HsmCheck {
 
   async #connect(target: Target, pausesMs = JOIN_PAUSES_MS): Promise<void> {
     const answer = await runOn(this.dialog, target, HSM_INFO)
-    if (!isSuccess(answer)) throw await connectFailure(this.dialog, failureText(answer), [target])
+    if (!answer.succeeded) throw await connectFailure(this.dialog, answer.text, [target])
     const serials = parseHsmInfo(answer.data)
     const { hsms, ignored } = target
     // If a required HSM may be missing, test each one's port. The count can be right all the same,

@@ -1,54 +1,46 @@
-import { visit } from 'jsonc-parser'
+import { parseTree } from 'jsonc-parser'
 import * as z from 'zod'
+import { tryOrNull } from '../../common/errors.js'
 import { parseJson } from '../../common/json.js'
+import { plainText } from '../../common/printable.js'
 import { parseOutput, UnexpectedOutput } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
 
 /** What one command of CloudHSM CLI printed. */
 export type CliAnswer =
-  /** JSON of the form `{"error_code": …, "data": …}`. Only the codes 0 and 1 are known. */
-  | { readonly kind: 'answered'; readonly errorCode: number; readonly data: unknown }
-  /**
-   * Anything else: `Error: "…"`, a usage text, or nothing. `text` is the error line if there is
-   * one, and otherwise the whole output.
-   */
-  | { readonly kind: 'plain'; readonly text: string }
+  /** JSON of the form `{"error_code": 0, "data": …}`. */
+  | { readonly succeeded: true; readonly data: unknown }
+  /** JSON with another code, `Error: "…"`, a usage text, or nothing. `text` is the message, on one line. */
+  | { readonly succeeded: false; readonly text: string }
 
 const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
 /** A second JSON document or an error message. After the answer, either could contradict it. */
 const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
-/** A generous limit on nesting. The deepest known answer has four levels. */
-const MAX_DEPTH = 64
 
 /**
  * Parses one command's output. The JSON begins at the first `{` that begins a line.
- * @param printed the output without control characters
- * @param verbatim the output with control characters. The JSON must be the same in both, because
- *   removing a control character could turn one name into another.
- * @throws {UnexpectedOutput} if the JSON is incomplete, has an unknown form, a duplicate key or a
- *   control character, or is followed by another document or an error
+ * @param verbatim the output with its control characters
+ * @throws {UnexpectedOutput} if the JSON is incomplete, has an unknown form, or is followed by
+ *   another document or an error
  */
-export function parseAnswer(printed: string, verbatim = printed): CliAnswer {
+export function parseAnswer(verbatim: string): CliAnswer {
+  const printed = plainText(withControlsEscaped(verbatim))
   const start = printed.search(/^\{/m)
-  if (start < 0) return { kind: 'plain', text: errorLine(printed) }
-  const length = documentLength(printed.slice(start))
-  if (MORE.test(printed.slice(start + length)))
-    throw new UnexpectedOutput('there is extra output after the JSON answer')
-  const text = printed.slice(start, start + length)
-  if (!verbatim.startsWith(text, startIn(verbatim, printed.slice(0, start))))
-    throw new UnexpectedOutput('the JSON answer has control characters')
-  const document = parseJson(text)
+  if (start < 0) return { succeeded: false, text: errorLine(printed) }
+  // This lenient parser only finds where the JSON ends. It throws at endless nesting.
+  const tree = tryOrNull(() => parseTree(printed.slice(start)))
+  const end = start + (tree?.length ?? 0)
+  const document = parseJson(printed.slice(start, end))
   if (document === null) throw new UnexpectedOutput("the answer isn't valid JSON")
-  const answer = parseOutput(ANSWER, document, 'the answer has no "error_code", or no "data"')
-  return { kind: 'answered', errorCode: answer.error_code, data: answer.data }
-}
-
-/** Returns the message of a failed answer, on one line. */
-export function failureText(answer: CliAnswer): string {
-  if (answer.kind === 'plain') return answer.text
-  return oneLine(
-    typeof answer.data === 'string' ? answer.data : (JSON.stringify(answer.data) ?? 'no message'),
+  if (MORE.test(printed.slice(end)))
+    throw new UnexpectedOutput('there is extra output after the JSON answer')
+  const { error_code, data } = parseOutput(
+    ANSWER,
+    document,
+    'the answer has no "error_code", or no "data"',
   )
+  if (error_code === 0) return { succeeded: true, data }
+  return { succeeded: false, text: oneLine(typeof data === 'string' ? data : JSON.stringify(data)) }
 }
 
 /** Returns the line of an uncaught error without its quotes, or else all of the output. */
@@ -63,41 +55,9 @@ function oneLine(text: string): string {
 }
 
 /**
- * Returns the index at which the JSON begins in `verbatim`.
- * @param before the plain text before the JSON, which has as many lines as its verbatim form
+ * Escapes the control characters that JSON allows in a string. If they were removed along with the
+ * terminal's own, one name or label could turn into another.
  */
-function startIn(verbatim: string, before: string): number {
-  const lines = verbatim.split('\n', before.split('\n').length - 1)
-  return verbatim.indexOf('{', lines.join('\n').length)
-}
-
-/**
- * Returns the length of the object that `text` begins with, which may still be invalid JSON.
- * @throws {UnexpectedOutput} for a repeated key, of which `JSON.parse` would take the last value
- */
-function documentLength(text: string): number {
-  const keysByLevel: Set<string>[] = []
-  let length = 0
-
-  function enter(): void {
-    keysByLevel.push(new Set())
-    if (keysByLevel.length > MAX_DEPTH)
-      throw new UnexpectedOutput('the answer is nested too deeply')
-  }
-  function leave(offset: number): void {
-    keysByLevel.pop()
-    length = offset + 1
-  }
-  visit(text, {
-    onObjectBegin: enter,
-    onObjectEnd: leave,
-    onArrayBegin: enter,
-    onArrayEnd: leave,
-    onObjectProperty(key) {
-      const keys = keysByLevel.at(-1)
-      if (keys?.has(key)) throw new UnexpectedOutput('the JSON answer has a duplicate key')
-      keys?.add(key)
-    },
-  })
-  return length
+function withControlsEscaped(text: string): string {
+  return text.replace(/[\u007f-\u009f]/g, (control) => `\\u00${control.charCodeAt(0).toString(16)}`)
 }

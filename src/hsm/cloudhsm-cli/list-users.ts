@@ -52,10 +52,14 @@ const flag = z.union([
   z.enum(['true', 'false', 'inconsistent']),
   z.boolean().transform((value) => `${value}` as const),
 ])
+/** A list of strategies for MFA or a quorum, reduced to a flag that says whether the user has any. */
 const strategies = z
   .array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) }))
   .nullish()
-  .transform((listed) => listed ?? [])
+  .transform((listed) => {
+    if (listed?.some(({ status }) => status === 'inconsistent')) return 'inconsistent'
+    return listed?.length ? 'true' : 'false'
+  })
 
 /**
  * One row of `user list`. `quorum` is missing before version 5.8. An unknown value becomes null
@@ -75,6 +79,8 @@ export const LISTED_USER = z.looseObject({
   'cluster-coverage': z.enum(['full', 'inconsistent']).nullable().catch(null),
 })
 type ListedUser = z.infer<typeof LISTED_USER>
+
+const ATTRIBUTES = ['role', 'locked', 'mfa', 'quorum', 'cluster-coverage'] as const
 
 const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
 
@@ -104,15 +110,7 @@ export function parseUserList(data: unknown): readonly HsmUser[] {
 
 /** Returns the JSON keys of a row whose values differ between the HSMs of the cluster. */
 export function inconsistentKeys(user: ListedUser): readonly string[] {
-  return [
-    { key: 'role', values: [user.role] },
-    { key: 'locked', values: [user.locked] },
-    { key: 'mfa', values: (user.mfa ?? []).map(({ status }) => status) },
-    { key: 'quorum', values: (user.quorum ?? []).map(({ status }) => status) },
-    { key: 'cluster-coverage', values: [user['cluster-coverage']] },
-  ]
-    .filter(({ values }) => values.some((value) => value === 'inconsistent'))
-    .map(({ key }) => key)
+  return ATTRIBUTES.filter((key) => user[key] === 'inconsistent')
 }
 
 function usersOf(row: ListedUser): readonly HsmUser[] {
@@ -120,16 +118,20 @@ function usersOf(row: ListedUser): readonly HsmUser[] {
     userId: null,
     type,
     name: row.username,
-    mofnPubKey: Boolean(row.quorum?.length),
+    mofnPubKey: isSetAnywhere(row.quorum),
     loginFailureCount: null,
-    mfa: Boolean(row.mfa?.length),
-    locked: row.locked === 'true' || row.locked === 'inconsistent',
+    mfa: isSetAnywhere(row.mfa),
+    locked: isSetAnywhere(row.locked),
     inconsistent: [...inconsistentKeys(row), ...(isReadable(row) ? [] : [UNREADABLE])],
   }))
 }
 
 function isReadable(row: ListedUser): boolean {
-  return ![row.role, row.locked, row.mfa, row.quorum, row['cluster-coverage']].includes(null)
+  return ATTRIBUTES.every((key) => row[key] !== null)
+}
+
+function isSetAnywhere(value: ListedUser['locked']): boolean {
+  return value === 'true' || value === 'inconsistent'
 }
 
 function typesOf({ role }: ListedUser): readonly HsmUserType[] {

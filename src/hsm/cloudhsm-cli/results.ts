@@ -9,8 +9,7 @@ import {
   speaksOfPassword,
   UnexpectedOutput,
 } from '../hsm-client.js'
-import { isSuccess } from './commands.js'
-import { type CliAnswer, failureText } from './json-answer.js'
+import type { CliAnswer } from './json-answer.js'
 import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-users.js'
 
 /**
@@ -47,8 +46,8 @@ const REPLICATED = z.looseObject({ user: LISTED_USER })
  * @throws {UnexpectedOutput} if it succeeded for another user
  */
 export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean): CommandResult {
-  if (isSuccess(answer)) return echoed('login', answer.data, user)
-  const text = failureText(answer)
+  if (answer.succeeded) return echoed('login', answer.data, user)
+  const { text } = answer
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
   if (isBusy(text) && !PARTIAL.test(text) && !speaksOfPassword(text))
     return { kind: 'refused', reason: 'busy', text }
@@ -60,7 +59,7 @@ export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean):
  * @throws {UnexpectedOutput} if it succeeded for another user
  */
 export function changeResult(answer: CliAnswer, user: TypedUser): CommandResult {
-  return isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
+  return answer.succeeded ? echoed('the change', answer.data, user) : writeFailure(answer.text)
 }
 
 /**
@@ -68,7 +67,7 @@ export function changeResult(answer: CliAnswer, user: TypedUser): CommandResult 
  * @throws {UnexpectedOutput} if it succeeded for another user
  */
 export function replicateResult(answer: CliAnswer, user: TypedUser): CommandResult {
-  if (!isSuccess(answer)) return writeFailure(answer)
+  if (!answer.succeeded) return writeFailure(answer.text)
   const { user: row } = parseOutput(
     REPLICATED,
     answer.data,
@@ -85,11 +84,10 @@ export function replicateResult(answer: CliAnswer, user: TypedUser): CommandResu
 
 /** Returns the result of `key replicate` or `key share`. */
 export function keyResult(answer: CliAnswer): CommandResult {
-  return isSuccess(answer) ? { kind: 'done' } : writeFailure(answer)
+  return answer.succeeded ? { kind: 'done' } : writeFailure(answer.text)
 }
 
-function writeFailure(answer: CliAnswer): CommandResult {
-  const text = failureText(answer)
+function writeFailure(text: string): CommandResult {
   if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }
   if (PARTIAL.test(text)) return { kind: 'failed', text }
   const reason = isBusy(text) ? 'busy' : REFUSALS.find(([pattern]) => pattern.test(text))?.[1]

@@ -19,13 +19,7 @@ import {
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
-import {
-  answerIn,
-  type CliDialog,
-  type CliPrompt,
-  queryData,
-  requireEveryHsmAnswers,
-} from './commands.js'
+import { type CliDialog, type CliPrompt, queryData, requireEveryHsmAnswers } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { listKeys } from './list-keys.js'
@@ -41,6 +35,14 @@ import {
   signedCliMfaToken,
   signedQuorumToken,
 } from './tokens.js'
+
+/** A login or a write. Both options are true by default. */
+interface CliCommand extends Omit<DialogCommand<CliPrompt>, 'ends'> {
+  /** Whether it's sent again while an HSM is busy. */
+  readonly mayRepeat?: boolean
+  /** Whether to check afterward that the session still has all its HSMs. */
+  readonly countsHsms?: boolean
+}
 
 /**
  * A session of CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are
@@ -77,7 +79,7 @@ export class CliSession implements UtilitySession {
   }
 
   async ping(target: Target): Promise<void> {
-    await this.dialog.read([target], () => requireEveryHsmAnswers(this.dialog, target))
+    await this.quorum(target)
   }
 
   /**
@@ -236,7 +238,7 @@ export class CliSession implements UtilitySession {
   }
 
   /**
-   * Unlike `#send`, this doesn't count the HSMs after each success. That would double the time for
+   * Sends a command for one key without counting the HSMs afterward. That would double the time for
    * each key, and the listing that follows counts them.
    */
   #sendForKey(
@@ -244,18 +246,7 @@ export class CliSession implements UtilitySession {
     line: string,
     { beforeSend }: SendOptions,
   ): Promise<CommandResult> {
-    const work = async () => {
-      const { reply } = await this.dialog.send({
-        line,
-        questions: [],
-        ends: ['command'],
-        beforeSend,
-      })
-      return keyResult(answerIn(reply))
-    }
-    return this.dialog.execute(targets, work, {
-      confirm: (target) => requireEveryHsmAnswers(this.dialog, target),
-    })
+    return this.#send(targets, { line, questions: [], beforeSend, countsHsms: false }, keyResult)
   }
 
   /**
@@ -291,27 +282,28 @@ export class CliSession implements UtilitySession {
   /** Sends a login or a write, and checks that every HSM was still there afterward. */
   #send(
     targets: readonly Target[],
-    {
-      mayRepeat = true,
-      ...command
-    }: Omit<DialogCommand<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
+    { mayRepeat = true, countsHsms = true, ...command }: CliCommand,
     interpret: (printed: CliAnswer, answered: number) => CommandResult,
   ): Promise<CommandResult> {
     const work = async () => {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
-      const answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
+      const answer = interpret(parseAnswer(reply.verbatim), answered)
       if (answer.kind === 'done' && answered < command.questions.length) {
         throw new UnexpectedOutput(
           'the command reported success before lockstep had answered all its prompts',
         )
       }
-      for (const target of targets) await this.check.confirm(target)
+      if (countsHsms) {
+        for (const target of targets) await this.check.confirm(target)
+      }
       return answer
     }
-    return this.dialog.execute(targets, work, {
+    return this.dialog.execute(
+      targets,
+      work,
+      (target) => requireEveryHsmAnswers(this.dialog, target),
       mayRepeat,
-      confirm: (target) => requireEveryHsmAnswers(this.dialog, target),
-    })
+    )
   }
 }
 

@@ -24,8 +24,6 @@ const FAILURE = /\bfailed\b|HSM Error|\bError:|doesn't exist|already (?:created|
 const LOST = /connection|communication|disconnect|\blost\b/i
 /** Words that mean that the HSM may still be working on the command. */
 const UNFINISHED = /time.?out|timed out|in progress/i
-/** A row of `listUsers`, in which the user's name could look like an error message. */
-const LISTED_USER = /^\d+\s+[A-Z]+\s/
 /**
  * The line with which CMU announces a change. It's ignored, because it repeats the user's name,
  * which could look like an error message.
@@ -40,7 +38,7 @@ export function refusalIn(text: string): (CommandResult & { kind: 'refused' }) |
     const line = lines.find((candidate) => pattern.test(candidate))
     if (line !== undefined) return { kind: 'refused', reason, text: line }
   }
-  const busy = lines.find((line) => !LISTED_USER.test(line) && isBusy(line))
+  const busy = lines.find(isBusy)
   return busy === undefined ? null : { kind: 'refused', reason: 'busy', text: busy }
 }
 

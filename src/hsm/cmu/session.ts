@@ -232,9 +232,7 @@ export class CmuSession implements UtilitySession {
         return answer
       throw new UnexpectedOutput('the command ended early without an error')
     }
-    return this.dialog.execute(targets, work, {
-      confirm: (target) => this.servers.listUsers(target),
-    })
+    return this.dialog.execute(targets, work, (target) => this.servers.listUsers(target))
   }
 
   #result(text: string, command: string, target: Target): CommandResult {

@@ -1,5 +1,6 @@
 import { Quotation } from '../../common/errors.js'
 import { Redactor } from '../../common/redactor.js'
+import type { HsmFailureKind } from '../hsm-client.js'
 import { requireOneLine } from '../typable.js'
 import { type Input, Output, type OutputSyntax, type Reply } from './output.js'
 import type { Terminal } from './terminal.js'
@@ -9,7 +10,7 @@ export class NoPrompt extends Error {
   override readonly name = 'NoPrompt'
 
   constructor(
-    readonly kind: 'silent' | 'ended' | 'unexpected-prompt' | 'endless',
+    readonly kind: HsmFailureKind,
     message: string,
   ) {
     super(message)
@@ -160,9 +161,15 @@ export class TerminalDriver<Name extends string> {
       const reply = this.#replyAt(prompts)
       if (reply !== null) return reply
       if (silentMs >= silenceMs)
-        throw new NoPrompt('silent', `The utility printed nothing for ${silenceMs / 1000} s.`)
+        throw new NoPrompt(
+          'not-responding',
+          `The utility printed nothing for ${silenceMs / 1000} s.`,
+        )
       if (waitedMs >= replyMs)
-        throw new NoPrompt('endless', `The utility didn't finish within ${replyMs / 1000} s.`)
+        throw new NoPrompt(
+          'not-understood',
+          `The utility didn't finish within ${replyMs / 1000} s.`,
+        )
       if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
         pendingNotice.call(silenceMs - silentMs)
         pendingNotice = undefined
@@ -196,18 +203,15 @@ export class TerminalDriver<Name extends string> {
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
     if (this.#output.isTooLong)
-      throw new NoPrompt('endless', 'The utility printed too much output.')
+      throw new NoPrompt('not-understood', 'The utility printed too much output.')
     const reply = this.#output.reply()
     if (reply === null && this.hasEnded)
-      throw new NoPrompt('ended', `The utility ended with exit code ${this.#exitCode}.`)
+      throw new NoPrompt('disconnected', `The utility ended with exit code ${this.#exitCode}.`)
     if (this.isAsking)
-      throw new NoPrompt(
-        'unexpected-prompt',
-        'The utility asked for input before its first prompt.',
-      )
+      throw new NoPrompt('not-understood', 'The utility asked for input before its first prompt.')
     if (reply === null || prompts.includes(reply.prompt)) return reply
     throw new NoPrompt(
-      'unexpected-prompt',
+      'not-understood',
       `The utility asked for something unexpected (${reply.prompt}).`,
     )
   }

@@ -106,16 +106,16 @@ export function cursorAnswers(): (piece: string) => string {
 }
 
 /**
- * Returns the shell command that runs `script`, after closing the inherited descriptors of other
+ * Starts the shell that runs `script`, after closing the inherited descriptors of other
  * sessions' terminals. An inherited descriptor would keep that terminal open if lockstep is killed.
  * A utility that waits for a silent HSM would then keep the utilities of other clusters running and
  * logged in.
  *
  * This needs bash, because Debian's `sh` can't close a descriptor above 9. `-p` keeps bash from
  * running code from its environment.
- * @throws {LockstepError} `UTILITY_FAILED` if this host has no bash
+ * @throws {LockstepError} `UTILITY_FAILED` if this host has no bash, or no terminal to spare
  */
-function shellFor(script: string): [shell: string, ...args: string[]] {
+function spawnShell(script: string, args: string[], cwd: string) {
   if (!existsSync(BASH)) {
     throw new LockstepError(
       'UTILITY_FAILED',
@@ -124,16 +124,11 @@ function shellFor(script: string): [shell: string, ...args: string[]] {
     )
   }
   const closings = [...terminalDescriptors].map((fd) => `exec ${fd}>&-; `).join('')
-  return [BASH, '-p', '-c', `${closings}${script}`]
-}
-
-function spawnShell(script: string, args: string[], cwd: string) {
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => PASSED_ON.test(name)),
   )
-  const [shell, ...ownArgs] = shellFor(script)
   try {
-    return nodePty.spawn(shell, [...ownArgs, ...args], {
+    return nodePty.spawn(BASH, ['-p', '-c', closings + script, ...args], {
       name: 'dumb',
       cols: COLUMNS,
       rows: 50,

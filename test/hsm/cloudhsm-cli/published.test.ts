@@ -4,7 +4,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
-import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
+import { parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import { changeResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues, parseTokenList } from '../../../src/hsm/cloudhsm-cli/tokens.js'
@@ -51,20 +51,20 @@ describe('whole answers', () => {
 
   test('a short key list is an answer, but no list to compare (cloudhsm-101)', async () => {
     const data = pageOf({ 'key-reference': REFERENCE, attributes: { label: 'invoices' } })
-    expect(parseAnswer(printed(data))).toMatchObject({ errorCode: 0, data })
+    expect(parseAnswer(printed(data))).toMatchObject({ succeeded: true, data })
     await expect(readKeys(data)).rejects.toThrow(UnexpectedOutput)
   })
 
   test('an answer may have only a message (cloudhsm-101)', () => {
     const data = { message: 'The key is gone' }
-    expect(parseAnswer(printed(data))).toMatchObject({ errorCode: 0, data })
+    expect(parseAnswer(printed(data))).toMatchObject({ succeeded: true, data })
   })
 
   test('a certificate for mTLS is read, unless its string was broken into lines (cloudhsm-101)', () => {
     const text = printed({
       trust_anchor: { certificate: 'AAAA\nBBBB', 'cluster-coverage': 'full' },
     })
-    expect(parseAnswer(text)).toMatchObject({ errorCode: 0 })
+    expect(parseAnswer(text)).toMatchObject({ succeeded: true })
     expect(() => parseAnswer(text.replace('\\n', '\n'))).toThrow(UnexpectedOutput)
   })
 
@@ -118,7 +118,7 @@ describe('fields and options', () => {
   })
 
   test('an error is JSON with the code 1 and a text (quorum-auth-chsm-cli-admin)', () => {
-    expect(failureText(failed('Not today'))).toBe('Not today')
+    expect(failed('Not today')).toMatchObject({ text: 'Not today' })
   })
 
   test('hsm-info of hsm2m has serial numbers (pix-proxy-samples)', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
-import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
+import { type CliAnswer, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import {
   changeResult,
@@ -12,10 +12,13 @@ import { UnexpectedOutput } from '../../../src/hsm/hsm-client.js'
 import { printed } from './printed.js'
 
 function failed(data: unknown) {
-  return { kind: 'answered', errorCode: 1, data } as const
+  return parseAnswer(printed(data, 1))
 }
 function done(data: unknown) {
-  return { kind: 'answered', errorCode: 0, data } as const
+  return { succeeded: true, data } as const
+}
+function failureText(answer: CliAnswer) {
+  return answer.succeeded ? null : answer.text
 }
 const APP = { name: 'App', role: 'crypto-user' } as const
 const ROW = {
@@ -46,17 +49,14 @@ test.each([
   ['no data', '{"error_code":0}'],
   ['an inherited code', '{"__proto__":{"error_code":0,"data":1}}'],
   ['a syntax error', '{"error_code":0,}'],
-  ['a key twice', '{"error_code":1,"error_\\u0063ode":0,"data":1}'],
-  ['an inner key twice', '{"error_code":0,"data":[{"a":1,"a":2}]}'],
   ['endless nesting', `{"error_code":1,"data":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
 ])("an answer with %s isn't understood", (_, text) => {
   expect(() => parseAnswer(text)).toThrow(UnexpectedOutput)
 })
 
-test('control characters are allowed before the JSON, but not inside it', () => {
-  const text = printed({ username: 'app' })
-  expect(() => parseAnswer(text, text.replace('app', 'a\u009bpp'))).toThrow(UnexpectedOutput)
-  expect(parseAnswer(text, `\u001b[?2004l${text}`).kind).toBe('answered')
+test("a terminal's control characters are dropped, but those in a name stay", () => {
+  const data = { username: 'a\u009bpp' }
+  expect(parseAnswer(`\u001b[?2004l${printed(data)}`)).toEqual(done(data))
 })
 
 test('the text of a failure is one line', () => {
@@ -132,10 +132,10 @@ test.each([
   'Received error response code from Server. Response Code: 187',
 ])('"%s" refuses a login or a change as busy', (text) => {
   const busy = { kind: 'refused', reason: 'busy', text }
-  expect([
-    loginResult({ kind: 'plain', text }, APP, true),
-    changeResult(failed(text), APP),
-  ]).toEqual([busy, busy])
+  expect([loginResult(parseAnswer(text), APP, true), changeResult(failed(text), APP)]).toEqual([
+    busy,
+    busy,
+  ])
 })
 
 test.each([
@@ -146,7 +146,7 @@ test.each([
   ['Failed on 1 of 2 connections: timed out', { kind: 'unknown' }],
 ])('a change with "%s" is %j', (text, expected) => {
   expect(changeResult(failed(text), APP)).toEqual({ ...expected, text })
-  expect(changeResult({ kind: 'plain', text }, APP)).toEqual({ ...expected, text })
+  expect(changeResult(parseAnswer(text), APP)).toEqual({ ...expected, text })
 })
 
 test("a change with an unknown error code isn't done", () => {

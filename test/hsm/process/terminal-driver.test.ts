@@ -20,8 +20,8 @@ function startDriver() {
 }
 
 test.each([
-  ['only logs', LOG_LINE, 'silent'],
-  ['prints without end', 'retrying\r\n', 'endless'],
+  ['only logs', LOG_LINE, 'not-responding'],
+  ['prints without end', 'retrying\r\n', 'not-understood'],
 ])('a program that %s times out', async (_, line, kind) => {
   const { driver, print } = startDriver()
   setInterval(() => print(line), 100)
@@ -57,7 +57,7 @@ test("the driver types no control character, and its error doesn't show the line
 test('a line without end ends the wait at once', async () => {
   const { driver, print } = startDriver()
   print('x'.repeat(70_000))
-  await expect(driver.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'endless' })
+  await expect(driver.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'not-understood' })
 })
 
 test("a thread's panic after a prompt doesn't hide the prompt", async () => {
