@@ -1,12 +1,6 @@
 import pLimit from 'p-limit'
 import { hsmIdsOf } from '../clusters/cluster.js'
-import {
-  LockstepError,
-  orError,
-  throwIfInterrupted,
-  waitForAll,
-  withoutErrors,
-} from '../common/errors.js'
+import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../common/errors.js'
 import type { HsmId, RegionName } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
 import { AdminMemory } from './admin-passwords.js'
@@ -49,13 +43,13 @@ export class Families {
     skip = Skip.NOTHING,
   ): Promise<Families> {
     const shared = { adminMemory: new AdminMemory() }
-    const results = await Promise.all(
-      names.map(async (family) => ({ family, result: await orError(open(family, shared)) })),
-    )
-    const opened = withoutErrors(results.map(({ result }) => result))
-    const invalid = results.filter(
-      (end): end is FamilyOutcome<never> => end.result instanceof LockstepError,
-    )
+    const opened: OpenFamily[] = []
+    const invalid: FamilyOutcome<never>[] = []
+    for (const family of names) {
+      const result = await orError(open(family, shared))
+      if (result instanceof LockstepError) invalid.push({ family, result })
+      else opened.push(result)
+    }
     if (opened.length === 0) throw invalid[0]?.result
 
     const chosen = await waitForAll(opened.map((family) => ownPartOf(skip, family)))

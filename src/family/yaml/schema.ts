@@ -37,7 +37,7 @@ const user = parsed(parseUserRef, 'NAME or CU:NAME, of up to 31 letters, digits 
 )
 
 /** One entry of `approvers` or `admin-mfa`. */
-export const signerSchema = z
+const signerSchema = z
   .strictObject({
     // Reject a private key that was pasted here. It would otherwise be taken for a path, and shown
     // in the error about that path.

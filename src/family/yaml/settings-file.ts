@@ -13,7 +13,7 @@ import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from '../passw
 import { type FamilySettings, shareCluster } from '../settings.js'
 import { findConflict } from './conflicts.js'
 import { toSettings } from './resolve-settings.js'
-import { clusterSchema, familySchema, fileSchema, regionSchema, signerSchema } from './schema.js'
+import { clusterSchema, familySchema, fileSchema, regionSchema } from './schema.js'
 
 /** The file that lockstep looks for in the current folder. */
 export const SETTINGS_FILE = 'lockstep.yaml'
@@ -142,8 +142,13 @@ async function requireTrusted(path: string): Promise<void> {
   )
 }
 
-/** Supplies a message for the issues for which the schema has none. */
+/** Supplies a message for the issues for which the schema has none. For an unknown key, it's the remedy. */
 function describeIssue(issue: z.core.$ZodRawIssue): string {
+  if (issue.code === 'unrecognized_keys') {
+    const known = Object.keys((issue.inst as z.ZodObject).shape)
+    const [similar] = nearest(issue.keys[0] ?? '', known)
+    return similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
+  }
   if (issue.code === 'invalid_key') return 'must be a name of letters, digits, - and _'
   return issue['expected'] === 'array'
     ? 'must be a list, such as [a, b]'
@@ -166,14 +171,13 @@ function issueToError(
     return issueToError(issuesOfObject(issue.input, path), path, yaml)
   if (issue.code === 'unrecognized_keys') {
     const [key = ''] = issue.keys
-    const known = knownKeysAt(path)
-    const [similar] = nearest(key, known)
     // YAML can turn a password with a colon or a comma into a key. So show the key only if it looks
     // like the name of a setting.
-    const shown = similar || /^[a-z_-]+$/.test(key) ? ` "${key}"` : ''
-    let remedy = similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
-    if (path.length === 0 && key in familySchema.shape)
-      remedy = "Indent it like your family's other keys."
+    const isLikeSetting =
+      /^[a-z_-]+$/.test(key) || nearest(key, Object.keys(familySchema.shape)).length > 0
+    const shown = isLikeSetting ? ` "${key}"` : ''
+    const isMisplaced = path.length === 0 && key in familySchema.shape
+    const remedy = isMisplaced ? "Indent it like your family's other keys." : issue.message
     return yaml.mistakeAt([...path, key], `unknown key${shown}`, remedy)
   }
   const key = path.findLast((part) => typeof part === 'string') ?? 'the file'
@@ -188,13 +192,6 @@ function issuesOfObject(value: object, path: KeyPath): z.core.$ZodIssue[] {
 
 function hasKeys(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
-function knownKeysAt(path: KeyPath): string[] {
-  if (path.length === 0) return Object.keys(fileSchema.shape)
-  if (path[2] === 'approvers' || path[2] === 'admin-mfa') return Object.keys(signerSchema.shape)
-  if (path[2] === 'cold') return Object.keys({ ...clusterSchema.shape, ...regionSchema.shape })
-  return Object.keys(path.length === 2 ? familySchema.shape : clusterSchema.shape)
 }
 
 /** An error at a line of lockstep.yaml. `mistake` is its message without the file and the line. */
