@@ -26,16 +26,16 @@ export function formatDuration(ms: number): string {
 }
 
 /**
- * Returns the candidates for "Did you mean", nearest first. Case is ignored. A candidate may differ
+ * Returns up to three names for "Did you mean", nearest first. Case is ignored. A candidate may differ
  * in two characters, or in a third of those typed if that is more.
  */
-export function nearest(typed: string, known: readonly string[], count = 3): string[] {
+export function nearest(typed: string, known: readonly string[]): string[] {
   const tolerance = Math.max(2, typed.length / 3)
   return [...new Set(known)]
     .map((name) => ({ name, wrong: distance(typed.toLowerCase(), name.toLowerCase()) }))
     .filter(({ wrong }) => wrong <= tolerance)
     .sort((a, b) => a.wrong - b.wrong || (a.name < b.name ? -1 : 1))
-    .slice(0, count)
+    .slice(0, 3)
     .map(({ name }) => name)
 }
 

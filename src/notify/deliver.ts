@@ -34,8 +34,6 @@ export interface Delivery {
    * The Region and AWS identity for the SNS topic, or for the secret that has the webhook's URL.
    */
   readonly scope: AwsScope
-  /** The first line of the message's text. */
-  readonly subject: string
   readonly message: Notification
   readonly signal: AbortSignal
 }
@@ -55,7 +53,6 @@ async function publishToTopic({
   family,
   receiver,
   scope,
-  subject,
   message,
   signal,
 }: Delivery): Promise<null> {
@@ -68,7 +65,7 @@ async function publishToTopic({
   }
   const command = new PublishCommand({
     TopicArn: arn,
-    Subject: subject.slice(0, MAX_SUBJECT_LENGTH),
+    Subject: firstLine(message.text).slice(0, MAX_SUBJECT_LENGTH),
     // MessageStructure isn't used, because AWS doesn't say what a subscription's filter would see.
     Message: JSON.stringify(message, null, 2),
     MessageAttributes: { outcome: { DataType: 'String', StringValue: outcome } },

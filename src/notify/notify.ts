@@ -51,7 +51,7 @@ export async function notify(
     receivers.map(async (receiver, index) => {
       let failure: string | Message | null = 'its Region is left out'
       for (const region of regionsForReceiver(family, receiver, excluded)) {
-        failure = await tryToDeliver({ family, receiver, subject, message }, region)
+        failure = await tryToDeliver({ family, receiver, message }, region)
         if (failure === null) return
       }
       // Name the receiver by its number, because its URL or command may contain a credential.
