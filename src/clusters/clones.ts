@@ -4,19 +4,24 @@ import { distinctBy } from '../common/maps.js'
 import { type Cluster, formatCluster } from './cluster.js'
 
 /**
- * Checks that no two clusters have different cluster certificates. A missing certificate proves
- * nothing.
+ * Checks that the clusters can be clones of each other. A missing certificate or mode proves nothing.
  * @throws {LockstepError} `NOT_A_CLONE`
  */
 export function requireClones(clusters: readonly Cluster[]): void {
-  const certified = clusters.filter((cluster) => cluster.certificateFingerprint !== null)
-  const [first, second] = distinctBy(certified, (cluster) => cluster.certificateFingerprint)
+  requireSame(clusters, 'certificateFingerprint', 'cluster certificates')
+  // A backup can be restored only in its own mode.
+  requireSame(clusters, 'mode', 'FIPS modes')
+}
+
+function requireSame(clusters: readonly Cluster[], field: keyof Cluster, plural: string): void {
+  const known = clusters.filter((cluster) => cluster[field] !== null)
+  const [first, second] = distinctBy(known, (cluster) => cluster[field])
   if (first === undefined || second === undefined) return
   throw new LockstepError(
     'NOT_A_CLONE',
     new Message(
       `${formatCluster(first)} and ${formatCluster(second)} aren't clones`,
-      'They have different cluster certificates.',
+      `They have different ${plural}.`,
     ),
     {
       instruction: 'See which clusters are clones:',
