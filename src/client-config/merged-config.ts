@@ -90,7 +90,11 @@ export async function generateConfig(
   return {
     config,
     servers,
-    warnings: [...servers.flatMap((server) => sharingWarnings(server, listed)), ...warnings],
+    warnings: [
+      ...inheritanceWarnings(base, members),
+      ...servers.flatMap((server) => sharingWarnings(server, listed)),
+      ...warnings,
+    ],
   }
 }
 
@@ -166,6 +170,18 @@ function serversOf(members: readonly RoutedClone[]): Server[] {
   return members.flatMap(({ hsms, clusterId, region }) =>
     hsms.map((hsm) => ({ serverId: null, ...hsm, clusterId, region })),
   )
+}
+
+/**
+ * Warns if `base` lists servers, but none of this family, so that the certificates are a guess.
+ * Checking the first cluster is enough, since any clone's entry would have matched it.
+ */
+function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[]): string[] {
+  const hasServers = base.entries.some(({ hostnames }) => hostnames.length > 0)
+  if (!hasServers || !member || ['own', 'clone'].includes(member.entry.from)) return []
+  return [
+    `${base.path} listed none of these HSMs. Check that the new config has the right CA certificate (${member.entry.caFile}) and mutual TLS key for them.`,
+  ]
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { Ending, Failure } from '../advice/ending.js'
 import { formatCluster } from '../clusters/cluster.js'
 import { hasCode, LockstepError, tryOrNull } from '../common/errors.js'
+import { rerunStep } from '../common/operator.js'
 import type { FailoverRequest } from '../dr/family-failover.js'
 import type { DrillRecord } from '../dr/record-schema.js'
 import type { StartPlan } from '../dr/start-plan.js'
@@ -63,6 +64,12 @@ export abstract class ChangeCommand extends BaseCommand {
     const { all, lost, reason, out, 'admin-password': given = [] } = flags
     if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
     const file = await this.readSettings()
+    if (this.#recorder && !all && !name && file.names.length > 1)
+      throw new LockstepError(
+        'USAGE',
+        'the settings have several families',
+        `Name one of these: ${file.names.join(', ')}.`,
+      ).withRemedy(rerunStep(this.operator, 'Or take them all', { all: true }))
     const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
