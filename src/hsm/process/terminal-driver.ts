@@ -1,6 +1,5 @@
 import { Quotation } from '../../common/errors.js'
 import { Redactor } from '../../common/redactor.js'
-import type { HsmFailureKind } from '../hsm-client.js'
 import { requireOneLine } from '../typable.js'
 import { type Input, Output, type OutputSyntax, type Reply } from './output.js'
 import type { Terminal } from './terminal.js'
@@ -10,7 +9,7 @@ export class NoPrompt extends Error {
   override readonly name = 'NoPrompt'
 
   constructor(
-    readonly kind: HsmFailureKind,
+    readonly kind: 'not-responding' | 'disconnected' | 'not-understood',
     message: string,
   ) {
     super(message)
