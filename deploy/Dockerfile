@@ -1,6 +1,7 @@
 # The jobs' image, which is the same for every site: entrypoint.sh takes the settings when a job starts.
 # This folder needs lockstep's tarball. Build it with BuildKit, which is the default since Docker 23.
 
+# The base images are named by tag and not by digest, so two builds may get different ones.
 FROM node:24-bookworm-slim AS package
 # This folder exists only in this stage. With a file as its target, COPY would hide a second tarball.
 COPY cloudhsm-lockstep-*.tgz /tmp/package/
@@ -45,6 +46,7 @@ CMD ["lockstep", "--help"]
 # This lets each session choose its client config without --config. cloudhsm-cli.sh explains how.
 COPY --chmod=755 cloudhsm-cli.sh /opt/cloudhsm/bin/
 RUN cd /opt/cloudhsm/etc && mv cloudhsm-cli.cfg host.cfg && ln -s /proc/self/fd/9 cloudhsm-cli.cfg
+# These variables override utility-path and client-config, so the image ignores those settings.
 ENV LOCKSTEP_CLOUDHSM_CLI=/opt/cloudhsm/bin/cloudhsm-cli.sh LOCKSTEP_CLOUDHSM_CLI_CONFIG=/opt/cloudhsm/etc/host.cfg
 
 # Kubernetes can tell only from a number that this isn't root.

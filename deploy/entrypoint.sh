@@ -19,6 +19,7 @@ if [ -n "${LOCKSTEP_SETTINGS:-}" ]; then
   printf '%s\n' "$LOCKSTEP_SETTINGS" > "$LOCKSTEP_FILE"
 fi
 # In the image, /opt/cloudhsm/etc/customerCA.crt is a link to this file.
+# We assume that CloudHSM CLI accepts several CAs in it, but have never tried that.
 if [ -n "${LOCKSTEP_CA_CERTIFICATE:-}" ]; then
   printf '%s\n' "$LOCKSTEP_CA_CERTIFICATE" > /scratch/customerCA.crt
 fi
@@ -27,6 +28,7 @@ if [ -n "${LOCKSTEP_CLIENT_CERTIFICATE+set}${LOCKSTEP_CLIENT_KEY+set}" ]; then
   write_pem LOCKSTEP_CLIENT_CERTIFICATE CERTIFICATE /scratch/client.crt
   write_pem LOCKSTEP_CLIENT_KEY 'PRIVATE KEY' /scratch/client.key
   export LOCKSTEP_CLOUDHSM_CLI_CONFIG=/scratch/mutual-tls.cfg
+  # We assume that client_key_hsm_tls_path is the setting for the key, but have never tried it.
   cat > "$LOCKSTEP_CLOUDHSM_CLI_CONFIG" << 'END'
 {
   "clusters": [{

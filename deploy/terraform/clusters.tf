@@ -82,6 +82,8 @@ resource "aws_cloudwatch_log_metric_filter" "refused_logins" {
 }
 
 # About five refusals lock a user, so this rings at the first.
+# That includes a typo, and a check that logs in just as a rotation begins. The metric is only a
+# count, so the alarm can't name the user or the HSM.
 resource "aws_cloudwatch_metric_alarm" "login_refused" {
   count = local.create.audit_alarms
 

@@ -108,7 +108,10 @@ export function isCommand(value: unknown): value is AnyCommand {
   return value instanceof LockstepCommand || value instanceof ExternalCommand
 }
 
-/** Returns a command as one line, ready to paste. */
+/**
+ * Returns a command as one line, ready to paste. Control characters are escaped, so the command
+ * won't work as printed if a path contains one.
+ */
 export function formatCommand(command: AnyCommand, repeated: RepeatedFlags): string {
   if (command instanceof ExternalCommand) return command.text
   const { name, args, flags } = command

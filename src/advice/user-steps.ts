@@ -61,6 +61,9 @@ export function stepsForUser(
 /**
  * Copies a user to where it's missing. A target gets it from its own cluster if it can, because a
  * clone may have another password. The targets that have another source are left to a later step.
+ *
+ * The suggested sync can still be stopped by a quorum, a user ID that is taken, a lost Region, or
+ * an HSM that isn't ACTIVE.
  */
 function stepForMissing(
   scope: CommandScope,

@@ -70,6 +70,9 @@ export class Connections {
    * Makes a call, unless the endpoint has timed out before and has never answered. In that case,
    * rethrows the earlier timeout. An endpoint that has answered once is always called again, so
    * that a password change survives a short outage.
+   *
+   * So a Region that is down from the start delays a command once, by about 30 seconds. If it goes
+   * down during the command, each further family may wait for it again.
    */
   async #unlessUnreachable<T>(endpoint: string, call: () => Promise<T>): Promise<T> {
     const known = this.#endpoints.get(endpoint)

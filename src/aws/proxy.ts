@@ -21,6 +21,8 @@ export class ProxyError extends Error {
  *
  * The package proxy-from-env, which proxy-agent relies on, isn't used, because it doesn't apply
  * `NO_PROXY=amazonaws.com` to subdomains.
+ *
+ * `HTTP_PROXY` is never used.
  * @throws {LockstepError} `USAGE`, without the variable's value, which may contain a password
  */
 export function proxyFor(hostname: string, port = 443): URL | null {

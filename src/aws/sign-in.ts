@@ -52,6 +52,9 @@ interface PendingSignIn {
  *
  * A `roleArn` is different: each Region assumes it through its own STS. A check on a good day thus
  * tries the same sign-in that a failover will need.
+ *
+ * A profile's own `role_arn` doesn't get that test, since it's assumed in only one Region. If STS
+ * refuses it there, we don't try another Region.
  */
 export class SignIn {
   readonly #sessions = new Map<string, PendingSignIn>()
@@ -90,7 +93,11 @@ export class SignIn {
     return this.credentialsFor(scope)
   }
 
-  /** See `Aws.variablesForHook`. An undefined value removes a variable. */
+  /**
+   * See `Aws.variablesForHook`. An undefined value removes a variable. A hook that gets our keys
+   * has no `AWS_PROFILE`, so its `aws` loses that profile's endpoints. Its `lockstep` can reach
+   * another account only from those keys, or through a `profile` setting.
+   */
   async variablesForHook(scope: AwsScope): Promise<NodeJS.ProcessEnv> {
     if (!this.#isGivenToHooks(scope)) return {}
     const needsPerson = !scope.roleArn && this.#mfaTimes.has(profileName(scope))
@@ -99,6 +106,7 @@ export class SignIn {
       !needsPerson && !((await orError(this.renewCredentials(scope))) instanceof LockstepError)
     const credentials = await this.credentialsFor(scope)
     // Some profiles only ever give short credentials. With the profile itself, a hook renews them.
+    // That fails with `credential_source = Environment`, because we remove the keys that it needs.
     if (canSignIn && !scope.roleArn && expiresWithin(RENEW_FOR_HOOKS_BEFORE_MS, credentials))
       return { ...NO_CREDENTIALS, AWS_PROFILE: scope.profile }
     const { accessKeyId, secretAccessKey, sessionToken, expiration } = credentials

@@ -74,6 +74,8 @@ export async function checkRegion(
   if (health.region) reportMissingPasswords(health, published)
   const isWritable = (await findings.tryOrAdd(() => state?.requireWritable())) !== null
   await findings.tryOrAdd(async () => {
+    // A failover checks each Region alone, so Regions with different HSM types may choose different
+    // utilities. Such a family needs the `utility` setting.
     const client = await family.openClient(request.peers ?? listed)
     await checkLogins(health, client, isWritable ? state : null, published, request)
   })

@@ -50,6 +50,9 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
 
 /**
  * Reads a family's states and secrets, and AWS's list of its HSMs. It connects to no HSM.
+ *
+ * Like a plain `check`, it doesn't read `admin-state`. To see a refusal that is recorded there, or
+ * an unfinished `rotate admin`, a person needs `check --admin-login`.
  * @throws {LockstepError} `USAGE` for a wrong `skip`
  */
 export async function readStatus(

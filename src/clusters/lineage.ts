@@ -17,7 +17,8 @@ export interface CloneGroup {
 
 /**
  * Groups clusters into clones, which are those with the same cluster certificate. A cluster that shows
- * no certificate goes with the cluster from whose backup it was created.
+ * no certificate goes with the cluster from whose backup it was created. If that backup can't be
+ * traced either, we don't recognize the cluster as a clone.
  * Sources: AWS CloudHSM User Guide on cloned clusters; KMS API,
  * `CloudHsmClusterNotRelatedException`.
  */

@@ -28,6 +28,10 @@ export function rememberPassword(password: string): void {
 /**
  * Replaces every password that this process knows with `[secret]`, and cuts the text after `length`
  * characters. It does both at once, because a password that has been cut can't be found any more.
+ *
+ * A mask in the words of others can still let a reader guess an ordinary password, and whoever
+ * writes a secret can choose a password that hides a word. Commands and the names on a screen don't
+ * pass through here, so an ID, a Region or an ARN that equals a password is shown.
  * @param author who wrote the text. In lockstep's own sentences, `ORDINARY` passwords stay.
  */
 export function maskAndCut(text: string, length: number, author: 'lockstep' | 'others'): string {

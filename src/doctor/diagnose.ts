@@ -51,6 +51,8 @@ export interface Diagnosis {
 /**
  * Checks what this host needs for some families. It logs in to no HSM, and writes nothing. A mistake
  * in one family's settings is a failed check, and doesn't hide the others.
+ *
+ * It doesn't test the host's clock or the permission to write secrets, and it runs no hook.
  */
 export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   const [family] = families.opened as [OpenFamily]

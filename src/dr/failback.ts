@@ -49,6 +49,9 @@ interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
 /**
  * Brings the lost Regions back: gives them the password and the keys, starts their applications if it
  * had to stop them, and ends the outage. It leaves a working Region alone that has the traffic.
+ *
+ * A dry run can't list the missing keys, because that needs logins. So with `--yes`, keys that were
+ * deleted during the outage come back before anyone has seen the list.
  */
 export async function failBack(
   families: Families,

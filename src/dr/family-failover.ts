@@ -245,7 +245,11 @@ export class FamilyFailover {
   }
 }
 
-/** Returns an empty listing for each crypto user that a plan creates on a whole cluster. */
+/**
+ * Returns an empty listing for each crypto user that a plan creates on a whole cluster. CMU can't
+ * list keys, so this is its only sign that a started cluster has none. A later command finds the
+ * user there, and notices nothing.
+ */
 function createdUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
   if (plan === undefined || plan instanceof LockstepError) return []
   return plan.regions.flatMap(({ clusters, listings, expected }) =>
@@ -268,6 +272,9 @@ function works(health: TimedHealth): boolean {
  * The plan of a start has said that it sets the password. A person is asked again if that takes more:
  * creating a user, which a note says, taking over from a run, or stopping a Region whose other cluster
  * works.
+ *
+ * A failover gets here even if another run has taken over while it waited for its HSMs. With
+ * `--yes`, it then takes over in turn, so only one failover should run at a time.
  */
 function applyAfterStart(plan: PlannedChange, mayStopWorking: boolean): Promise<ChangeResult> {
   const { notes, takesOver } = plan.summary

@@ -45,6 +45,9 @@ export function requireStartable(families: Families, start: readonly RegionName[
 /**
  * Returns those of a family's remaining Regions that `--start` applies to. HSMs cost money, so with
  * `--all` that is at most one, and only if the family has no other Region left.
+ *
+ * If families share a cold cluster, only those for which it's started get their password set there.
+ * The others need another failover.
  */
 export function chooseRegionsToStart(
   remaining: readonly RegionHealth[],

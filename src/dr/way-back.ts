@@ -90,7 +90,11 @@ export class FamilyWayBack implements WayBack {
     return [...left, ...coldAgain]
   }
 
-  /** A Region that was started in this outage may have made keys, which no listing shows once it's cold. */
+  /**
+   * A Region that was started in this outage may have made keys, which no listing shows once it's
+   * cold. We recognize such a Region by a verified password in its state, so there is no warning if
+   * lockstep has never stored the family's password.
+   */
   #findColdAgain(regions: readonly RegionAccess[]): Finding[] {
     const findings = new Findings(null)
     for (const { region, clusters } of this.copiesKeys ? regions : []) {

@@ -29,6 +29,9 @@ const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
 /**
  * The number of failed logins that locks a user. CMU shows only the count, and not the lock.
  * Source: AWS CloudHSM User Guide, `loginLogout`.
+ *
+ * Clusters from before February 2018 allow 20 failed logins. There, a change may take a working
+ * Region for a broken one, and stop it first or without a warning.
  */
 export const LOCKING_FAILURES = 5
 

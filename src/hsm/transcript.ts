@@ -8,6 +8,9 @@ type Recorded = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
 /**
  * A record of the dialogs with AWS's utilities, for a bug report (`--transcript`). Passwords are
  * removed before the text gets here.
+ *
+ * The file is written when the command ends, so a killed command leaves no transcript. Its server
+ * IDs come from the sessions' temporary configs, and may differ from those in the host's config.
  */
 export class Transcript {
   readonly runs: { heading: string; program: Recorded }[] = []

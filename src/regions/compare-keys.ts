@@ -213,7 +213,11 @@ function findDifferent(
   })
 }
 
-/** An alternating user needs every key of its cluster, and any other user those that it sees on another. */
+/**
+ * An alternating user needs every key of its cluster, and any other user those that it sees on
+ * another. `keys sync` repairs a share only between alternating users. Any other missing share is
+ * only reported, and left to the key's owner.
+ */
 function findUnshared(
   { alternate }: FamilySettings,
   here: ClusterKeys,
@@ -234,7 +238,11 @@ function findUnshared(
     .map((key) => ({ kind: 'unshared', key, to: here.cluster, user, sharedBy: sharedBy(key) }))
 }
 
-/** An alternating user gets only the keys that are shared with it, so it may log in and have none. */
+/**
+ * An alternating user gets only the keys that are shared with it, so it may log in and have none.
+ * If the other user has none either, the `keys sync` that a failover suggests can only report that.
+ * The keys' owner then has to share them.
+ */
 function findKeyless({ cluster, listings, seen }: ClusterKeys): KeylessUser[] {
   const published = listings.find(({ isInactive }) => !isInactive)
   if (published === undefined || !seen.every(isPublic)) return []
@@ -244,6 +252,10 @@ function findKeyless({ cluster, listings, seen }: ClusterKeys): KeylessUser[] {
 /**
  * Returns a function that says why a key must not be copied. `key replicate` refuses a reference that
  * is taken, and a second key with the same class and label would make applications find two keys.
+ *
+ * We can't see other users' keys unless they're shared with the family. A copy fails if such a key
+ * has its reference, and may repeat such a key's label. Each half of a key pair is judged by
+ * itself, so one half may be held back while the other is copied.
  * @param known the destination's keys
  */
 function conflictsWith(known: readonly TokenKey[], source: ClusterKeys) {
@@ -273,7 +285,11 @@ function isListed({ listings }: ClusterKeys, name: string | null): boolean {
   return name !== null && listings.some(({ user }) => sameName(user.name, name))
 }
 
-/** Returns a text that stays the same when a key is renamed, if that key has a check value. */
+/**
+ * Returns a text that stays the same when a key is renamed, if that key has a check value. The text
+ * includes the reference. So if a copy has got another reference, a renamed key counts as missing,
+ * and is copied again under its new label.
+ */
 function originOf({ reference, keyClass, checkValue, identity }: TokenKey): string {
   return `${reference} ${keyClass} ${checkValue ?? identity}`
 }

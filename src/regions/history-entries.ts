@@ -31,7 +31,10 @@ export interface HistoryEntry {
   readonly isGiven?: boolean | undefined
 }
 
-/** Merges what these states remember, newest first. */
+/**
+ * Merges what these states remember, newest first. An ordinary repair makes no decision, so it
+ * isn't listed. Neither is a failback that paused before it ended the outage in any Region.
+ */
 export function historyEntries(states: readonly RegionState[]): HistoryEntry[] {
   const entries = [...decisionEntries(mergeHistories(states)), ...outageEntries(states)]
   return entries.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).reverse()

@@ -64,7 +64,11 @@ export async function fetchState(family: OpenFamily, region: RegionName): Promis
   }
 }
 
-/** The second half of `readState`, which compares the certificates. */
+/**
+ * The second half of `readState`, which compares the certificates. It can't notice that families in
+ * different files share a state for the same clusters. It also passes if we have seen no
+ * certificate, as when `password get` reads a Region that has only backups.
+ */
 export async function requireOwnState(family: OpenFamily, state: StoredState): Promise<void> {
   const own = certificateIn(family, state.region)
   const stored = state.document.certificate

@@ -199,6 +199,8 @@ export function describeFamily(
   })
   const state =
     WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
+  // All users share one generation. Storing a new user's current password makes a new generation,
+  // and so restarts the `every` interval for the other users too.
   const passwordSince = desired ? oldestInUse(desired, regions) : null
   const dueAt = passwordSince && everyMs > 0 ? Date.parse(passwordSince) + everyMs : null
   return {

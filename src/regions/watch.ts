@@ -14,6 +14,9 @@ const WATCH_MS = 2_000
 /**
  * Returns a function that throws `IN_USE` once another run has begun a change since these states were
  * read. All its callers share one read of the states for each `WATCH_MS`.
+ *
+ * A listing of keys calls it only between pages. If the HSMs need more than about 10 seconds for a
+ * page, a check can make a rotation pause, unless `wait-for-logout` is raised.
  */
 export function watchForChange(
   family: OpenFamily,

@@ -57,6 +57,9 @@ export async function askAgain(
 /**
  * Throws if a new password is one that any of the family's users has, or has had. The history would
  * show a rotation that changed nothing, or brought back a password that may have leaked.
+ *
+ * We can compare only with the secrets, `--current-password`, and the generations that the state
+ * still has, which are usually the last five. An older password passes.
  */
 function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
   const stored = storedHistory(plan).generations.flatMap(({ passwords }) =>

@@ -63,6 +63,9 @@ export async function rotateAll(
 /**
  * Resumes each family that has a Region that isn't up to date, after one question about all of them.
  * One family can block the others, as in `rotateAll`.
+ *
+ * This also repairs a family that is merely behind. A step that suggests `rotate resume --all`
+ * doesn't say so, but the plan does.
  */
 export async function resumeAll(
   families: Families,

@@ -108,6 +108,8 @@ export async function askAndApply(
       if (!blocked.status.regions.some(({ stopped }) => stopped)) return { ...blocked, reason }
     }
     const isYes = isConfirmed || (await request.confirm([plan.summary]))
+    // A dry run ends here, so it doesn't read the passwords that a person gives, test the
+    // permission to write the applications' secrets, or run a hook.
     if (!isYes || request.dryRun || plan.blocker) return resultOfUnappliedPlan(plan)
     await requireKnownOutage(plan)
     const result = await applyPlan(plan)

@@ -135,7 +135,11 @@ export function conditionInChange(
   return conditionOf(family.settings, region, seen)
 }
 
-/** Tells whether applications that have the `current` passwords must stop before `next` is set. */
+/**
+ * Tells whether applications that have the `current` passwords must stop before `next` is set. With
+ * `alternate`, we have to trust the secret or `--current-password` about which user they have. If
+ * they really use the other one, they must stop although this returns false.
+ */
 export function mustStop(
   scope: ChangeScope,
   listed: ListedRegion,

@@ -12,7 +12,11 @@ type StoredLease = NonNullable<RegionState['lease']>
  */
 const answers = new WeakMap<StoredLease, boolean>()
 
-/** Returns a Region's lease, unless it has expired, or this host sees that its run was killed. */
+/**
+ * Returns a Region's lease, unless it has expired, or this host sees that its run was killed. Reads
+ * can lag, so for a few seconds after a run has ended, another command may still see its lease, and
+ * exit with 5.
+ */
 export function liveLease({ lease }: RegionState, now: number): StoredLease | null {
   return lease && !wasKilled(lease) ? unlessExpired(lease, now) : null
 }

@@ -37,6 +37,9 @@ export function concernsAny(
  * Remembers that these HSMs have refused a password. If others have done so before, it now counts
  * for the whole cluster. A new HSM may inherit the count of failed logins, so one try on each of a
  * series of new HSMs could lock the user.
+ *
+ * The price is that with CMU, a repair may stop applications that the cluster's other HSMs would
+ * still serve. With `--retry`, every HSM is tried again.
  */
 export function addRefusal(draft: RegionState, scope: RefusalScope, credential: Credential): void {
   const isFirst = findRefusal(draft, scope, credential) === undefined

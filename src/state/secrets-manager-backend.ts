@@ -12,6 +12,10 @@ const CATCH_UP_SECONDS = 10
  * Keeps a Region's state in a secret. Each version's ID is the hash of the previous version's ID,
  * and AWS refuses a second value for the same ID. So of all writers that have read the same
  * version, only one succeeds.
+ *
+ * Writes fail, and so all changes stop, once the state exceeds 64 KB or has got about 100 versions
+ * in a day. Hourly rotations use up those versions. So does a hook that hangs for half a day,
+ * because each renewal of the lease is a write.
  */
 export class SecretsManagerBackend implements StateBackend {
   #arn: string | undefined

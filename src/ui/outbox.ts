@@ -29,6 +29,8 @@ export class Outbox {
 
   /**
    * Registers a family, so that `send` notifies its receivers.
+   *
+   * A family with invalid settings can't be opened, so it never gets here, and notifies nobody.
    * @param excluded the Regions of `--lost` and `--skip`, through which no message is sent
    */
   addFamily(family: OpenFamily, excluded: readonly RegionName[]): void {

@@ -43,6 +43,9 @@ const CHANGING_ENTRIES = ['plan-confirmed', 'write', 'published', 'hsm-created']
 /**
  * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens a recorder
  * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
+ *
+ * The file isn't locked, so if two commands write it at the same moment, one run can be lost. A run
+ * that is killed leaves at most its timeline there, and no results.
  */
 export class Recorder {
   readonly #timeline: TimelineEntry[] = []
@@ -137,7 +140,11 @@ export class Recorder {
       await this.finish(this.#families.map((family) => new Failure(family, error)))
   }
 
-  /** A file holds one outage. Once that has ended, only a run with nothing to do may follow. */
+  /**
+   * A file holds one outage. Once that has ended, only a run with nothing to do may follow. The
+   * file knows only the commands that named it in `--out`. After a failback without that flag, its
+   * outage stays open, and the next failover is added to it.
+   */
   async #requireSameOutage(out: string, families: Families): Promise<void> {
     const closed = closedFamilies(this.earlier, families.names)
     const conflicts = await families.readEach(async (family, skip) => {

@@ -128,6 +128,9 @@ export class ActingAdmins {
   /**
    * Reads the family's states, and throws if they forbid a login on these targets, for example
    * because another run has the lease, or the admin's password was refused earlier.
+   *
+   * With `--cluster`, without lockstep.yaml, or before the state has a passphrase, there is nowhere
+   * to record a refusal. Each command may then cost the admin another failed login.
    */
   async #checkStates(targets: readonly Target[]): Promise<void> {
     const { family } = this.clones

@@ -96,6 +96,9 @@ export interface Write {
 
 /**
  * Plans a change, asks, and changes one target after another. It stops at the first failure.
+ *
+ * It takes no lease, and doesn't record a write that got no answer. Such a write could overwrite
+ * the user's first rotation, unless that waits until `response-timeout` has passed.
  * @param planChange plans without a login, and throws at the first blocker
  * @returns a result that has a next step only if a write has failed
  * @throws {LockstepError} only if no HSM has changed

@@ -147,6 +147,10 @@ function quoteErrorOutput(output: Buffer, password: Secret): Quotation[] {
 /**
  * Reads an admin's password from `admin-state`. The default is the password that the Region's first
  * cluster is known to have. For a cold cluster, that can be older than the latest password.
+ *
+ * No login verifies the result. `--at` goes by the time of each decision, so it can be wrong for a
+ * cluster that had no HSMs then, was partway through a rotation, or was changed by hand. The other
+ * passwords to try are in the state's `generations`.
  */
 async function getAdminPassword(
   admins: OpenFamily,
@@ -182,6 +186,11 @@ async function getAdminPassword(
   )
 }
 
+/**
+ * Fills in the Region and the generation from a hook's variables. An application that a hook starts
+ * directly inherits them, so its own `password get` keeps asking for the same password after later
+ * rotations.
+ */
 function withHookDefaults(
   request: PasswordRequest,
   family: string,

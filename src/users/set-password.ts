@@ -47,6 +47,9 @@ export interface SetPasswordRequest extends UserRequest {
 /**
  * Sets and verifies a user's password on one target after another. It passes over the targets that
  * lack the user, and stops at the first target that doesn't end up accepting the password.
+ *
+ * The rules for a new password apply even to an unlock. So it can't restore a password that has
+ * only seven characters, a space or a colon.
  * @throws {LockstepError} only if no HSM has changed
  */
 export async function setPassword(

@@ -41,6 +41,9 @@ export interface SyncRequest extends UserRequest {
 /**
  * Replicates a user, with whatever password it has, to one target after another. It stops at the
  * first failure.
+ *
+ * We have no password to log in with, so we can't notice a `syncUser` that reports success but
+ * copies nothing. If the HSM still refuses afterward, it needs `users set-password`.
  * @throws {LockstepError} only if no HSM has changed
  */
 export async function syncUser(clones: OpenClones, request: SyncRequest): Promise<UserResult> {

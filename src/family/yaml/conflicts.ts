@@ -104,6 +104,8 @@ function findHookMistake({ hooks }: FamilySettings): Conflict | null {
   // This is a mistake even if hooks get no credentials today, since --profile would give them some.
   for (const key of ['before-change', 'after-change'] as const) {
     const hook = hooks[key] ?? ''
+    // We search only the hook's own text, including its comments. A script or a kubeconfig that
+    // sets AWS_PROFILE goes unnoticed, and may still act in lockstep's account.
     if (!/AWS_(DEFAULT_)?PROFILE=/.test(hook) || /unset .*AWS_ACCESS_KEY_ID/.test(hook)) continue
     const remedy =
       'A hook may get the credentials of lockstep, and the AWS CLI prefers those to AWS_PROFILE. Use "aws --profile NAME", or begin the hook with "unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN".'

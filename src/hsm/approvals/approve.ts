@@ -63,6 +63,10 @@ export async function approveRequests(
   return written
 }
 
+/**
+ * Reads an approver's open requests. A run that was killed leaves its requests behind, so they are
+ * still offered until they expire.
+ */
 async function readRequests(folder: string, name: string) {
   const files = await readdir(folder).catch((error) => {
     throw fileError(error, 'read', folder)

@@ -97,6 +97,9 @@ class ApprovingSession implements HsmSession {
   /**
    * Logs in, with an MFA signature if the user is an admin who needs one. That is looked up before
    * every login, because a login without the required MFA may count as a failed login.
+   *
+   * If the token has expired, or the HSM's key doesn't match `public-key`, the login counts as
+   * refused although the password is right.
    */
   async login(target: Target, user: HsmUserRef, password: Secret, options: LoginOptions) {
     const { session, collector } = this

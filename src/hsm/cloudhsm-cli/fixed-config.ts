@@ -8,6 +8,9 @@ import type { Target } from '../target.js'
  * Checks that the host's client config lists each target's cluster with exactly the addresses that
  * AWS lists. This is needed if CloudHSM CLI doesn't take `--config`, and so reads only that file.
  * Other clusters in the file don't matter, because every command names its cluster.
+ *
+ * We can't add options to that file. To list the keys of a cluster with a single HSM, it must
+ * already have `disable_key_availability_check`.
  * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE`
  */
 export function requireFixedConfig(

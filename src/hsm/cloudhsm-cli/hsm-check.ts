@@ -45,6 +45,9 @@ export class HsmCheck {
   /**
    * Runs a first command, which makes the program connect to the cluster, and records the HSMs'
    * serial numbers.
+   *
+   * The count can't tell which HSMs are connected. If a person skips an HSM that is running, it may
+   * be counted in place of a required HSM whose port is open, but which doesn't answer.
    * @throws {HsmFailure}
    */
   connect(target: Target): Promise<void> {

@@ -258,6 +258,10 @@ export class CliSession implements UtilitySession {
     return parseTokenList(await queryData(this.dialog, target, 'quorum token-sign list', null))
   }
 
+  /**
+   * Deletes all quorum tokens of the admin who is logged in. If another run of the same admin is
+   * using one of them, that run pauses.
+   */
   #deleteOwnTokens(target: Target): Promise<unknown> {
     return queryData(this.dialog, target, 'quorum token-sign delete --scope user', null)
   }

@@ -141,6 +141,7 @@ export class CmuSession implements UtilitySession {
     const validity = async () =>
       validityOf(await this.servers.query('listTokens', target), name, service)
     return this.dialog.read([target], async () => {
+      // If another run of the same admin is using the earlier token, deleting it pauses that run.
       if ((await validity()) !== null)
         await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
       const id = this.#folder.newTokenName()

@@ -180,6 +180,9 @@ export async function clearAdminRefusal(
 /**
  * Updates the family's state, and those of the other families that share the admin. Otherwise each
  * family would try a wrong password once, and those failed logins together could lock the admin.
+ *
+ * This doesn't help families that run at the same moment, or that are in another lockstep.yaml.
+ * Each of those still tries the password once.
  */
 async function inEachState(
   family: OpenFamily | null,

@@ -137,6 +137,9 @@ export class LoginGuard {
    * A login may have failed for a passing reason, and in an outage no Region should be stopped for
    * that. So a stored password gets one more try unasked. The state remembers that try beforehand, or
    * repeating the command would lock the user.
+   *
+   * The try is used up even if it gets no answer. After that, a failover restarts the Region's
+   * applications, unless a person adds `--retry`.
    * @returns whether to make that try now
    */
   async #spendRetry(cluster: GuardedCluster, credential: Credential): Promise<boolean> {

@@ -187,7 +187,8 @@ export class PublishedSecret {
 
   /**
    * Checks that replication doesn't tie this secret to another Region. Regions that share a secret
-   * can't change their passwords one after the other.
+   * can't change their passwords one after the other. We see only the replicas that AWS lists for
+   * this secret, and so no copy in another account.
    * @throws {LockstepError} `SECRET_UNUSABLE` if the secret is a replica, or has a replica in one
    *   of the family's Regions
    */

@@ -236,6 +236,9 @@ function replacePassword(value: Value, { names }: Siblings, change: Replacement)
 /**
  * Replaces the users' PINs in a value. `rest` is the old text without those PINs, for the caller to
  * search for the old password.
+ *
+ * In a URI, we have to guess where an outdated PIN ends. It may be only partly replaced if its
+ * password contains `&`, `;` or a space, or begins with the current password.
  */
 function replacePins(value: Value, change: Replacement): { updated: string; rest: string } {
   const { old, next } = change

@@ -84,6 +84,9 @@ export async function shareKeys(stage: StageRun): Promise<void> {
 /**
  * Shares the keys that applications have made as the former user since the switch began, and adds a
  * finding for each cluster on which they may lack a key.
+ *
+ * This misses the keys on a skipped HSM, and those that the former user makes after `after-change`
+ * and `bake-time` have ended. The next `check` finds them.
  * @throws {LockstepError} if a cluster doesn't answer, or refuses the applications' password
  */
 export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise<void> {

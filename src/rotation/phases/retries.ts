@@ -16,6 +16,10 @@ const LONGEST_PAUSE_MS = 15_000
 /**
  * Repeats failed calls while applications are stopped. At any other time, an error just pauses the
  * run. But now that would keep them stopped until a person comes.
+ *
+ * If a Region is lost during its own stage, the run can therefore take `response-timeout` plus more
+ * than five minutes to pause. The stage's other Regions stay stopped for that long, unless a person
+ * fails over.
  */
 export class Retries {
   readonly #regions = new Set<RegionName>()

@@ -110,6 +110,7 @@ export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promis
     if (isPending(draft)) return
     draft.attempts = 0
 
+    // `admin-state` is never pruned, so it fills a secret's 64 KB after about 120 rotations.
     if (!stage.kind.keepsAllGenerations) pruneHistory(draft)
   })
 }

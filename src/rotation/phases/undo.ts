@@ -122,6 +122,10 @@ function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
 /**
  * Sets the old password again wherever it may have been replaced, and starts the applications. If
  * the login afterward fails, they keep running, but the Region's change stays unfinished.
+ *
+ * If a write may still arrive, the undo first waits for up to `response-timeout` plus 20 seconds.
+ * That happens after two writes in a row got no answer, or one after a signal. ECS kills a task two
+ * minutes after SIGTERM, so the undo may never get past this wait.
  */
 async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
   const { family, sessions, guard, leases, retries, progress } = failed
