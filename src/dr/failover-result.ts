@@ -11,6 +11,7 @@ import {
   worstFirst,
 } from '../advice/findings.js'
 import { nextStep } from '../advice/next-step.js'
+import { joinSteps } from '../advice/step.js'
 import {
   checkedCondition,
   evidenceOfChecks,
@@ -135,13 +136,17 @@ function stepFacts(
       (one) =>
         checkedCondition(one) === 'stopped' || one.region?.state.document.generations.length === 0,
     )
+  const remedy = (error ?? uncuredByChange(findings)[0])?.remedy ?? null
+  const instruction =
+    'If one Region is in the way, add --skip with its name to repair the others first.'
+  const canSkip = error !== null && broken.length > 1
   const added = findRegionToStart(run) ? suggested : []
   const isUnstarted = run.starts.length > run.started.length
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
     seen: evidenceOfChecks(checked),
     needs: needsOf(findings),
-    urgentRemedy: (error ?? uncuredByChange(findings)[0])?.remedy ?? null,
+    urgentRemedy: canSkip ? joinSteps({ instruction }, remedy) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:

@@ -11,7 +11,7 @@ const RULES: readonly [RegExp, (number: number, found: string) => string][] = [
   [/(?<=\b(?:cluster|hsm|backup)-)[a-z\d]{11,}\b/gi, (number) => String(number).padStart(17, '0')],
   [/(?<=\b(?:sg|vpce?|subnet|eni|i)-)[\da-f]{8,}\b/g, (number) => String(number)],
   [/\b[\da-f]{64}\b/g, (number) => `sha256-${number}`],
-  [/\b\d{12}\b/g, (number) => `[account-${number}]`],
+  [/(?<!\d)\d{12}(?!\d)(?<!0x[\da-f]+)/g, (number) => `[account-${number}]`],
   [/\bip(?:-\d{1,3}){4}\b/g, (number) => `host-${number}`],
   [/(?<![\w.-])(?:[\w-]+\.){2,}[a-z]{2,}\b/gi, (number) => `host-${number}.example`],
   // These two ranges are reserved for documentation (RFC 5737 and RFC 3849).

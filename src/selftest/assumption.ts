@@ -3,8 +3,10 @@
 
 import { AssertionError } from 'node:assert'
 import type { Step } from '../advice/step.js'
+import { isTransient } from '../aws/errors.js'
 import { LockstepError, Message, orError, Quotation } from '../common/errors.js'
 import type { ShieldedOperator } from '../common/shield.js'
+import { HsmFailure } from '../hsm/hsm-client.js'
 
 /** The groups of commands that get a verdict, each with its name on the screen. */
 export const COMMAND_GROUPS = {
@@ -18,6 +20,8 @@ export const COMMAND_GROUPS = {
 } as const
 
 export type CommandGroup = keyof typeof COMMAND_GROUPS
+
+export const EVERY_GROUP = Object.keys(COMMAND_GROUPS) as CommandGroup[]
 
 /** One thing about AWS or its utility without which lockstep would be wrong, or couldn't work. */
 export interface Assumption<L = never> {
@@ -43,8 +47,11 @@ export interface Assumption<L = never> {
 export interface Lab {
   /** What a person has set up for the test, and has yet to undo. */
   readonly chores?: readonly Step[]
-  /** @throws {LockstepError} with a remedy that names what may be left */
-  cleanUp(): Promise<void>
+  /**
+   * @param cause the error that has ended the test, if any
+   * @throws {LockstepError} with a remedy that names what may be left
+   */
+  cleanUp(cause?: LockstepError): Promise<void>
 }
 
 /** Thrown if a test can't run here. The message completes "skipped, because …". */
@@ -68,17 +75,25 @@ export async function runTest<L extends Lab>(
     (): Observation => ({ outcome: 'passed' }),
     (error) => (operator.wasInterrupted ? CANCELED : interpret(error)),
   )
-  const cleanUpError = await orError(operator.shield.during(() => lab.cleanUp()))
+  const cause = 'error' in observation ? observation.error : undefined
+  const cleanUpError = await orError(operator.shield.during(() => lab.cleanUp(cause)))
   return { observation, cleanUpError: cleanUpError ?? null }
 }
 
 /** Even a bug becomes an observation, so that the lab is cleaned up and the report is written. */
 function interpret(error: Error): Observation {
   if (error instanceof Skipped) return { outcome: 'skipped', reason: error.message }
-  if (error instanceof LockstepError) {
-    // That lockstep understands the utility is part of every claim.
-    return { outcome: error.code === 'UTILITY_FAILED' ? 'failed' : 'inconclusive', error }
-  }
+  // That lockstep understands the utility is part of every claim.
+  if (error instanceof HsmFailure && error.kind === 'not-understood')
+    return { outcome: 'failed', error }
+  if (error instanceof LockstepError) return { outcome: 'inconclusive', error }
+  // An assertion about a call's error has learned nothing if AWS was merely unavailable.
+  const actual = error instanceof AssertionError ? error.actual : null
+  if (
+    actual instanceof LockstepError &&
+    (isTransient(actual) || actual.code === 'AWS_SIGN_IN_FAILED')
+  )
+    return { outcome: 'inconclusive', error: actual }
   const lines = error.message.split('\n').map((line) => new Quotation(line))
   return {
     outcome: error instanceof AssertionError ? 'failed' : 'inconclusive',

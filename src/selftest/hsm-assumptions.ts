@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict'
 import { ExternalCommand } from '../advice/command.js'
-import { hsmIdsOf } from '../clusters/cluster.js'
+import { type HsmEndpoint, hsmIdsOf } from '../clusters/cluster.js'
+import { LockstepError, orError } from '../common/errors.js'
 import { findUser } from '../common/hsm-user.js'
 import { type Credential, generatePassword } from '../common/password.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
-import { type Assumption, COMMAND_GROUPS, type CommandGroup, Skipped } from './assumption.js'
-import { type HsmLab, logInToLab, NO_CLONE, requireDone, SEND } from './hsm-lab.js'
+import { type Assumption, EVERY_GROUP, Skipped } from './assumption.js'
+import { assertDone, type HsmLab, logInToLab, NO_CLONE, requireDone, SEND } from './hsm-lab.js'
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
 const LOCKING_FAILURES = 6
-const DONE = { kind: 'done' }
 const LEFT_OUT = 'you left out a step'
-const EVERY_COMMAND = Object.keys(COMMAND_GROUPS) as CommandGroup[]
 
 const OF_BOTH: readonly Assumption<HsmLab>[] = [
   {
@@ -22,7 +21,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     basis:
       'documented: cluster hsm-info, user list, info, listUsers; but not that getMValue needs no login',
     otherwise: "lockstep can't work with this utility.",
-    neededBy: EVERY_COMMAND,
+    neededBy: EVERY_GROUP,
     isPrerequisite: true,
     async test(lab) {
       for (const target of lab.targets) {
@@ -37,12 +36,12 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     claim: 'The admin can log in, and create a user who can log in',
     basis: 'documented: login, user create, loginHSM, createUser; but no real dialog was seen',
     otherwise: "lockstep can't type passwords into this utility.",
-    neededBy: EVERY_COMMAND,
+    neededBy: EVERY_GROUP,
     isPrerequisite: true,
     async test(lab) {
-      await lab.requireAdmin()
+      await lab.requireAdminEverywhere()
       const credential = await lab.createUser(await lab.openAsAdmin())
-      assert.equal(await lab.accepts(await lab.open(), credential), true)
+      await logInToLab(await lab.open(), lab.target, credential)
     },
   },
   {
@@ -58,9 +57,8 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
         const old = await lab.createUser(admin, type)
         const next = withOtherPassword(old)
         for (const credential of [next, next, old]) {
-          assert.deepEqual(
+          assertDone(
             await admin.setPassword(lab.target, credential.user, credential.password, SEND),
-            DONE,
           )
           assert.equal(await lab.accepts(session, credential), true)
         }
@@ -72,7 +70,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     claim: 'A successful login resets the count of failed logins',
     basis: 'assumed: login and loginHSM document only the limit',
     otherwise: 'Refused logins add up over time, so lockstep can lock a user.',
-    neededBy: EVERY_COMMAND,
+    neededBy: EVERY_GROUP,
     async test(lab) {
       const credential = await lab.createUser(await lab.openAsAdmin())
       const session = await lab.open()
@@ -112,10 +110,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
       const answer = await admin.setPassword(lab.target, credential.user, generatePassword(), SEND)
       assert.equal(answer.kind === 'refused' ? answer.reason : answer, 'user-logged-in')
       await application.logout()
-      assert.deepEqual(
-        await admin.setPassword(lab.target, credential.user, generatePassword(), SEND),
-        DONE,
-      )
+      assertDone(await admin.setPassword(lab.target, credential.user, generatePassword(), SEND))
     },
   },
   {
@@ -123,6 +118,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     claim: 'Copying a user to a clone creates it, or replaces its password',
     basis: 'assumed: syncUser documents the password, but user replicate does not',
     otherwise: "A sync can report success although the clone doesn't have the password.",
+    // A rotation verifies each syncUser by a login, and falls back to changePswd.
     neededBy: ['sync'],
     async test(lab) {
       const { target, clone } = lab
@@ -135,7 +131,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
       for (const next of [credential, withOtherPassword(credential)]) {
         if (next !== credential)
           requireDone(await admin.setPassword(target, next.user, next.password, SEND))
-        assert.deepEqual(await admin.replicate(target, clone, row, SEND), DONE)
+        assertDone(await admin.replicate(target, clone, row, SEND))
         assert.equal(await lab.accepts(session, next, clone), true)
       }
     },
@@ -160,10 +156,15 @@ const OF_CMU: readonly Assumption<HsmLab>[] = [
     claim: 'listUsers works in server mode',
     basis: 'assumed: listUsers names no restriction',
     otherwise: "lockstep can't use one session for several HSMs.",
+    // `users verify` gives each HSM its own session.
     neededBy: ['check', 'change', 'set', 'sync'],
     async test(lab) {
-      const session = await lab.open([lab.target, lab.clone])
-      await assert.doesNotReject(session.listUsers(lab.clone))
+      const [, second] = lab.targets
+      if (second === undefined) throw new Skipped('there is only one HSM')
+      const session = await lab.open([lab.target, second])
+      const users = await orError(session.listUsers(second))
+      // If the HSM doesn't answer in global mode either, this throws, and the question stays open.
+      assert.deepEqual(users, await (await lab.open([second])).listUsers(second))
     },
   },
 ]
@@ -182,6 +183,11 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmLab>[] = [
       // A login may begin on any HSM. More tries would lock the user, and hide a success.
       for (const credential of [...credentials, ...credentials])
         assert.equal(await lab.accepts(session, credential), false)
+      // Those refusals prove something only if the same login works once the HSMs agree.
+      const [repaired] = credentials
+      const admin = await lab.openAsAdmin()
+      requireDone(await admin.setPassword(lab.target, repaired.user, repaired.password, SEND))
+      await logInToLab(session, lab.target, repaired)
     },
   },
   {
@@ -196,24 +202,25 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmLab>[] = [
       const [, hsm] = lab.target.hsms
       if (hsm === undefined) throw new Skipped('the first cluster has only one HSM')
       const session = await lab.open()
-      const rule = `OUTPUT -d ${hsm.eniIp} -p tcp -j REJECT --reject-with tcp-reset`
       const fault = `unreachable --hsm ${hsm.hsmId}`
-      const removal = ExternalCommand.of('sudo iptables -D', rule)
+      const removal = firewallCommand('-D', hsm)
       // After Ctrl-C at either question, the rule may be there.
       lab.chores.push({
         instruction: 'Remove the firewall rule, if you added it:',
         command: removal,
       })
-      const isCutOff = await lab.surroundings.askPerson({
+      const hasRule = await lab.surroundings.askPerson({
         instruction: 'In another terminal on this host, cut one HSM off:',
-        command: ExternalCommand.of('sudo iptables -I', rule),
+        command: firewallCommand('-I', hsm),
         fault,
       })
-      if (!isCutOff) {
+      if (!hasRule) {
         lab.chores.pop()
         throw new Skipped(LEFT_OUT)
       }
       try {
+        if (!(await lab.surroundings.isCutOff(lab.target)))
+          throw new Skipped('the HSM could still be reached')
         await assert.rejects(session.quorum(lab.target), { code: 'HSM_UNREACHABLE' })
       } finally {
         const step = { instruction: 'Remove that rule:', command: removal, fault: `${fault} --off` }
@@ -233,7 +240,7 @@ export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<H
  * Returns two passwords of a user, each of which only some HSMs have. It changes the password while
  * an HSM joins. In a published measurement, that HSM missed all changes from second 65 of 313 on.
  */
-async function splitPassword(lab: HsmLab): Promise<Credential[]> {
+async function splitPassword(lab: HsmLab): Promise<[Credential, Credential]> {
   const old = await lab.createUser(await lab.openAsAdmin())
   const next = withOtherPassword(old)
   const fault = `joining --cluster ${lab.target.clusterId}`
@@ -248,6 +255,7 @@ async function splitPassword(lab: HsmLab): Promise<Credential[]> {
   if (!(await lab.surroundings.askPerson({ instruction, fault: `${fault} --off` })))
     throw new Skipped(LEFT_OUT)
   await lab.reset()
+  await askForConfig(lab)
   const users = await (await lab.open()).listUsers(lab.target)
   if (![before, after].every(({ user }) => findUser(users, user)?.inconsistent.length))
     throw new Skipped('no HSM was joining while the password changed')
@@ -276,6 +284,24 @@ async function askForHsm(lab: HsmLab, fault: string): Promise<void> {
     fault,
   })
   if (!isAdded) throw new Skipped(LEFT_OUT)
+}
+
+/** If CloudHSM CLI can read only the host's own client config, a person has to add the new HSM there. */
+async function askForConfig(lab: HsmLab): Promise<void> {
+  const error = await orError(lab.open())
+  if (!(error instanceof LockstepError)) return
+  if (error.code !== 'CLIENT_CONFIG_UNUSABLE' || !error.remedy) throw error
+  if (!(await lab.surroundings.askPerson(error.remedy))) throw new Skipped(LEFT_OUT)
+  await lab.surroundings.reloadClient()
+}
+
+/** Returns the command that inserts or deletes a rule for each address of an HSM. */
+function firewallCommand(action: '-I' | '-D', { eniIp, eniIpV6 }: HsmEndpoint): ExternalCommand {
+  const commands = [eniIp, eniIpV6 ?? []].flat().map((address) => {
+    const program = address.includes(':') ? 'ip6tables' : 'iptables'
+    return `sudo ${program} ${action} OUTPUT -d ${address} -p tcp -j REJECT --reject-with tcp-reset`
+  })
+  return ExternalCommand.of(commands.join(' && '))
 }
 
 function withOtherPassword({ user }: Credential): Credential {

@@ -1,9 +1,13 @@
+import assert from 'node:assert/strict'
 import type { Step } from '../advice/step.js'
+import { inactiveError, inactiveHsms } from '../clusters/active.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { LockstepError, Message, orError, Quotation, throwIfInterrupted } from '../common/errors.js'
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Operator } from '../common/operator.js'
 import { type Credential, generatePassword } from '../common/password.js'
+import { Skip } from '../common/skip.js'
+import { isBusyResult } from '../hsm/busy.js'
 import { queryData } from '../hsm/cloudhsm-cli/commands.js'
 import { typedUser } from '../hsm/cloudhsm-cli/list-users.js'
 import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
@@ -23,13 +27,17 @@ export type TestClusters = readonly [Cluster, ...Cluster[]]
 
 /** Something that a test needs, and that lockstep must not do by itself. */
 export interface ManualStep extends Step {
-  /** The arguments of `lockstep-sim fault` that do the same on the simulator. */
-  readonly fault: string
+  /** The arguments of `lockstep-sim fault` that do the same on the simulator, if it differs there. */
+  readonly fault?: string
 }
 
 /** What the tests of HSMs need from outside. A replay of a report replaces all of it. */
 export interface Surroundings {
-  readonly client: HsmClient
+  client: HsmClient
+  /** Replaces `client` by one that has read the host's client config again. */
+  reloadClient(): Promise<void>
+  /** Tells whether an HSM of the target accepts no connections from this host. */
+  isCutOff(target: Target): Promise<boolean>
   readonly operator: Operator
   adminOf(target: Target): Promise<Credential>
   /** Returns the clusters as AWS lists them now. */
@@ -107,7 +115,7 @@ export class HsmLab implements Lab {
   }
 
   /** Checks that the admin can act alone everywhere, so that no user is created that it couldn't delete. */
-  async requireAdmin(): Promise<void> {
+  async requireAdminEverywhere(): Promise<void> {
     for (const target of this.targets) {
       const { user } = await this.surroundings.adminOf(target)
       const session = await this.open([target])
@@ -154,29 +162,39 @@ export class HsmLab implements Lab {
     this.clusters = await this.surroundings.readClusters()
   }
 
-  /** Adds work that `cleanUp` does before it deletes the users. */
+  /** Adds work that `cleanUp` does before it deletes the users. It may run twice. */
   defer(work: () => Promise<void>): void {
     this.#deferred.push(work)
   }
 
-  async cleanUp(): Promise<void> {
+  async cleanUp(cause?: LockstepError): Promise<void> {
+    // A test creates a user before anything else.
     if (this.#userCount === 0) return this.#closeSessions()
     // If AWS doesn't answer, its earlier list will do.
     await orError(this.reset())
+    const doubts: Error[] = []
     const deletions = this.targets.map((target) => () => this.#deleteUsers(target))
-    const errors: Error[] = []
     for (const work of [...this.#deferred, ...deletions]) {
-      await work().catch((error) => errors.push(error))
-      // A user who is logged in can't be deleted.
-      await this.#closeSessions()
+      // A user who is logged in can't be deleted, so each part ends its sessions.
+      const once = () => work().finally(() => this.#closeSessions())
+      await once()
+        .catch(once)
+        .catch((error) => doubts.push(error))
     }
-    const [error] = errors
-    if (error === undefined) return
-    const cause = error instanceof LockstepError ? error.text.lines : [error.message]
+    // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive later.
+    for (const cluster of this.clusters)
+      doubts.push(...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveError(cluster, hsm)))
+    if (cause?.code === 'HSM_UNREACHABLE') doubts.push(cause)
+
+    const [doubt] = doubts
+    if (doubt === undefined) return
     throw new LockstepError(
       'WRITE_FAILED',
-      new Message("couldn't delete all of the test's users", ...cause),
-      `Delete the users and keys whose names begin with ${this.prefix}, or the whole test cluster.`,
+      new Message(
+        'test users may be left',
+        ...(doubt instanceof LockstepError ? doubt.text.lines : [doubt.message]),
+      ),
+      `Delete any users named ${this.prefix}*, or the whole test cluster. If such a user owns keys, set its password, and log in as that user to delete them first.`,
     )
   }
 
@@ -209,8 +227,14 @@ export async function logInToLab(
 /** Throws the utility's words unless a step has succeeded. */
 export function requireDone(answer: CommandResult): void {
   if (answer.kind === 'done') return
-  const message = new Message('a command that prepares the test failed', new Quotation(answer.text))
-  throw new LockstepError('WRITE_FAILED', message)
+  const message = new Message('the utility reported an error', new Quotation(answer.text))
+  throw new LockstepError(answer.kind === 'unknown' ? 'HSM_UNREACHABLE' : 'WRITE_FAILED', message)
+}
+
+/** Fails the test if the HSMs have rejected a command. A busy or lost HSM leaves the question open. */
+export function assertDone(answer: CommandResult): void {
+  if (answer.kind === 'unknown' || isBusyResult(answer)) requireDone(answer)
+  assert.deepEqual(answer, { kind: 'done' })
 }
 
 /** Runs a command of CloudHSM CLI that only the selftest sends, so that its driver has no method for it. */

@@ -5,7 +5,7 @@ import type { Credential } from '../common/password.js'
 import { type KeyCommands, parseOutput, type TokenKey } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import type { Assumption } from './assumption.js'
-import { type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-lab.js'
+import { assertDone, type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-lab.js'
 
 /** What lockstep assumes about CloudHSM CLI's commands for keys. */
 export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
@@ -70,9 +70,7 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
         const originals = await owner.list(lab.target)
         assert.equal(originals.length, 3)
         for (const key of originals)
-          assert.deepEqual(await owner.keys.replicate(lab.target, lab.clone, key, SEND), {
-            kind: 'done',
-          })
+          assertDone(await owner.keys.replicate(lab.target, lab.clone, key, SEND))
         assert.deepEqual((await owner.list(lab.clone)).map(comparable), originals.map(comparable))
       }),
   },

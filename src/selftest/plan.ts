@@ -7,10 +7,11 @@ import { requireActive } from '../clusters/active.js'
 import { requireClones } from '../clusters/clones.js'
 import { type ClusterRef, formatCluster, isCold } from '../clusters/cluster.js'
 import { requireCluster, searchProfiles } from '../clusters/discover.js'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError, orError, tryOrNull } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
 import type { UtilityName } from '../common/utility.js'
+import { readSettingsFile } from '../family/yaml/settings-file.js'
 import type { Assumption } from './assumption.js'
 import { HSM_ASSUMPTIONS } from './hsm-assumptions.js'
 import type { HsmLab, TestClusters } from './hsm-lab.js'
@@ -32,6 +33,8 @@ export interface SelftestPlan {
   /** The ARN of the signed-in identity. */
   readonly caller: string
   readonly simulated: boolean
+  /** The families of lockstep.yaml that use these clusters, which may therefore be in production. */
+  readonly families: readonly string[]
   /** The names of all test users and keys begin with this. */
   readonly prefix: string
   readonly hsmTests: readonly Assumption<HsmLab>[]
@@ -69,6 +72,7 @@ export async function planSelftest(aws: Aws, choices: Choices): Promise<Selftest
     utility,
     caller: await findCaller(aws, scope),
     simulated: await aws.isSimulated(scope),
+    families: await findFamilies(clusters),
     prefix: `selftest_${randomBytes(4).toString('hex')}_`,
     hsmTests: select(HSM_ASSUMPTIONS[utility], only),
     secretTests: select(SECRET_ASSUMPTIONS, only),
@@ -95,6 +99,16 @@ export async function findClusters(
   const [first, ...others] = new Set(refs.map((ref) => requireCluster(discovery, ref)))
   if (first === undefined) throw new Error('a selftest needs a cluster')
   return [first, ...others]
+}
+
+/** The selftest needs no settings, so a missing or invalid file is no error. */
+async function findFamilies(clusters: TestClusters): Promise<string[]> {
+  const file = await orError(readSettingsFile(undefined))
+  if (file instanceof LockstepError) return []
+  const ids = clusters.map(({ clusterId }) => clusterId)
+  return file.names.filter((name) =>
+    tryOrNull(() => file.family(name))?.members.some(({ clusterId }) => ids.includes(clusterId)),
+  )
 }
 
 /** Returns the tests that `--only` names, with their prerequisites. */

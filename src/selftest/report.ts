@@ -2,6 +2,7 @@
 
 import { stringify } from 'yaml'
 import type { Cluster, Hsm } from '../clusters/cluster.js'
+import type { LockstepError } from '../common/errors.js'
 import { cached } from '../common/maps.js'
 import type { UtilityName } from '../common/utility.js'
 import { VERSION } from '../common/version.js'
@@ -13,9 +14,16 @@ import type { SelftestPlan } from './plan.js'
 import type { SelftestResult, TestResult } from './verdict.js'
 
 const HEADER = `# The report of lockstep selftest, in YAML. It has no passwords, and placeholders stand for
-# accounts, ARNs, addresses, resource IDs and serial numbers. It does show Regions, the names of the
-# cluster's users, and its public keys. An answer that repeats appears once, and then as *a1 or the like.
+# accounts, ARNs, addresses, resource IDs and serial numbers. It does show Regions, and the users and
+# public keys under "names". An answer that repeats appears once, and then as *a1 or the like.
 `
+
+const WITHHELD = `# The transcript is left out, because it would have given a password away. Give the test cluster's
+# admin a random password, and run the selftest again.
+`
+
+/** A user's name or a key's label, in CloudHSM CLI's JSON or in a row of CMU's `listUsers`. */
+const NAME = /(?<="(?:username|label)": ?")[^"]+|(?<=\b(?:CO|CU|AU|PCO) {2,40})\S+/g
 
 export interface SelftestReport {
   readonly simulated: boolean
@@ -25,6 +33,8 @@ export interface SelftestReport {
   readonly tests: readonly (Pick<TestResult, 'id' | 'outcome'> & {
     readonly detail: string | undefined
   })[]
+  /** The cluster's own users and key labels, so that a person needn't search the transcript for them. */
+  readonly names: readonly string[]
   readonly cleanUpErrors: readonly string[]
   readonly transcript: readonly RecordedTest[]
 }
@@ -66,8 +76,11 @@ export class Recording {
   }
 
   /** Returns the text of the report. */
-  format({ simulated, utility, clusters }: SelftestPlan, result: SelftestResult): string {
+  format({ simulated, utility, clusters, prefix }: SelftestPlan, result: SelftestResult): string {
     this.#takeSessions()
+    const names = this.#tests
+      .flatMap(({ sessions }) => sessions.flatMap(({ turns }) => turns))
+      .flatMap(({ printed }) => printed.match(NAME) ?? [])
     const report: SelftestReport = {
       simulated,
       utility,
@@ -77,16 +90,21 @@ export class Recording {
         utility: this.utilityVersion,
         hsm: clusters.map(({ hsmType, mode }) => `${hsmType} (${mode ?? 'FIPS'})`).join(', '),
       },
+      names: [...new Set(names)].filter((name) => !name.startsWith(prefix)),
       verdicts: result.verdicts,
       tests: result.tests.map((test) => ({
         id: test.id,
         outcome: test.outcome,
         detail: detailOf(test),
       })),
-      cleanUpErrors: result.cleanUpErrors.map(({ message }) => message),
+      cleanUpErrors: result.cleanUpErrors.map(describeError),
       transcript: this.#tests,
     }
-    return HEADER + stringify(prepareForPublic(report), { lineWidth: 0 })
+    const text = stringify(prepareForPublic(report), { lineWidth: 0 })
+    if (!text.includes('[secret]')) return HEADER + text
+    // A mask in a known text, as in "Enter [secret]:", shows what it hides.
+    const tests = result.tests.map(({ id, outcome }) => ({ id, outcome }))
+    return WITHHELD + stringify({ simulated, utility, versions: report.versions, tests })
   }
 
   /** A test has ended all of its sessions before the next begins. */
@@ -114,7 +132,12 @@ function toRecorded({
 
 function detailOf(test: TestResult): string | undefined {
   if (test.outcome === 'passed') return undefined
-  return test.outcome === 'skipped' ? test.reason : test.error.message
+  return test.outcome === 'skipped' ? test.reason : describeError(test.error)
+}
+
+/** An error of the sign-in names a profile, which may be named after anything. */
+function describeError({ code, message }: LockstepError): string {
+  return code === 'AWS_SIGN_IN_FAILED' ? code : message
 }
 
 /**

@@ -57,7 +57,7 @@ export class SecretLab implements Lab {
   /** Creates a secret with the text `first`, and its replica. */
   async createReplicated(): Promise<{ primary: AwsSecret; replica: AwsSecret }> {
     const [scope, second] = this.regions
-    if (second === undefined) throw new Skipped('there is no second Region')
+    if (second === undefined) throw new Skipped('no second --region was given')
     const { region } = second
     const primary = new AwsSecret(this.aws, scope, newName())
     await this.#create(primary, { SecretString: 'first', AddReplicaRegions: [{ Region: region }] })

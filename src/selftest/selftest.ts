@@ -2,6 +2,7 @@
 
 import type { Step } from '../advice/step.js'
 import type { Aws } from '../aws/aws.js'
+import { PORTS } from '../client-config/installation.js'
 import { isoTime, systemClock } from '../common/clock.js'
 import { hasCode, type LockstepError, throwIfInterrupted } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
@@ -11,6 +12,7 @@ import { AdminPasswords } from '../family/admin-passwords.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
 import { openClient } from '../hsm/open-client.js'
 import { findProgram } from '../hsm/process/program.js'
+import { findUnreachable } from '../hsm/routes.js'
 import { type Assumption, CANCELED, type Lab, type Observation, runTest } from './assumption.js'
 import { HsmLab, type Surroundings, type TestClusters } from './hsm-lab.js'
 import { findClusters, type SelftestPlan } from './plan.js'
@@ -77,6 +79,11 @@ export class SelftestRun {
     await findProgram(clientOptions)
     const surroundings: Surroundings = {
       client: await openClient(clientOptions),
+      async reloadClient() {
+        this.client = await openClient(clientOptions)
+      },
+      isCutOff: async (target) =>
+        (await findUnreachable([target], PORTS[plan.utility], [])) !== null,
       operator: this.#operator,
       adminOf: await this.#readAdminPasswords(),
       readClusters: () => this.#readClusters(),
@@ -120,8 +127,8 @@ export class SelftestRun {
     return null
   }
 
-  #add({ id, claim, otherwise }: Assumption, observation: Observation): void {
-    const result = { id, claim, otherwise, ...observation }
+  #add({ id, claim, basis, otherwise }: Assumption, observation: Observation): void {
+    const result = { id, claim, basis, otherwise, ...observation }
     this.#tests.push(result)
     this.options.onEnd(result)
   }

@@ -4,22 +4,17 @@ import type { Step } from '../advice/step.js'
 import { EXIT, type LockstepError } from '../common/errors.js'
 import type { UtilityName } from '../common/utility.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
-import {
-  type Assumption,
-  COMMAND_GROUPS,
-  type CommandGroup,
-  type Observation,
-} from './assumption.js'
+import { type Assumption, type CommandGroup, EVERY_GROUP, type Observation } from './assumption.js'
 import { assumptionsOf } from './plan.js'
 
-export type TestResult = Pick<Assumption, 'id' | 'claim' | 'otherwise'> & Observation
+export type TestResult = Pick<Assumption, 'id' | 'claim' | 'basis' | 'otherwise'> & Observation
 
 /** Commands are safe only if every test that they rest on has run and passed. */
-export type Safety = 'safe' | 'not safe' | 'not proven'
+type Safety = 'safe' | 'not safe' | 'not proven'
 
 /** What `selftest --json` prints. */
 export interface SelftestResult {
-  readonly verdicts: readonly { readonly commands: string; readonly safety: Safety }[]
+  readonly verdicts: readonly { readonly group: CommandGroup; readonly safety: Safety }[]
   /** The tests that `--only` has left out aren't listed. */
   readonly tests: readonly TestResult[]
   readonly canceled: boolean
@@ -40,9 +35,9 @@ export function judge(utility: UtilityName, run: Omit<SelftestResult, 'verdicts'
     if (outcomes.includes('failed')) return 'not safe'
     return outcomes.every((outcome) => outcome === 'passed') ? 'safe' : 'not proven'
   }
-  const verdicts = (Object.keys(COMMAND_GROUPS) as CommandGroup[])
-    .filter((group) => capabilitiesOf(utility).listsKeys || !NEED_KEYS.includes(group))
-    .map((group) => ({ commands: COMMAND_GROUPS[group], safety: safetyOf(group) }))
+  const verdicts = EVERY_GROUP.filter(
+    (group) => capabilitiesOf(utility).listsKeys || !NEED_KEYS.includes(group),
+  ).map((group) => ({ group, safety: safetyOf(group) }))
   return { verdicts, ...run }
 }
 

@@ -114,7 +114,7 @@ export class ActingAdmins {
         throw new LockstepError(
           'USER_NOT_FOUND',
           `${formatTarget(target)} has no admin named ${admin.name}`,
-          `In --admin, name ${formatList(names, 'or')}.`,
+          `In --admin, name ${formatList(names, 'or')}, and give that admin's password.`,
         )
       }
       signers.push(

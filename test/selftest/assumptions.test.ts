@@ -29,6 +29,11 @@ describe("the simulator's Secrets Manager", () => {
   testState(startStandIns)
 })
 
+test('each entry of FAILS_WITH belongs to a test', () => {
+  const ids = [...Object.values(HSM_ASSUMPTIONS).flat(), ...SECRET_ASSUMPTIONS].map(({ id }) => id)
+  expect(ids).toEqual(expect.arrayContaining(Object.keys(FAILS_WITH)))
+})
+
 function testAssumptions<Lab>(
   assumptions: readonly Assumption<Lab>[],
   check: (assumption: Assumption<Lab>, switches?: Partial<Switches>) => Promise<void>,

@@ -1,8 +1,11 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ListSecretsCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
+import { AwsSecret } from '../../src/aws/secret.js'
+import { LockstepError } from '../../src/common/errors.js'
 import { UTILITIES, type UtilityName } from '../../src/common/utility.js'
+import { HsmLab } from '../../src/selftest/hsm-lab.js'
 import { SecretLab } from '../../src/selftest/secret-lab.js'
 import { runOnFleet } from '../helpers/in-process-command.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
@@ -17,6 +20,7 @@ afterAll(runUtilitiesInProcess())
 
 const SOURCE = '--cluster us-east-1/cluster-aaaaaaaaaaa'
 const BOTH = `${SOURCE} --cluster eu-west-1/cluster-bbbbbbbbbbb`
+const JOINING = ['joining', '--cluster', 'cluster-aaaaaaaaaaa']
 const SELFTEST = 'selftest --admin-password env:ADMIN --out report.txt'
 
 describe.each(UTILITIES)('with %s', (utility) => {
@@ -36,6 +40,7 @@ describe.each(UTILITIES)('with %s', (utility) => {
     ])
     for (const word of [...known, site.sim.dir, 'TEST-', 'SIM-', 'arn:'])
       expect(text).not.toContain(word)
+    expect(parseReport(text).names).toEqual(['admin', 'app_user', 'app'])
     await expectReplay(parseReport(text))
   })
 
@@ -116,6 +121,57 @@ test("a secret that can't be deleted is named, and no further one is created", a
   expect(stdout).toContain(`delete the secret ${left[0]}`)
 })
 
+test('after a write without an answer, the screen says that a user may be left', async () => {
+  const site = await openSite('cmu')
+  await site.sim.fault('drop', '--operation', 'create')
+  const { exitCode, stdout } = await site.run(`${SOURCE} --only admin`)
+  expect(exitCode).toBe(6)
+  expect(stdout).toContain('test users may be left')
+  expect(stdout).not.toContain('not safe')
+})
+
+test("an HSM that is joining during the cleanup isn't called clean", async () => {
+  const site = await openSite('cloudhsm-cli')
+  const { reset } = HsmLab.prototype
+  using _ = jest.spyOn(HsmLab.prototype, 'reset').mockImplementation(async function (this: HsmLab) {
+    await site.sim.fault(...JOINING)
+    return reset.call(this)
+  })
+  const { exitCode, stdout } = await site.run(`${SOURCE} --only admin`)
+  await site.sim.fault(...JOINING, '--off')
+  expect(JSON.stringify(await site.sim.state())).toContain('selftest_')
+  expect([exitCode, stdout]).toEqual([6, expect.stringContaining('test users may be left')])
+})
+
+test("AWS's silence doesn't make a command unsafe", async () => {
+  const site = await openSite('cmu')
+  using _ = jest
+    .spyOn(AwsSecret.prototype, 'requireWritable')
+    .mockRejectedValue(new LockstepError('AWS_UNREACHABLE', 'no answer'))
+  expect((await site.run(`${SOURCE} --only empty-write,permissions`)).exitCode).toBe(3)
+})
+
+test('a report has no transcript if a mask would give the password away', async () => {
+  const site = await openSite('cmu')
+  await site.run(`${SOURCE} --only admin`, 'cloudhsm')
+  expect(Object.keys(parseReport(site.readReport()))).toEqual([
+    'simulated',
+    'utility',
+    'versions',
+    'tests',
+  ])
+})
+
+test('the plan warns of a cluster that lockstep.yaml has', async () => {
+  const site = await openSite('cmu')
+  const payments = { source: 'us-east-1/cluster-aaaaaaaaaaa', users: ['app'], state: 'file:state' }
+  writeFileSync(join(site.sim.dir, 'lockstep.yaml'), JSON.stringify({ families: { payments } }), {
+    mode: 0o600,
+  })
+  const { stderr } = await site.run(`${BOTH} --only connect,empty-secret`)
+  expectScreen('selftest-plan.txt', stderr.replace(/selftest_\w{8}/, 'selftest_0123abcd'))
+})
+
 test('a replay notices another answer, and another command', async () => {
   const site = await openSite('cloudhsm-cli', { cliLineEditor: 'asks-cursor', cliLogNoise: 1 })
   await site.run(`${SOURCE} --only admin`)
@@ -123,7 +179,7 @@ test('a replay notices another answer, and another command', async () => {
   await expectReplay(parseReport(text))
   for (const [from, to] of [
     ['"users"', '"people"'],
-    ['typed: logout', 'typed: leave'],
+    ['typed: login', 'typed: enter'],
   ] as const)
     await expect(expectReplay(parseReport(text.replaceAll(from, to)))).rejects.toThrow(
       'the replay gave',
@@ -131,19 +187,27 @@ test('a replay notices another answer, and another command', async () => {
 })
 
 test('a person is asked for the manual steps, and after Ctrl-C is told how to undo them', async () => {
-  const { sim, host, readReport } = await openSite('cloudhsm-cli', { posesAsAws: true })
+  const { sim, host, readReport } = await openSite('cloudhsm-cli', {
+    posesAsAws: true,
+    cliConfigOption: false,
+  })
+  // Without --config, the utility needs the host's own file, and a person must keep that up to date.
+  const updateConfig = () => runOnFleet(host(), `config:generate ${SOURCE} --out cloudhsm-cli.cfg`)
+  await updateConfig()
   const screen = lockstepOnScreen(
     `${SELFTEST} ${SOURCE} --only partial-login,lost-hsm`.split(' '),
     host(),
   )
-  const joining = ['joining', '--cluster', 'cluster-aaaaaaaaaaa']
   await screen.until(/Run the tests\? \(y\/N\)/)
   screen.type('y\r')
   await screen.until(/create-hsm.*\(y\/N\)/s)
-  await sim.fault(...joining)
+  await sim.fault(...JOINING)
   screen.type('y\r')
   await screen.until(/is ACTIVE.*\(y\/N\)/s)
-  await sim.fault(...joining, '--off')
+  await sim.fault(...JOINING, '--off')
+  screen.type('y\r')
+  await screen.until(/config generate.*\(y\/N\)/s)
+  await updateConfig()
   screen.type('y\r')
   await screen.until(/iptables -I.*\(y\/N\)/s)
   screen.type('\x03')
@@ -161,7 +225,11 @@ async function openSite(utility: UtilityName, behaviour = {}) {
     return { users, keys: sim.keys(), secrets: await listSecrets(sim) }
   }
   function host(password = ADMIN_PASSWORD.reveal()) {
-    return { cwd: sim.dir, env: { ...sim.env, HOME: sim.dir, ADMIN: password } }
+    const LOCKSTEP_CLOUDHSM_CLI_CONFIG = join(sim.dir, 'cloudhsm-cli.cfg')
+    return {
+      cwd: sim.dir,
+      env: { ...sim.env, LOCKSTEP_CLOUDHSM_CLI_CONFIG, HOME: sim.dir, ADMIN: password },
+    }
   }
   const before = await readAll()
   return {

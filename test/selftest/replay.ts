@@ -1,10 +1,13 @@
 // Runs the selftest's tests of HSMs again, with a report's transcript in place of AWS's utility.
 import { EventEmitter } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, jest } from '@jest/globals'
 import nodePty, { type IPty } from '@lydell/node-pty'
 import { parse } from 'yaml'
 import { generatePassword } from '../../src/common/password.js'
 import { withShield } from '../../src/common/shield.js'
+import type { UtilityName } from '../../src/common/utility.js'
 import { Dialog } from '../../src/hsm/dialog.js'
 import { openClient } from '../../src/hsm/open-client.js'
 import { HIDDEN_INPUT } from '../../src/hsm/process/terminal-driver.js'
@@ -13,7 +16,11 @@ import { HSM_ASSUMPTIONS } from '../../src/selftest/hsm-assumptions.js'
 import { HsmLab, type Surroundings, type TestClusters } from '../../src/selftest/hsm-lab.js'
 import type { RecordedTest, SelftestReport } from '../../src/selftest/report.js'
 import { RecordingOperator } from '../helpers/operator.js'
+import { tempFolders } from '../helpers/temp-folder.js'
 
+const newFolder = tempFolders()
+
+type Listing = RecordedTest['listings'][number]
 type Session = RecordedTest['sessions'][number]
 
 export function parseReport(text: string): SelftestReport {
@@ -28,14 +35,8 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
   const { utility } = report
   using recorded = new RecordedUtility()
   const operator = withShield(new RecordingOperator())
-  const client = await openClient({
-    utility,
-    utilityPath: '/bin/false',
-    // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
-    responseTimeoutMs: 20_000,
-    operator,
-    listed: () => [],
-  })
+  const clientConfig = join(await newFolder(), 'client.cfg')
+  let client = await openClientFor(utility, report.transcript[0]?.listings[0], clientConfig)
 
   expect(report.transcript).not.toEqual([])
   for (const { id, prefix, admin, listings, sessions } of report.transcript) {
@@ -46,6 +47,11 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
     const unread = [...listings]
     const surroundings: Surroundings = {
       client,
+      async reloadClient() {
+        client = await openClientFor(utility, listings.at(-1), clientConfig)
+        this.client = client
+      },
+      isCutOff: async () => true,
       operator,
       adminOf: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
       readClusters: async () => withOneAddress(unread.shift() ?? listings.at(-1)),
@@ -62,8 +68,30 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
   }
 }
 
+/** Opens a client on a host whose config lists these clusters, which a CLI without `--config` needs. */
+function openClientFor(utility: UtilityName, listing: Listing | undefined, clientConfig: string) {
+  const clusters = listing?.map(({ clusterId, hsms }) => ({
+    type: 'hsm1',
+    cluster: {
+      cluster_id: clusterId,
+      hsm_ca_file: '/dev/null',
+      servers: hsms.map(({ eniIp }) => ({ hostname: eniIp, port: 2223, enable: true })),
+    },
+  }))
+  writeFileSync(clientConfig, JSON.stringify({ clusters }))
+  return openClient({
+    utility,
+    utilityPath: '/bin/false',
+    clientConfig: utility === 'cmu' ? undefined : clientConfig,
+    // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
+    responseTimeoutMs: 20_000,
+    operator: new RecordingOperator(),
+    listed: () => [],
+  })
+}
+
 /** To choose between an HSM's two addresses, lockstep would connect to them. */
-function withOneAddress(listing: RecordedTest['listings'][number] = []): TestClusters {
+function withOneAddress(listing: Listing = []): TestClusters {
   return listing.map((cluster) => ({
     ...cluster,
     hsms: cluster.hsms.map((hsm) => ({ ...hsm, eniIpV6: null })),

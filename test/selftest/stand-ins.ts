@@ -38,9 +38,11 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
     const surroundings: Surroundings = {
       client,
       operator,
+      reloadClient: async () => {},
+      isCutOff: async () => true,
       adminOf: async () => ({ user: ADMIN, password: ADMIN_PASSWORD }),
       readClusters: () => findClusters(aws, [a, b]),
-      askPerson: ({ fault }) => sim.fault(...fault.split(' ')).then(() => true),
+      askPerson: ({ fault = '' }) => sim.fault(...fault.split(' ')).then(() => true),
     }
     return new HsmLab(surroundings, await surroundings.readClusters(), 'selftest_')
   }

@@ -2,14 +2,24 @@
 
 import { type Step, stepLines } from '../../advice/step.js'
 import { formatCluster } from '../../clusters/cluster.js'
+import { Message } from '../../common/errors.js'
 import { groupBy } from '../../common/maps.js'
 import { counted, formatList, shortenList } from '../../common/text.js'
-import { UnexpectedResult } from '../../selftest/assumption.js'
+import { COMMAND_GROUPS, UnexpectedResult } from '../../selftest/assumption.js'
 import type { ManualStep } from '../../selftest/hsm-lab.js'
 import { assumptionsOf, type SelftestPlan } from '../../selftest/plan.js'
 import { SECRET_PREFIX } from '../../selftest/secret-lab.js'
 import type { SelftestResult, TestResult } from '../../selftest/verdict.js'
-import { type Block, Facts, Headline, Marked, paragraphs, problem, Table } from '../blocks.js'
+import {
+  type Block,
+  Facts,
+  Headline,
+  Marked,
+  paragraphs,
+  problem,
+  Table,
+  warnings,
+} from '../blocks.js'
 import { paint } from '../style.js'
 import { renderSteps } from './step.js'
 
@@ -41,13 +51,17 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
       ],
       manualSteps.length > 0 && ['Your part', `${formatList(manualSteps)}, when a test asks you`],
     ),
-    hsmTests.length > 0 && problem('warning', 'Use only clusters that you can throw away.'),
+    hsmTests.length > 0 &&
+      warnings(
+        'Use only clusters that you can throw away',
+        ...plan.families.map((name) => `lockstep.yaml has these clusters in the family ${name}`),
+      ),
   )
 }
 
 /** Says what a person has to do for a test. Nobody should change a real firewall for the simulator. */
 export function renderManualStep(step: ManualStep, { simulated }: SelftestPlan): Block[] {
-  if (!simulated) return stepLines(step)
+  if (!simulated || !step.fault) return stepLines(step)
   return ['In another terminal, run this:', `  lockstep-sim fault --dir sim ${step.fault}`]
 }
 
@@ -63,8 +77,8 @@ export function renderSelftest(
   out: string | undefined,
 ): Block[] {
   const { tests, verdicts, cleanUpErrors } = result
-  const rows = verdicts.map(({ commands, safety }) => [
-    commands,
+  const rows = verdicts.map(({ group, safety }) => [
+    COMMAND_GROUPS[group],
     paint(SAFETY_TONES[safety], safety),
   ])
   const skipped = groupBy(
@@ -91,13 +105,14 @@ export function renderSelftest(
   )
 }
 
-function headlineOf({ tests, canceled }: SelftestResult, where: string): Headline {
+function headlineOf({ tests, canceled, cleanUpErrors }: SelftestResult, where: string): Headline {
   const byOutcome = groupBy(tests, ({ outcome }) => outcome)
   const all = counted(tests.length, 'test')
   const failed = byOutcome.get('failed')?.length
   if (failed) return new Headline('failed', `${failed} of ${all} failed${where}`)
   const passed = byOutcome.get('passed')?.length ?? 0
   const text = `${canceled ? 'Canceled after ' : ''}${passed} of ${all} passed${where}`
+  if (cleanUpErrors.length > 0) return new Headline('warning', `${text}, but you have to clean up`)
   return new Headline(passed === tests.length ? 'ok' : 'unknown', text)
 }
 
@@ -106,8 +121,8 @@ function explain(test: TestResult): Block[] {
   const { id, outcome, otherwise, error } = test
   if (outcome === 'inconclusive')
     return [problem('unknown', error.text.withPrefix(`${id} couldn't finish: `), error.remedy)]
-  const details = error instanceof UnexpectedResult ? [] : error.text.lines
-  return [new Marked('failed', `${id}: ${otherwise}`, details)]
+  const reason = error instanceof UnexpectedResult ? new Message(otherwise) : error.text
+  return [problem('failed', reason.withPrefix(`${id}: `))]
 }
 
 function reportStep({ tests }: SelftestResult, out: string | undefined): Step | null {
