@@ -37,8 +37,7 @@ export const ERROR_CODES = {
   USER_NOT_FOUND: 'No cluster has the user.',
   USER_NOT_ROTATABLE: "lockstep won't change, replicate or log in as this user.",
   USER_LOGGED_IN: 'An application is logged in as the user to be changed.',
-  APPROVAL_NEEDED:
-    "Signatures for a quorum or the admin's MFA are missing, or a yes to a question that --yes doesn't answer.",
+  APPROVAL_NEEDED: "A signature is missing, or a question needs a person's answer despite --yes.",
   ADMIN_REFUSED: "The admin's login failed, usually because of its password.",
   LOGIN_REFUSED: "A user's login failed, usually because of its password.",
   WRITE_FAILED: "An HSM didn't confirm a change, so its password isn't known.",

@@ -80,7 +80,9 @@ const cluster = z.union([bareCluster, clusterSchema], `must be ${CLUSTER_FORM}`)
 
 /** A family's keys, after `defaults` have been merged in. */
 export const familySchema = z.strictObject({
-  source: cluster.describe('The cluster that changes first, as `REGION/CLUSTER-ID`.'),
+  source: cluster.describe(
+    'The main cluster, which changes first by default, as `REGION/CLUSTER-ID`.',
+  ),
   destinations: z
     .array(cluster)
     .default([])
@@ -159,7 +161,9 @@ export const familySchema = z.strictObject({
   'response-timeout': wait
     .refine((ms) => ms > 0, "can't be zero")
     .optional()
-    .describe("How long to wait for the utility's answer, up to `1h`. Each utility has a default."),
+    .describe(
+      "How long to wait for the utility's answer, up to `1h`. The default is `180s` for CloudHSM CLI, and `30s` for CMU.",
+    ),
   approvers: signers.describe('For each admin of a quorum, its `public-key` and `signer`.'),
   'admin-mfa': signers.describe('For each admin who logs in with MFA, the same two keys.'),
   'search-regions': z
