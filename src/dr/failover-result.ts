@@ -146,7 +146,7 @@ function stepFacts(
   return {
     seen: evidenceOfChecks(checked),
     needs: needsOf(findings),
-    urgentRemedy: canSkip ? joinSteps({ instruction }, remedy) : remedy,
+    urgentRemedy: canSkip ? joinSteps(remedy, { instruction }) : remedy,
     failover: {
       isDone: outcome === 'done',
       lacksPassword:

@@ -71,10 +71,12 @@ export async function runTest<L extends Lab>(
   lab: L,
   operator: ShieldedOperator,
 ): Promise<{ observation: Observation; cleanUpError: LockstepError | null }> {
-  const observation = await assumption.test(lab).then(
-    (): Observation => ({ outcome: 'passed' }),
-    (error) => (operator.wasInterrupted ? CANCELED : interpret(error)),
-  )
+  let observation: Observation = { outcome: 'passed' }
+  try {
+    await assumption.test(lab)
+  } catch (error) {
+    observation = operator.wasInterrupted ? CANCELED : interpret(error as Error)
+  }
   const cause = 'error' in observation ? observation.error : undefined
   const cleanUpError = await orError(operator.shield.during(() => lab.cleanUp(cause)))
   return { observation, cleanUpError: cleanUpError ?? null }

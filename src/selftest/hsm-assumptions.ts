@@ -56,7 +56,8 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
       for (const type of ['CU', 'CO'] as const) {
         const old = await lab.createUser(admin, type)
         const next = withOtherPassword(old)
-        for (const credential of [next, next, old]) {
+        requireDone(await admin.setPassword(lab.target, next.user, next.password, SEND))
+        for (const credential of [next, old]) {
           assertDone(
             await admin.setPassword(lab.target, credential.user, credential.password, SEND),
           )
@@ -161,8 +162,9 @@ const OF_CMU: readonly Assumption<HsmLab>[] = [
     async test(lab) {
       const [, second] = lab.targets
       if (second === undefined) throw new Skipped('there is only one HSM')
-      const session = await lab.open([lab.target, second])
-      const users = await orError(session.listUsers(second))
+      const list = async () => (await lab.open([lab.target, second])).listUsers(second)
+      // An empty answer looks like a dropped connection, so only a second one counts.
+      const users = await orError(list().catch(list))
       // If the HSM doesn't answer in global mode either, this throws, and the question stays open.
       assert.deepEqual(users, await (await lab.open([second])).listUsers(second))
     },

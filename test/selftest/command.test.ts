@@ -57,6 +57,16 @@ describe.each(UTILITIES)('with %s', (utility) => {
     await expectReplay(parseReport(site.readReport()))
   })
 
+  test('without a clone, only the tests that copy are skipped', async () => {
+    const site = await openSite(utility)
+    const { exitCode, stdout } = await site.run(`${SOURCE} --region us-east-1 --region eu-west-1`)
+    expect(exitCode).toBe(3)
+    expect(stdout).toMatch(
+      /Skipped copy-user, certificate(, copy-\w+)*, because no second --cluster/,
+    )
+    await site.expectNothingLeft()
+  })
+
   test("a wrong admin's password costs one failed login, and proves nothing", async () => {
     const site = await openSite(utility)
     const { exitCode, stdout } = await site.run(BOTH, 'TEST-wrong-1')
