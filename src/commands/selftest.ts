@@ -1,5 +1,4 @@
 import { Flags } from '@oclif/core'
-import { writeFileAtomically } from '../common/files.js'
 import type { ManualStep } from '../selftest/hsm-lab.js'
 import { planSelftest } from '../selftest/plan.js'
 import { SelftestRun } from '../selftest/selftest.js'
@@ -83,10 +82,13 @@ export default class Selftest extends BaseCommand {
     })
     const result = await selftest.run()
     await operator.endProgress()
-    this.print(...renderSelftest(result, plan, flags.out))
     process.exitCode = selftestExitCode(result)
-    if (flags.out !== undefined)
-      await writeFileAtomically(flags.out, selftest.recording.format(plan, result))
+    try {
+      if (flags.out !== undefined) await this.writeDocument(selftest.recording.format(plan, result))
+    } finally {
+      // Even if the file can't be written, the operator must learn what is left to delete.
+      this.print(...renderSelftest(result, plan, flags.out))
+    }
     return result
   }
 }

@@ -223,7 +223,9 @@ test('a person is asked for the manual steps, and after Ctrl-C is told how to un
   screen.type('\x03')
 
   expect(await screen.ended).toBe(3)
-  expect(screen.text()).toMatch(/Canceled after 3 of 4 tests passed.*delete-hsm.*iptables -D/s)
+  expect(screen.text()).toMatch(
+    /Canceled after 3 of 4 tests passed.*delete-hsm.*iptables -D.*read report.txt/s,
+  )
   expect(JSON.stringify(await sim.state())).not.toContain('selftest_')
   await expectReplay(parseReport(readReport()))
 })

@@ -26,6 +26,11 @@ import { renderSteps } from './step.js'
 const OUTCOME_TONES = { passed: 'ok', failed: 'failed', inconclusive: 'unknown' } as const
 const SAFETY_TONES = { safe: 'ok', 'not safe': 'failed', 'not proven': 'unknown' } as const
 
+const AFTER_SIMULATOR = {
+  instruction:
+    'Repeat this on a disposable cluster, since a simulator proves nothing about real HSMs.',
+}
+
 /** Says what the tests will create and delete, and where. */
 export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): Block[] {
   const { hsmTests, secretTests } = plan
@@ -99,8 +104,7 @@ export function renderSelftest(
     cleanUpErrors.length === 0 && 'No test users, keys or secrets are left.',
     renderSteps(
       ...cleanUpErrors.map(({ remedy }) => remedy),
-      ...(plan.simulated ? [] : result.chores),
-      reportStep(result, out),
+      ...(plan.simulated ? [AFTER_SIMULATOR] : [...result.chores, reportStep(result, out)]),
     ),
   )
 }
