@@ -2,6 +2,7 @@ import type { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { SNSClient } from '@aws-sdk/client-sns'
 import type { RegionName } from '../common/ids.js'
+import { shellWord } from '../common/text.js'
 
 /**
  * The AWS identity that signs requests. Without a profile, the environment decides, as it does for
@@ -111,4 +112,14 @@ export async function describeCaller(aws: Aws, scope: AwsScope): Promise<string>
  */
 export function asName<Text extends string | undefined>(text: Text): Text | 'unknown' {
   return text === undefined || /^[\w.-]{0,64}$/.test(text) ? text : 'unknown'
+}
+
+/**
+ * Returns the AWS CLI's `--region` and `--profile` flags for a scope. If the scope has a role, the
+ * profile is left out, because lockstep only uses that profile to assume the role.
+ */
+export function awsFlags({ region, profile, roleArn }: AwsScope): string {
+  return profile && !roleArn
+    ? `--region ${region} --profile ${shellWord(profile)}`
+    : `--region ${region}`
 }

@@ -26,7 +26,7 @@ import { adminScopeOf } from '../regions/logins/admin-scope.js'
 import { describeFailedLogins, quoteFailures } from '../regions/logins/login.js'
 import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
 import { readValidState } from '../regions/region.js'
-import { credentialFor, emptySlots, oneForEachSlot } from '../regions/slots.js'
+import { credentialFor, fillsAllSlots, oneForEachSlot } from '../regions/slots.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
 import { watchForChange } from '../regions/watch.js'
 import { desiredGeneration, hasCredential, hasUser } from '../state/history.js'
@@ -75,7 +75,7 @@ export async function checkLogins(
   } finally {
     await sessions.close()
   }
-  const isComplete = emptySlots(settings, credentials).length === 0 && !verdicts.includes(null)
+  const isComplete = fillsAllSlots(settings, credentials) && !verdicts.includes(null)
   if (verdicts.includes(false)) health.contact ??= 'refused'
   else if (isComplete && verdicts.length > 0) health.contact ??= 'accepted'
 }

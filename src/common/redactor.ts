@@ -1,5 +1,8 @@
 import { cached } from './maps.js'
 
+/** What stands in place of a password. */
+export const MASK = '[secret]'
+
 /** The shortest password that an HSM accepts. */
 const SHORTEST = 7
 /** The longest PIN. A longer secret is a document, whose passwords are remembered one by one. */
@@ -129,7 +132,7 @@ function withSpansMasked(text: string, spans: readonly Span[]): string {
   let result = ''
   let end = 0
   for (const { from, to } of spans.toSorted((a, b) => a.from - b.from)) {
-    if (from >= end) result += `${text.slice(end, from)}[secret]`
+    if (from >= end) result += text.slice(end, from) + MASK
     end = Math.max(end, to)
   }
   return result + text.slice(end)

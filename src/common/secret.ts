@@ -1,7 +1,5 @@
 import { inspect } from 'node:util'
-import { rememberPassword } from './redactor.js'
-
-const SHOWN = '[secret]'
+import { MASK, rememberPassword } from './redactor.js'
 
 /**
  * A password that can't be printed by accident: text, JSON and `util.inspect` all show `[secret]`.
@@ -25,14 +23,14 @@ export class Secret {
   }
 
   toString(): string {
-    return SHOWN
+    return MASK
   }
 
   toJSON(): string {
-    return SHOWN
+    return MASK
   }
 
   [inspect.custom](): string {
-    return SHOWN
+    return MASK
   }
 }

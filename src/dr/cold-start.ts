@@ -7,9 +7,9 @@ import { LockstepError, Message, orError, throwIfInterrupted } from '../common/e
 import { type HsmId, isHsmId } from '../common/ids.js'
 import { Skip } from '../common/skip.js'
 import { formatDuration } from '../common/text.js'
+import { waitFor } from '../common/wait.js'
 import type { OpenFamily } from '../family/family.js'
 import type { Member } from '../family/settings.js'
-import { waitFor } from '../rotation/phases/waits.js'
 
 const MINUTE_MS = 60_000
 /** In two public measurements, an HSM took 313 and 342 seconds. */

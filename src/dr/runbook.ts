@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import Mustache from 'mustache'
 import { formatFlags } from '../advice/command.js'
+import { awsFlags } from '../aws/aws.js'
 import { chooseUtility } from '../client-config/installation.js'
 import type { Cluster } from '../clusters/cluster.js'
 import { isoTime } from '../common/clock.js'
@@ -22,7 +23,6 @@ import { parseSecretSource } from '../family/password-source.js'
 import { localSettingsOf } from '../family/settings.js'
 import { capabilitiesOf } from '../hsm/capabilities.js'
 import { secretsOf } from '../regions/secrets/published-secret.js'
-import { awsFlags } from './start-plan.js'
 
 const TEMPLATE = packagePath('templates/runbook.md')
 

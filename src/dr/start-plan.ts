@@ -2,7 +2,7 @@
 
 import { ExternalCommand } from '../advice/command.js'
 import type { Step } from '../advice/step.js'
-import type { AwsScope } from '../aws/aws.js'
+import { awsFlags } from '../aws/aws.js'
 import type { RestorePoint } from '../check/backups.js'
 import type { RegionHealth } from '../check/region-health.js'
 import { checkedCondition } from '../check/region-health.js'
@@ -122,16 +122,6 @@ export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
       instruction: `In lockstep.yaml, replace ${region} under "cold" by ${region}/CLUSTER, with that ID. If it has the key "region", rename that to "cluster".`,
     },
   ]
-}
-
-/**
- * Returns the AWS CLI's `--region` and `--profile` flags for a scope. If the scope has a role, the
- * profile is left out, because lockstep only uses that profile to assume the role.
- */
-export function awsFlags({ region, profile, roleArn }: AwsScope): string {
-  return profile && !roleArn
-    ? `--region ${region} --profile ${shellWord(profile)}`
-    : `--region ${region}`
 }
 
 /** Tells whether lockstep.yaml lists a Region under `cold`, with or without a cluster. */

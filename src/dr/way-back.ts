@@ -23,7 +23,7 @@ import {
 import type { MissingKey } from '../regions/compare-keys.js'
 import { CHECK_KEY_USERS, COPY_BY_HAND } from '../regions/key-findings.js'
 import { formatKey, isOwnedBy } from '../regions/keys.js'
-import { emptySlots } from '../regions/slots.js'
+import { fillsAllSlots } from '../regions/slots.js'
 import type { RegionAccess, RunAccess, WayBack } from '../rotation/change-kind.js'
 import { regionNames } from '../rotation/plan/stages.js'
 import { type Outage, storedReason } from '../state/document.js'
@@ -119,7 +119,7 @@ export class FamilyWayBack implements WayBack {
     const { yes, except, all } = this.request
     if (!this.copiesKeys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
     const running = regions.filter(({ clusters }) => clusters.length > 0)
-    const unknown = running.find((one) => emptySlots(family.settings, one.credentials).length > 0)
+    const unknown = running.find((one) => !fillsAllSlots(family.settings, one.credentials))
     if (unknown)
       throw new KeysLeft(
         `lockstep has no password with which to list the keys of ${unknown.region.name}`,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { ExternalCommand } from '../advice/command.js'
+import { awsFlags } from '../aws/aws.js'
 import { type HsmEndpoint, hsmIdsOf } from '../clusters/cluster.js'
 import { LockstepError, orError } from '../common/errors.js'
 import { findUser } from '../common/hsm-user.js'
@@ -7,7 +8,15 @@ import { type Credential, generatePassword } from '../common/password.js'
 import { shellWord } from '../common/text.js'
 import type { UtilityName } from '../common/utility.js'
 import { type Assumption, EVERY_GROUP, Skipped } from './assumption.js'
-import { assertDone, type HsmLab, logInToLab, NO_CLONE, requireDone, SEND } from './hsm-lab.js'
+import {
+  assertDone,
+  type HsmLab,
+  logInToLab,
+  type ManualStep,
+  NO_CLONE,
+  requireDone,
+  SEND,
+} from './hsm-lab.js'
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
@@ -146,7 +155,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     async test({ clusters: [source, clone] }) {
       if (clone === undefined) throw new Skipped(NO_CLONE)
       assert.notEqual(clone.certificateFingerprint, null)
-      assert.equal(clone.certificateFingerprint, source?.certificateFingerprint)
+      assert.equal(clone.certificateFingerprint, source.certificateFingerprint)
     },
   },
 ]
@@ -254,8 +263,7 @@ async function splitPassword(lab: HsmLab): Promise<[Credential, Credential]> {
   requireDone(await admin.setPassword(lab.target, next.user, next.password, SEND))
   const after = await lab.createUser(admin)
   const instruction = 'Wait until that HSM is ACTIVE, which takes about five minutes.'
-  if (!(await lab.surroundings.askPerson({ instruction, fault: `${fault} --off` })))
-    throw new Skipped(LEFT_OUT)
+  await requireStep(lab, { instruction, fault: `${fault} --off` })
   await lab.reset()
   await askForConfig(lab)
   const users = await (await lab.open()).listUsers(lab.target)
@@ -267,8 +275,7 @@ async function splitPassword(lab: HsmLab): Promise<[Credential, Credential]> {
 /** Asks a person to add an HSM, and later to delete it, since lockstep deletes no HSM. */
 async function askForHsm(lab: HsmLab, fault: string): Promise<void> {
   const [{ region, clusterId, profile, zones = [] }] = lab.clusters
-  const account = profile ? ` --profile ${shellWord(profile)}` : ''
-  const where = `--region ${region} --cluster-id ${clusterId}${account}`
+  const where = `${awsFlags({ region, profile: profile ?? undefined })} --cluster-id ${clusterId}`
   const before = hsmIdsOf([lab.clusters[0]])
   lab.defer(async () => {
     for (const hsmId of hsmIdsOf([lab.clusters[0]]).filter((id) => !before.includes(id))) {
@@ -279,13 +286,12 @@ async function askForHsm(lab: HsmLab, fault: string): Promise<void> {
     }
   })
   const zone = `--availability-zone ${shellWord(zones[0] ?? 'ZONE')}`
-  const isAdded = await lab.surroundings.askPerson({
+  await requireStep(lab, {
     instruction:
       'In another terminal, add an HSM, which AWS bills by the hour. Wait two minutes before you answer:',
     command: ExternalCommand.of('aws cloudhsmv2 create-hsm', where, zone),
     fault,
   })
-  if (!isAdded) throw new Skipped(LEFT_OUT)
 }
 
 /** If CloudHSM CLI can read only the host's own client config, a person has to add the new HSM there. */
@@ -293,8 +299,13 @@ async function askForConfig(lab: HsmLab): Promise<void> {
   const error = await orError(lab.open())
   if (!(error instanceof LockstepError)) return
   if (error.code !== 'CLIENT_CONFIG_UNUSABLE' || !error.remedy) throw error
-  if (!(await lab.surroundings.askPerson(error.remedy))) throw new Skipped(LEFT_OUT)
+  await requireStep(lab, error.remedy)
   await lab.surroundings.reloadClient()
+}
+
+/** Asks a person for a step, and skips the test if they decline. */
+async function requireStep(lab: HsmLab, step: ManualStep): Promise<void> {
+  if (!(await lab.surroundings.askPerson(step))) throw new Skipped(LEFT_OUT)
 }
 
 /** Returns the command that inserts or deletes a rule for each address of an HSM. */

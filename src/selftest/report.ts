@@ -4,6 +4,7 @@ import { stringify } from 'yaml'
 import type { Cluster, Hsm } from '../clusters/cluster.js'
 import type { LockstepError } from '../common/errors.js'
 import { cached } from '../common/maps.js'
+import { MASK } from '../common/redactor.js'
 import type { UtilityName } from '../common/utility.js'
 import { VERSION } from '../common/version.js'
 import type { Turn } from '../hsm/process/terminal-driver.js'
@@ -101,7 +102,7 @@ export class Recording {
       transcript: this.#tests,
     }
     const text = stringify(prepareForPublic(report), { lineWidth: 0 })
-    if (!text.includes('[secret]')) return HEADER + text
+    if (!text.includes(MASK)) return HEADER + text
     // A mask in a known text, as in "Enter [secret]:", shows what it hides.
     const tests = result.tests.map(({ id, outcome }) => ({ id, outcome }))
     return WITHHELD + stringify({ simulated, utility, versions: report.versions, tests })

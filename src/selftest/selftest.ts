@@ -3,11 +3,12 @@
 import type { Step } from '../advice/step.js'
 import type { Aws } from '../aws/aws.js'
 import { PORTS } from '../client-config/installation.js'
-import { isoTime, systemClock } from '../common/clock.js'
+import { systemClock } from '../common/clock.js'
 import { hasCode, type LockstepError, throwIfInterrupted } from '../common/errors.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { Operator } from '../common/operator.js'
 import { type ShieldedOperator, withShield } from '../common/shield.js'
+import { waitFor } from '../common/wait.js'
 import { AdminPasswords } from '../family/admin-passwords.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
 import { openClient } from '../hsm/open-client.js'
@@ -170,12 +171,8 @@ export class SelftestRun {
   /** Gives Secrets Manager time to become consistent. The simulator needs none. */
   async #wait(ms: number): Promise<void> {
     const operator = this.#operator
-    if (!this.plan.simulated) {
-      const what = 'Secrets Manager to settle'
-      operator.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })
-      await systemClock.wait(ms, operator.signal)
-      operator.report({ type: 'wait-ended', what })
-    }
+    const limitMs = this.plan.simulated ? 0 : ms
+    await waitFor({ clock: systemClock, operator }, { what: 'Secrets Manager to settle', limitMs })
     throwIfInterrupted(operator.signal)
   }
 }

@@ -3,13 +3,13 @@
 
 import { type ErrorCode, hasCode, LockstepError, orError, waitForAll } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
+import { waitFor } from '../../common/wait.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import type { Evidence, EvidenceByRegion } from '../../regions/condition.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import { inPhase, type Run, type StageRun } from './run.js'
 import { listActiveClusters } from './set.js'
-import { waitFor } from './waits.js'
 
 const BAKE_LOGIN_EVERY_MS = 60_000
 

@@ -4,6 +4,7 @@ import { findUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
 import type { HsmId, RegionName } from '../../common/ids.js'
 import { cached } from '../../common/maps.js'
 import type { Credential } from '../../common/password.js'
+import { waitFor } from '../../common/wait.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { FamilySettings } from '../../family/settings.js'
 import { capabilitiesOf } from '../../hsm/capabilities.js'
@@ -27,7 +28,6 @@ import { wasVerified } from '../../state/history.js'
 import type { RegionGoal } from './goal.js'
 import type { Leases } from './leases.js'
 import type { Retries } from './retries.js'
-import { waitFor } from './waits.js'
 
 const LOGOUT_POLL_MS = 5_000
 

@@ -1,13 +1,13 @@
 import { hasCode, LockstepError, waitForAll } from '../../common/errors.js'
 import type { Credential } from '../../common/password.js'
 import { formatList } from '../../common/text.js'
+import { waitFor } from '../../common/wait.js'
 import type { OpenFamily } from '../../family/family.js'
 import type { PublishedSecret } from '../../regions/secrets/published-secret.js'
 import { credentialFor, includesCredentials } from '../../regions/slots.js'
 import type { RegionGoal } from './goal.js'
 import type { StageRun } from './run.js'
 import { recordPublish } from './state-writes.js'
-import { waitFor } from './waits.js'
 
 const VISIBLE_WITHIN_MS = 60_000
 const POLL_MS = 500
