@@ -8,7 +8,7 @@ import { BLOCK, followPage } from './reader.js'
 
 const newFolder = tempFolders()
 
-test("the README's blocks run, with four prompts and no passphrase", async () => {
+test("the README's path is the rotation of its picture, with four prompts and no passphrase", async () => {
   const output = await followPage('README.md')
   expect(output.match(/^\? .*?(?= \(|$)/gm)).toEqual([
     '? Create them empty?',
@@ -16,6 +16,10 @@ test("the README's blocks run, with four prompts and no passphrase", async () =>
     '? Enter the password of admin',
     '? Fail back?',
   ])
+  const picture = readFileSync(projectPath('docs/terminal.svg'), 'utf8').replaceAll(/<.*?>/g, '')
+  const [plan = 'no plan'] = /Rotate the password .*, as \S+/s.exec(picture) ?? []
+  expect(output.replaceAll(/\s+/g, ' ')).toContain(plan.replaceAll(/\s+/g, ' '))
+  expect(plan).toMatch(/^2 eu-west-1 .* stop, then restart$/m)
 })
 
 test("the README's picture shows what a rotation prints now, or needs `npm run picture`", async () => {

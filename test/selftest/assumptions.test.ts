@@ -6,6 +6,7 @@ import type { HsmLab } from '../../src/selftest/hsm-lab.js'
 import { SECRET_ASSUMPTIONS } from '../../src/selftest/secret-assumptions.js'
 import type { Switches } from '../../src/simulator/switches.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { OLD } from '../hsm/fleet.js'
 import { testState } from '../state/in-secrets-manager.js'
 import { FAILS_WITH } from './fails-with.js'
 import { type StandIns, startStandIns } from './stand-ins.js'
@@ -16,6 +17,16 @@ describe.each(UTILITIES)('the simulated %s', (utility) => {
   testAssumptions(HSM_ASSUMPTIONS[utility], async (assumption, switches) =>
     checkHsms(assumption, await startStandIns({ utility, switches })),
   )
+
+  test("a wrong admin's password costs a lab one failed login", async () => {
+    const { sim, openHsmLab } = await startStandIns({ utility })
+    const lab = await openHsmLab(OLD)
+    await expect(lab.requireAdminEverywhere()).rejects.toThrow()
+    const afterOne = await sim.state()
+    await expect(lab.openAsAdmin()).rejects.toThrow()
+    await lab.cleanUp()
+    expect(await sim.state()).toEqual(afterOne)
+  })
 })
 
 describe("the simulator's Secrets Manager", () => {

@@ -11,7 +11,8 @@ afterAll(runUtilitiesInProcess())
 /** The tests that moto can't run: why, and a part of the error that they end with there. */
 const MOTO_LACKS: Record<string, { reason: string; error: string }> = {
   permissions: { reason: "it doesn't enforce a secret's policy", error: "put wasn't denied" },
-  promotion: { reason: 'it has no StopReplicationToReplica', error: 'StopReplicationToReplica' },
+  // moto answers with an HTML error page.
+  promotion: { reason: 'it has no StopReplicationToReplica', error: 'Deserialization error' },
 }
 
 const describeWithMoto = isInstalled('moto_server', 'the state and the assumptions, on moto')
@@ -32,7 +33,9 @@ describeWithMoto("moto's Secrets Manager", () => {
     // This fails once moto has what it lacks. Then remove that entry of `MOTO_LACKS`.
     else
       test(`moto can't run the test ${assumption.id}, because ${lack.reason}`, () =>
-        expect(testOnMoto()).rejects.toThrow(lack.error))
+        expect(testOnMoto().catch((error) => Promise.reject(error.cause ?? error))).rejects.toThrow(
+          lack.error,
+        ))
   }
   testState(() => startStandIns({ moto }))
 })

@@ -34,13 +34,13 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   })
   const aws = openAws(operator)
   if (moto) sendInTurn(aws)
-  async function openHsmLab(): Promise<HsmLab> {
+  async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmLab> {
     const surroundings: Surroundings = {
       client,
       operator,
       reloadClient: async () => {},
       isCutOff: async () => true,
-      adminOf: async () => ({ user: ADMIN, password: ADMIN_PASSWORD }),
+      adminOf: async () => ({ user: ADMIN, password }),
       readClusters: () => findClusters(aws, [a, b]),
       askPerson: ({ fault = '' }) => sim.fault(...fault.split(' ')).then(() => true),
     }

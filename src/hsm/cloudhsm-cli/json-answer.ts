@@ -1,6 +1,5 @@
-import { parseTree } from 'jsonc-parser'
+import { visit } from 'jsonc-parser'
 import * as z from 'zod'
-import { tryOrNull } from '../../common/errors.js'
 import { parseJson } from '../../common/json.js'
 import { plainText } from '../../common/printable.js'
 import { parseOutput, UnexpectedOutput } from '../hsm-client.js'
@@ -16,21 +15,25 @@ export type CliAnswer =
 const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
 /** A second JSON document or an error message. After the answer, either could contradict it. */
 const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
+/** A generous limit on nesting. The deepest known answer has four levels. */
+const MAX_DEPTH = 64
 
 /**
  * Parses one command's output. The JSON begins at the first `{` that begins a line.
  * @param verbatim the output with its control characters
- * @throws {UnexpectedOutput} if the JSON is incomplete, has an unknown form, or is followed by
- *   another document or an error
+ * @throws {UnexpectedOutput} if the JSON is incomplete, has an unknown form, a duplicate key or a
+ *   control character, or is followed by another document or an error
  */
 export function parseAnswer(verbatim: string): CliAnswer {
-  const printed = plainText(withControlsEscaped(verbatim))
+  const escaped = withControlsEscaped(verbatim)
+  const printed = plainText(escaped)
   const start = printed.search(/^\{/m)
   if (start < 0) return { succeeded: false, text: errorLine(printed) }
-  // This lenient parser only finds where the JSON ends. It throws at endless nesting.
-  const tree = tryOrNull(() => parseTree(printed.slice(start)))
-  const end = start + (tree?.length ?? 0)
-  const document = parseJson(printed.slice(start, end))
+  const end = start + documentLength(printed.slice(start))
+  const text = printed.slice(start, end)
+  if (!escaped.startsWith(text, startIn(escaped, printed.slice(0, start))))
+    throw new UnexpectedOutput('the JSON answer has control characters')
+  const document = parseJson(text)
   if (document === null) throw new UnexpectedOutput("the answer isn't valid JSON")
   if (MORE.test(printed.slice(end)))
     throw new UnexpectedOutput('there is extra output after the JSON answer')
@@ -60,4 +63,44 @@ function oneLine(text: string): string {
  */
 function withControlsEscaped(text: string): string {
   return text.replace(/[\u007f-\u009f]/g, (control) => `\\u00${control.charCodeAt(0).toString(16)}`)
+}
+
+/**
+ * Returns the index at which the JSON begins in `verbatim`.
+ * @param before the plain text before the JSON, which has as many lines as its verbatim form
+ */
+function startIn(verbatim: string, before: string): number {
+  const lines = verbatim.split('\n', before.split('\n').length - 1)
+  return verbatim.indexOf('{', lines.join('\n').length)
+}
+
+/**
+ * Returns the length of the object that `text` begins with, which may still be invalid JSON.
+ * @throws {UnexpectedOutput} for a repeated key, of which `JSON.parse` would take the last value
+ */
+function documentLength(text: string): number {
+  const keysByLevel: Set<string>[] = []
+  let length = 0
+
+  function enter(): void {
+    keysByLevel.push(new Set())
+    if (keysByLevel.length > MAX_DEPTH)
+      throw new UnexpectedOutput('the answer is nested too deeply')
+  }
+  function leave(offset: number): void {
+    keysByLevel.pop()
+    length = offset + 1
+  }
+  visit(text, {
+    onObjectBegin: enter,
+    onObjectEnd: leave,
+    onArrayBegin: enter,
+    onArrayEnd: leave,
+    onObjectProperty(key) {
+      const keys = keysByLevel.at(-1)
+      if (keys?.has(key)) throw new UnexpectedOutput('the JSON answer has a duplicate key')
+      keys?.add(key)
+    },
+  })
+  return length
 }

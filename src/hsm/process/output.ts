@@ -61,6 +61,7 @@ export class Output<Name extends string> {
    */
   #line = ''
   #rest = ''
+  #longestLine = 0
 
   /** @param input null for the output that a program prints when it starts */
   constructor(
@@ -74,7 +75,7 @@ export class Output<Name extends string> {
   }
 
   get isTooLong(): boolean {
-    return this.length > MAX_REPLY || this.#line.length + this.#rest.length > MAX_LINE
+    return this.length > MAX_REPLY || this.#longestLine > MAX_LINE
   }
 
   /** The unfinished line as plain text, cut to the maximum length of a prompt. */
@@ -83,8 +84,14 @@ export class Output<Name extends string> {
   }
 
   add(piece: string): void {
-    if (this.isTooLong) return
     const end = piece.lastIndexOf('\n') + 1
+    const first = end > 0 ? piece.indexOf('\n') : piece.length
+    this.#longestLine = Math.max(
+      this.#longestLine,
+      this.#line.length + this.#rest.length + first,
+      piece.length - end,
+    )
+    if (this.isTooLong) return
     const lines = this.#rest + piece.slice(0, end)
     const text = end > 0 ? this.#withoutLog(lines) : null
     if (text === null) {

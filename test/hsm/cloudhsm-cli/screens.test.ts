@@ -49,6 +49,9 @@ test.each([
   ['no data', '{"error_code":0}'],
   ['an inherited code', '{"__proto__":{"error_code":0,"data":1}}'],
   ['a syntax error', '{"error_code":0,}'],
+  ['a key twice', '{"error_code":1,"error_\\u0063ode":0,"data":1}'],
+  ['an inner key twice', '{"error_code":0,"data":[{"a":1,"a":2}]}'],
+  ['a terminal sequence in a name', '{"error_code":0,"data":"a\u001b[0mpp"}'],
   ['endless nesting', `{"error_code":1,"data":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
 ])("an answer with %s isn't understood", (_, text) => {
   expect(() => parseAnswer(text)).toThrow(UnexpectedOutput)

@@ -54,6 +54,12 @@ test("the driver types no control character, and its error doesn't show the line
   expect(terminal.type).not.toHaveBeenCalled()
 })
 
+test('a line that is too long is refused even if it ends', async () => {
+  const { driver, print } = startDriver()
+  print(`${'x'.repeat(70_000)}\r\naws-cloudhsm > `)
+  await expect(driver.expect(['command'], LIMITS)).rejects.toThrow('too much output')
+})
+
 test('a line without end ends the wait at once', async () => {
   const { driver, print } = startDriver()
   print('x'.repeat(70_000))
