@@ -2,15 +2,15 @@
 const ONLY_IN_TEST_ALL = ['/dist/test/deploy/', '/dist/test/recipes/', '\\.all\\.test\\.js$']
 
 export default {
-  testEnvironment: '<rootDir>/test/support/environment.cjs',
-  testSequencer: '<rootDir>/test/support/sequencer.cjs',
+  testEnvironment: '<rootDir>/test/jest/environment.cjs',
+  testSequencer: '<rootDir>/test/jest/sequencer.cjs',
   // With dist/src here, coverage also lists the files that no test loads.
   roots: ['<rootDir>/dist/src', '<rootDir>/dist/test'],
   testMatch: ['**/*.test.js'],
   testPathIgnorePatterns: process.env.TEST_ALL ? [] : ONLY_IN_TEST_ALL,
   transform: {},
-  setupFiles: ['<rootDir>/test/support/console.mjs'],
-  setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
+  setupFiles: ['<rootDir>/test/jest/console.mjs'],
+  setupFilesAfterEnv: ['<rootDir>/test/jest/network.mjs'],
   // For two cores: some tests wait for programs. The workers inherit the larger young heap that
   // package.json asks for, so they collect garbage less often.
   maxWorkers: 3,

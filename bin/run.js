@@ -4,7 +4,7 @@ import './check-node.js'
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 
-const built = new URL('../dist/src/ui/main.js', import.meta.url)
+const built = new URL('../dist/src/cli/main.js', import.meta.url)
 if (!existsSync(built)) {
   process.stderr.write("lockstep isn't built yet. In its folder, run:\n  npm start\n")
   process.exit(1)

@@ -1,4 +1,4 @@
-import type { RegionName } from '../common/ids.js'
+import type { RegionName } from '../core/ids.js'
 
 /** The parts of `arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE` that lockstep needs. */
 interface Arn {

@@ -1,8 +1,8 @@
 import type { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { SNSClient } from '@aws-sdk/client-sns'
-import type { RegionName } from '../common/ids.js'
-import { shellWord } from '../common/text.js'
+import type { RegionName } from '../core/ids.js'
+import { shellWord } from '../core/text/format.js'
 
 /**
  * The AWS identity that signs requests. Without a profile, the environment decides, as it does for

@@ -1,8 +1,8 @@
 import type { MetadataBearer } from '@smithy/types'
-import { ExternalCommand } from '../advice/command.js'
-import type { Step } from '../advice/step.js'
-import { type ErrorCode, LockstepError, Message, Quotation } from '../common/errors.js'
-import { formatDuration, shellWord } from '../common/text.js'
+import { ExternalCommand } from '../core/errors/command.js'
+import { type ErrorCode, LockstepError, Message, Quotation } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import { formatDuration, shellWord } from '../core/text/format.js'
 import type { AwsScope, Identity } from './aws.js'
 import { ProxyError } from './proxy.js'
 

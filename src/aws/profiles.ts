@@ -1,4 +1,4 @@
-import { LockstepError } from '../common/errors.js'
+import { LockstepError } from '../core/errors/errors.js'
 import type { Identity } from './aws.js'
 
 /** One section of the AWS config and credentials files. */

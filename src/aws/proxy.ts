@@ -1,6 +1,6 @@
 import type { Agent, ClientRequest } from 'node:http'
 import type { ConnectionOptions } from 'node:tls'
-import { LockstepError } from '../common/errors.js'
+import { LockstepError } from '../core/errors/errors.js'
 
 /**
  * A failure of this host's proxy, as opposed to a Region's. `code` is the system's error code, from

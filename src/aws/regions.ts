@@ -1,4 +1,4 @@
-import { isRegionName, type RegionName } from '../common/ids.js'
+import { isRegionName, type RegionName } from '../core/ids.js'
 import type { AwsScope, Identity } from './aws.js'
 import { readProfile } from './profiles.js'
 

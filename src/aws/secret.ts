@@ -5,12 +5,12 @@ import {
   PutSecretValueCommand,
   type SecretsManagerClient,
 } from '@aws-sdk/client-secrets-manager'
-import type { LockstepCommand } from '../advice/command.js'
-import { ExternalCommand } from '../advice/command.js'
-import { LockstepError } from '../common/errors.js'
-import { encodingsOf, Redactor } from '../common/redactor.js'
-import { Secret } from '../common/secret.js'
-import { formatList, shellWord } from '../common/text.js'
+import type { LockstepCommand } from '../core/errors/command.js'
+import { ExternalCommand } from '../core/errors/command.js'
+import { LockstepError } from '../core/errors/errors.js'
+import { formatList, shellWord } from '../core/text/format.js'
+import { encodingsOf, Redactor } from '../core/text/redactor.js'
+import { Secret } from '../core/text/secret.js'
 import { parseArn } from './arn.js'
 import { type Aws, type AwsScope, asName } from './aws.js'
 import { awsError, isDenial } from './errors.js'

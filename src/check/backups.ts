@@ -1,8 +1,8 @@
 import type { AwsScope } from '../aws/aws.js'
-import { type Cluster, formatCluster } from '../clusters/cluster.js'
-import { type Backup, describeBackups } from '../clusters/describe.js'
-import { waitForAll } from '../common/errors.js'
-import { formatDay } from '../common/text.js'
+import { type Backup, describeBackups } from '../aws/cloudhsm.js'
+import { waitForAll } from '../core/errors/errors.js'
+import { type Cluster, formatCluster } from '../core/model/cluster.js'
+import { formatDay } from '../core/text/format.js'
 import type { RegionHealth } from './region-health.js'
 
 /** The newest backup that a cluster could start from. */

@@ -1,5 +1,42 @@
 // The `check` command: checks each Region, then compares the Regions, and sums up the findings.
 
+import { accountOf } from '../aws/arn.js'
+import { findCallers } from '../aws/aws.js'
+import {
+  hasCode,
+  Listing,
+  LockstepError,
+  Message,
+  orError,
+  throwIfInterrupted,
+  waitForAll,
+  withoutErrors,
+} from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import { followedBy } from '../core/errors/step.js'
+import type { ClusterId, RegionName } from '../core/ids.js'
+import { requireClones } from '../core/model/clones.js'
+import { formatCluster, requireDistinctAddresses } from '../core/model/cluster.js'
+import { formatUser, sameUser } from '../core/model/hsm-user.js'
+import { Skip } from '../core/model/skip.js'
+import { formatDay, formatList } from '../core/text/format.js'
+import { discoverClusters, formatFailures } from '../discovery/discover.js'
+import type { Families } from '../family/context/families.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { compareKeys, countKeys } from '../family/keys/compare-keys.js'
+import { reportGaps } from '../family/keys/key-findings.js'
+import { nextStep } from '../family/next-step/next-step.js'
+import type { Condition } from '../family/regions/condition.js'
+import { CONDITIONS, isStopped } from '../family/regions/condition.js'
+import type { HistoryEntry } from '../family/regions/history-entries.js'
+import { askAllRegions, type FamilyReading, regionFrom } from '../family/regions/read-family.js'
+import { fetchState, type Region } from '../family/regions/region.js'
+import {
+  describeFamily,
+  describeOutage,
+  type OutageStatus,
+  type Status,
+} from '../family/regions/status.js'
 import {
   blocksChanges,
   type Finding,
@@ -10,47 +47,10 @@ import {
   uncuredByChange,
   withNextStep,
   worstFirst,
-} from '../advice/findings.js'
-import { nextStep } from '../advice/next-step.js'
-import type { Step } from '../advice/step.js'
-import { followedBy } from '../advice/step.js'
-import { accountOf } from '../aws/arn.js'
-import { findCallers } from '../aws/aws.js'
-import { requireClones } from '../clusters/clones.js'
-import { formatCluster, requireDistinctAddresses } from '../clusters/cluster.js'
-import { discoverClusters, formatFailures } from '../clusters/discover.js'
-import {
-  hasCode,
-  Listing,
-  LockstepError,
-  Message,
-  orError,
-  throwIfInterrupted,
-  waitForAll,
-  withoutErrors,
-} from '../common/errors.js'
-import { formatUser, sameUser } from '../common/hsm-user.js'
-import type { ClusterId, RegionName } from '../common/ids.js'
-import { Skip } from '../common/skip.js'
-import { formatDay, formatList } from '../common/text.js'
-import type { Families } from '../family/families.js'
-import type { OpenFamily } from '../family/family.js'
-import { canLogIn, rowsByUser } from '../hsm/listed-users.js'
-import type { TargetId } from '../hsm/target.js'
-import { compareKeys, countKeys } from '../regions/compare-keys.js'
-import type { Condition } from '../regions/condition.js'
-import { CONDITIONS, isStopped } from '../regions/condition.js'
-import type { HistoryEntry } from '../regions/history-entries.js'
-import { reportGaps } from '../regions/key-findings.js'
-import { askAllRegions, type FamilyReading, regionFrom } from '../regions/read-family.js'
-import { fetchState, type Region } from '../regions/region.js'
-import { readSecrets } from '../regions/secrets/published-secret.js'
-import {
-  describeFamily,
-  describeOutage,
-  type OutageStatus,
-  type Status,
-} from '../regions/status.js'
+} from '../family/results/findings.js'
+import { readSecrets } from '../family/secrets/published-secret.js'
+import type { TargetId } from '../hsm/api/target.js'
+import { canLogIn, rowsByUser } from '../hsm/users/listed-users.js'
 import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
 import {

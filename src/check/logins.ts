@@ -1,14 +1,28 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
-import { formatCluster, hsmIdsOf } from '../clusters/cluster.js'
-import { hasCode, LockstepError, Message, orError } from '../common/errors.js'
-import { findUser, type HsmUserRef, sameUser } from '../common/hsm-user.js'
-import { rerunStep } from '../common/operator.js'
-import type { Credential } from '../common/password.js'
-import { formatList } from '../common/text.js'
-import { findSkippedCluster } from '../family/skip.js'
-import { capabilitiesOf } from '../hsm/capabilities.js'
-import { type HsmClient, HsmFailure, readListings } from '../hsm/hsm-client.js'
+import { hasCode, LockstepError, Message, orError } from '../core/errors/errors.js'
+import { rerunStep } from '../core/io/io.js'
+import { formatCluster, hsmIdsOf } from '../core/model/cluster.js'
+import { findUser, type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
+import type { Credential } from '../core/model/password.js'
+import { formatList } from '../core/text/format.js'
+import type { KeyListing } from '../family/keys/compare-keys.js'
+import { verifiedCredentials } from '../family/keys/keys.js'
+import { describeAdminRefusal } from '../family/logins/admin-error.js'
+import { isAdminRefused, logInAdmin } from '../family/logins/admin-login.js'
+import { adminScopeOf } from '../family/logins/admin-scope.js'
+import { describeFailedLogins, quoteFailures } from '../family/logins/login.js'
+import { type GuardedCluster, LoginGuard, type LoginResult } from '../family/logins/login-guard.js'
+import { readValidState } from '../family/regions/region.js'
+import { type ActiveCluster, activeClusters, requireChangeable } from '../family/regions/targets.js'
+import { watchForChange } from '../family/regions/watch.js'
+import { credentialFor, fillsAllSlots, oneForEachSlot } from '../family/secrets/credentials.js'
+import { findSkippedCluster } from '../family/settings/skip.js'
+import { desiredGeneration, hasCredential, hasUser } from '../family/state/history.js'
+import type { StoredState } from '../family/state/stored-state.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
+import { type HsmClient, HsmFailure, readListings } from '../hsm/api/hsm-client.js'
+import { SessionPool } from '../hsm/api/session-pool.js'
 import {
   describeMissingOrLocked,
   isLocked,
@@ -16,21 +30,7 @@ import {
   mayTryLogin,
   requireAdmin,
   requireRotatable,
-} from '../hsm/listed-users.js'
-import { SessionPool } from '../hsm/session-pool.js'
-import type { KeyListing } from '../regions/compare-keys.js'
-import { verifiedCredentials } from '../regions/keys.js'
-import { describeAdminRefusal } from '../regions/logins/admin-error.js'
-import { isAdminRefused, logInAdmin } from '../regions/logins/admin-login.js'
-import { adminScopeOf } from '../regions/logins/admin-scope.js'
-import { describeFailedLogins, quoteFailures } from '../regions/logins/login.js'
-import { type GuardedCluster, LoginGuard, type LoginResult } from '../regions/logins/login-guard.js'
-import { readValidState } from '../regions/region.js'
-import { credentialFor, fillsAllSlots, oneForEachSlot } from '../regions/slots.js'
-import { type ActiveCluster, activeClusters, requireChangeable } from '../regions/targets.js'
-import { watchForChange } from '../regions/watch.js'
-import { desiredGeneration, hasCredential, hasUser } from '../state/history.js'
-import type { StoredState } from '../state/stored-state.js'
+} from '../hsm/users/listed-users.js'
 import type { RegionCheckOptions, RegionHealth } from './region-health.js'
 
 /** What the logins in one Region share. */

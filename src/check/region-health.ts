@@ -1,13 +1,13 @@
-import type { Findings } from '../advice/findings.js'
-import type { Cluster } from '../clusters/cluster.js'
-import type { RegionName } from '../common/ids.js'
-import type { Skip } from '../common/skip.js'
-import type { OpenFamily } from '../family/family.js'
-import type { UserListing } from '../hsm/hsm-client.js'
-import type { KeyListing } from '../regions/compare-keys.js'
-import type { Condition, Evidence, EvidenceByRegion } from '../regions/condition.js'
-import { conditionOf } from '../regions/condition.js'
-import type { Region } from '../regions/region.js'
+import type { RegionName } from '../core/ids.js'
+import type { Cluster } from '../core/model/cluster.js'
+import type { Skip } from '../core/model/skip.js'
+import type { OpenFamily } from '../family/context/family.js'
+import type { KeyListing } from '../family/keys/compare-keys.js'
+import type { Condition, Evidence, EvidenceByRegion } from '../family/regions/condition.js'
+import { conditionOf } from '../family/regions/condition.js'
+import type { Region } from '../family/regions/region.js'
+import type { Findings } from '../family/results/findings.js'
+import type { UserListing } from '../hsm/api/hsm-client.js'
 
 /**
  * The results of checking one Region. `checkRegion` creates this object, and later checks, such as

@@ -1,11 +1,11 @@
 import type { AwsScope } from '../aws/aws.js'
 import { AwsSecret } from '../aws/secret.js'
-import { Message } from '../common/errors.js'
-import { type PasswordSource, parseSecretSource } from '../family/password-source.js'
-import { settingsIn } from '../family/settings.js'
-import { historyOf, nameOfDesired, type Region } from '../regions/region.js'
-import { regionStatus } from '../regions/status.js'
-import { describeStateSecret } from '../state/secrets-manager-backend.js'
+import { Message } from '../core/errors/errors.js'
+import { historyOf, nameOfDesired, type Region } from '../family/regions/region.js'
+import { regionStatus } from '../family/regions/status.js'
+import { type PasswordSource, parseSecretSource } from '../family/settings/password-source.js'
+import { settingsIn } from '../family/settings/settings.js'
+import { describeStateSecret } from '../family/state/secrets-manager-backend.js'
 import type { RegionHealth } from './region-health.js'
 
 /**

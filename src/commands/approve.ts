@@ -1,11 +1,11 @@
 import { Args, Flags } from '@oclif/core'
-import { LockstepError } from '../common/errors.js'
+import { BaseCommand } from '../cli/base-command.js'
+import { Headline } from '../cli/render/blocks.js'
+import { hasTerminal } from '../cli/terminal/prompts.js'
+import { renderRequest } from '../cli/views/signing-request.js'
+import { LockstepError } from '../core/errors/errors.js'
 import { approveRequests } from '../hsm/approvals/approve.js'
 import type { SigningRequest } from '../hsm/approvals/folder.js'
-import { BaseCommand } from '../ui/base-command.js'
-import { Headline } from '../ui/blocks.js'
-import { hasTerminal } from '../ui/prompts.js'
-import { renderRequest } from '../ui/views/request.js'
 
 export default class Approve extends BaseCommand {
   static override summary = "Sign requests for a quorum or an admin's MFA."

@@ -1,11 +1,6 @@
 import { Flags } from '@oclif/core'
-import { commandsAsText } from '../advice/command.js'
-import { readinessOf } from '../advice/findings.js'
 import { checkFamilies } from '../check/check-family.js'
-import { EXIT } from '../common/errors.js'
-import { formatJson } from '../common/printable.js'
-import { formatMinute } from '../common/text.js'
-import { BaseCommand } from '../ui/base-command.js'
+import { BaseCommand } from '../cli/base-command.js'
 import {
   familiesArg,
   needlessAllFlag,
@@ -15,11 +10,16 @@ import {
   skipFlag,
   transcriptFlag,
   verboseFlag,
-} from '../ui/flags.js'
-import { formatFor } from '../ui/lines.js'
-import { type CheckReport, renderCheck } from '../ui/views/check.js'
-import { renderEmf, renderPrometheus } from '../ui/views/check-metrics.js'
-import { renderCheckPage } from '../ui/views/check-page.js'
+} from '../cli/flags.js'
+import { formatFor } from '../cli/render/lines.js'
+import { type CheckReport, renderCheck } from '../cli/views/check.js'
+import { renderEmf, renderPrometheus } from '../cli/views/check-metrics.js'
+import { renderCheckPage } from '../cli/views/check-page.js'
+import { commandsAsText } from '../core/errors/command.js'
+import { EXIT } from '../core/errors/errors.js'
+import { formatMinute } from '../core/text/format.js'
+import { formatJson } from '../core/text/printable.js'
+import { readinessOf } from '../family/results/findings.js'
 
 const FORMATS = ['table', 'json', 'html', 'prometheus', 'emf'] as const
 

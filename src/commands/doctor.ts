@@ -1,15 +1,15 @@
-import { EXIT } from '../common/errors.js'
-import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
-import { hasSettingsFile } from '../family/yaml/settings-file.js'
-import { BaseCommand } from '../ui/base-command.js'
+import { BaseCommand } from '../cli/base-command.js'
 import {
   familiesArg,
   needlessAllFlag,
   settingsFlags,
   transcriptFlag,
   verboseFlag,
-} from '../ui/flags.js'
-import { renderDiagnosis } from '../ui/views/doctor.js'
+} from '../cli/flags.js'
+import { renderDiagnosis } from '../cli/views/doctor.js'
+import { EXIT } from '../core/errors/errors.js'
+import { type Diagnosis, diagnoseFamilies, diagnoseHost } from '../doctor/diagnose.js'
+import { hasSettingsFile } from '../family/settings/settings-file.js'
 
 export default class Doctor extends BaseCommand {
   static override summary = "Check this host's utility, routes and AWS access."

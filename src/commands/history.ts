@@ -1,8 +1,8 @@
-import { type HistoryReport, readHistory } from '../check/history-report.js'
-import { EXIT } from '../common/errors.js'
-import { BaseCommand } from '../ui/base-command.js'
-import { familyArg, settingsFlags, skipFlag, verboseFlag } from '../ui/flags.js'
-import { renderHistory } from '../ui/views/history.js'
+import { BaseCommand } from '../cli/base-command.js'
+import { familyArg, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
+import { renderHistory } from '../cli/views/history.js'
+import { EXIT } from '../core/errors/errors.js'
+import { type HistoryReport, readHistory } from '../status/history-report.js'
 
 export default class ShowHistory extends BaseCommand {
   static override summary = 'List rotations, rollbacks, failovers and failbacks.'

@@ -1,21 +1,21 @@
 import { Args, Flags } from '@oclif/core'
-import { formatCluster } from '../clusters/cluster.js'
-import { EXIT } from '../common/errors.js'
-import { openFamily } from '../family/family.js'
-import { addFamily, stepForUsers } from '../setup/add-family.js'
-import { requireKnownUsers, requireOwnStates } from '../setup/check-new-family.js'
-import { prepareSecrets } from '../setup/prepare-secrets.js'
-import { BaseCommand } from '../ui/base-command.js'
-import { clusterFlags, searchRegionFlag } from '../ui/clusters-command.js'
-import { settingsFlags } from '../ui/flags.js'
-import { hasTerminal } from '../ui/prompts.js'
+import { BaseCommand } from '../cli/base-command.js'
+import { clusterFlags, searchRegionFlag } from '../cli/clusters-command.js'
+import { settingsFlags } from '../cli/flags.js'
+import { hasTerminal } from '../cli/terminal/prompts.js'
 import {
   renderAddedFamily,
   renderAdminOffer,
   renderMissingSecrets,
   renderPreparedSecrets,
-} from '../ui/views/init.js'
-import { renderSteps } from '../ui/views/step.js'
+} from '../cli/views/init.js'
+import { renderSteps } from '../cli/views/step.js'
+import { EXIT } from '../core/errors/errors.js'
+import { formatCluster } from '../core/model/cluster.js'
+import { openFamily } from '../family/context/family.js'
+import { addFamily, stepForUsers } from '../init/add-family.js'
+import { requireKnownUsers, requireOwnStates } from '../init/check-new-family.js'
+import { prepareSecrets } from '../init/prepare-secrets.js'
 
 export default class Init extends BaseCommand {
   static override summary = 'Write a family to lockstep.yaml, and create its secrets.'

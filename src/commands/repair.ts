@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core'
-import type { ChangeResult } from '../rotation/change.js'
+import { ChangeCommand } from '../cli/change-command.js'
+import { changeFlags, currentPasswordFlag, familyArg } from '../cli/flags.js'
 import { rehearsalKind, repairKind } from '../rotation/kinds/repair.js'
+import type { ChangeResult } from '../rotation/model/change.js'
 import { runChange } from '../rotation/run-change.js'
-import { ChangeCommand } from '../ui/change-command.js'
-import { changeFlags, currentPasswordFlag, familyArg } from '../ui/flags.js'
 
 export default class Repair extends ChangeCommand {
   static override summary = 'Set the current password on every HSM again.'

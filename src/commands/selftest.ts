@@ -1,18 +1,18 @@
 import { Flags } from '@oclif/core'
-import type { ManualStep } from '../selftest/hsm-lab.js'
-import { planSelftest } from '../selftest/plan.js'
-import { SelftestRun } from '../selftest/selftest.js'
-import { type SelftestResult, selftestExitCode } from '../selftest/verdict.js'
-import { BaseCommand } from '../ui/base-command.js'
-import { adminPasswordFlag, clusterFlag, regionFlag, settingsFlags, yesFlag } from '../ui/flags.js'
-import { requireNoRecord, requireOutputPath } from '../ui/output-files.js'
-import { userFlag } from '../ui/users-command.js'
+import { BaseCommand } from '../cli/base-command.js'
+import { adminPasswordFlag, clusterFlag, regionFlag, settingsFlags, yesFlag } from '../cli/flags.js'
+import { requireNoRecord, requireOutputPath } from '../cli/output-files.js'
+import { userFlag } from '../cli/users-command.js'
 import {
   renderManualStep,
   renderSelftest,
   renderSelftestPlan,
   renderTest,
-} from '../ui/views/selftest.js'
+} from '../cli/views/selftest.js'
+import type { ManualStep } from '../selftest/hsm-testbed.js'
+import { planSelftest } from '../selftest/plan.js'
+import { SelftestRun } from '../selftest/selftest.js'
+import { type SelftestResult, selftestExitCode } from '../selftest/verdict.js'
 
 export default class Selftest extends BaseCommand {
   static override summary = 'Try lockstep on a disposable cluster.'

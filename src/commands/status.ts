@@ -1,10 +1,10 @@
-import type { StatusReport } from '../check/status-report.js'
-import { readStatusReport } from '../check/status-report.js'
-import { EXIT, exitCodeOf } from '../common/errors.js'
-import { BaseCommand } from '../ui/base-command.js'
-import { renderError } from '../ui/errors.js'
-import { familiesArg, needlessAllFlag, settingsFlags, skipFlag, verboseFlag } from '../ui/flags.js'
-import { renderStatus } from '../ui/views/status.js'
+import { BaseCommand } from '../cli/base-command.js'
+import { familiesArg, needlessAllFlag, settingsFlags, skipFlag, verboseFlag } from '../cli/flags.js'
+import { renderError } from '../cli/views/errors.js'
+import { renderStatus } from '../cli/views/status.js'
+import { EXIT, exitCodeOf } from '../core/errors/errors.js'
+import type { StatusReport } from '../status/status-report.js'
+import { readStatusReport } from '../status/status-report.js'
 
 export default class ShowStatus extends BaseCommand {
   static override summary = 'Show which password each Region has, and what to do next.'

@@ -1,17 +1,9 @@
 // The `doctor` command: checks that this host has what lockstep needs, and can reach AWS and HSMs.
 
-import { LockstepCommand } from '../advice/command.js'
-import type { Step } from '../advice/step.js'
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { defaultScope } from '../aws/regions.js'
-import {
-  chooseUtility,
-  isUtilityInstalled,
-  PORTS,
-  UNIVERSAL_UTILITY,
-} from '../client-config/installation.js'
-import { requireActive } from '../clusters/active.js'
-import { activeHsms, type Cluster } from '../clusters/cluster.js'
+import { distinctBy } from '../core/collections.js'
+import { LockstepCommand } from '../core/errors/command.js'
 import {
   hasCode,
   LockstepError,
@@ -19,24 +11,32 @@ import {
   throwIfInterrupted,
   tryOrNull,
   withoutErrors,
-} from '../common/errors.js'
-import { formatUser, summarizeUsers } from '../common/hsm-user.js'
-import type { RegionName } from '../common/ids.js'
-import { distinctBy } from '../common/maps.js'
-import type { Operator } from '../common/operator.js'
-import { Skip } from '../common/skip.js'
-import { counted } from '../common/text.js'
-import { UTILITIES, type UtilityName } from '../common/utility.js'
-import type { Families } from '../family/families.js'
-import type { OpenFamily } from '../family/family.js'
-import { INIT_EXAMPLE } from '../family/yaml/settings-file.js'
+} from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import type { RegionName } from '../core/ids.js'
+import type { Operator } from '../core/io/io.js'
+import { requireActive } from '../core/model/active.js'
+import { activeHsms, type Cluster } from '../core/model/cluster.js'
+import { formatUser, summarizeUsers } from '../core/model/hsm-user.js'
+import { Skip } from '../core/model/skip.js'
+import { UTILITIES, type UtilityName } from '../core/model/utility.js'
+import { counted } from '../core/text/format.js'
+import type { Families } from '../family/context/families.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { INIT_EXAMPLE } from '../family/settings/settings-file.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
+import type { HsmClient, UserListing } from '../hsm/api/hsm-client.js'
+import { activeTargets, clusterTarget } from '../hsm/api/target.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
-import { capabilitiesOf } from '../hsm/capabilities.js'
-import type { HsmClient, UserListing } from '../hsm/hsm-client.js'
-import { requireListed } from '../hsm/listed-users.js'
+import {
+  chooseUtility,
+  isUtilityInstalled,
+  PORTS,
+  UNIVERSAL_UTILITY,
+} from '../hsm/client-config/installation.js'
+import { findUnreachable } from '../hsm/driver/routes.js'
 import { openClient } from '../hsm/open-client.js'
-import { findUnreachable } from '../hsm/routes.js'
-import { activeTargets, clusterTarget } from '../hsm/target.js'
+import { requireListed } from '../hsm/users/listed-users.js'
 import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './doctor-check.js'
 import { diagnoseHostConfig } from './host-config.js'
 import { diagnoseSecrets } from './secrets.js'

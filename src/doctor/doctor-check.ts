@@ -1,6 +1,6 @@
-import type { Step } from '../advice/step.js'
-import { type ErrorCode, LockstepError, Message, orError } from '../common/errors.js'
-import type { RegionName } from '../common/ids.js'
+import { type ErrorCode, LockstepError, Message, orError } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import type { RegionName } from '../core/ids.js'
 
 /** The result of one of `doctor`'s checks. */
 export interface DoctorCheck {

@@ -1,18 +1,18 @@
+import { LockstepError, orError } from '../core/errors/errors.js'
+import type { ClusterId } from '../core/ids.js'
+import type { Cluster } from '../core/model/cluster.js'
+import type { UtilityName } from '../core/model/utility.js'
+import { errnoOf } from '../core/os/files.js'
+import { formatDay } from '../core/text/format.js'
+import type { OpenFamily } from '../family/context/family.js'
 import {
   type Certificates,
   checkIssuer,
   findCertificateFault,
   readExpiry,
-} from '../client-config/certificates.js'
-import { findEntry } from '../client-config/entries.js'
-import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
-import type { Cluster } from '../clusters/cluster.js'
-import { LockstepError, orError } from '../common/errors.js'
-import { errnoOf } from '../common/files.js'
-import type { ClusterId } from '../common/ids.js'
-import { formatDay } from '../common/text.js'
-import type { UtilityName } from '../common/utility.js'
-import type { OpenFamily } from '../family/family.js'
+} from '../hsm/client-config/certificates.js'
+import { findEntry } from '../hsm/client-config/entries.js'
+import { type HostConfig, readHostConfig } from '../hsm/client-config/host-config.js'
 import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './doctor-check.js'
 
 /**

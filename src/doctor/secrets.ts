@@ -1,9 +1,9 @@
-import type { RegionName } from '../common/ids.js'
-import type { OpenFamily } from '../family/family.js'
-import { parseSecretSource, readPassword } from '../family/password-source.js'
-import { type LocalSettings, settingsIn } from '../family/settings.js'
-import { readValidState } from '../regions/region.js'
-import { type PublishedSecret, readSecret, secretsOf } from '../regions/secrets/published-secret.js'
+import type { RegionName } from '../core/ids.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { readValidState } from '../family/regions/region.js'
+import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/published-secret.js'
+import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
+import { type LocalSettings, settingsIn } from '../family/settings/settings.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */

@@ -1,9 +1,9 @@
-import type { Ending } from '../advice/ending.js'
-import type { Findings } from '../advice/findings.js'
-import type { RegionName } from '../common/ids.js'
-import type { FamilySettings } from '../family/settings.js'
-import type { ChangeResult } from '../rotation/change.js'
-import type { ChangingKind } from '../state/document.js'
+import type { RegionName } from '../core/ids.js'
+import type { Ending } from '../family/results/command-result.js'
+import type { Findings } from '../family/results/findings.js'
+import type { FamilySettings } from '../family/settings/settings.js'
+import type { ChangingKind } from '../family/state/document.js'
+import type { ChangeResult } from '../rotation/model/change.js'
 
 /** How a failover or a failback has ended. It's `partial` if a Region doesn't work or isn't ready. */
 export interface Recovery extends Ending {

@@ -1,28 +1,28 @@
 import { readFileSync } from 'node:fs'
 import Mustache from 'mustache'
-import { formatFlags } from '../advice/command.js'
 import { awsFlags } from '../aws/aws.js'
-import { chooseUtility } from '../client-config/installation.js'
-import type { Cluster } from '../clusters/cluster.js'
-import { isoTime } from '../common/clock.js'
+import { distinctBy, groupBy } from '../core/collections.js'
+import { formatFlags } from '../core/errors/command.js'
 import {
   LockstepError,
   orError,
   throwIfInterrupted,
   waitForAll,
   withoutErrors,
-} from '../common/errors.js'
-import type { RegionName } from '../common/ids.js'
-import { distinctBy, groupBy } from '../common/maps.js'
-import { packagePath } from '../common/package-path.js'
-import { printable } from '../common/printable.js'
-import type { RepeatedFlags } from '../common/repeated-flags.js'
-import { formatDay, formatList, shellWord } from '../common/text.js'
-import type { OpenFamily } from '../family/family.js'
-import { parseSecretSource } from '../family/password-source.js'
-import { localSettingsOf } from '../family/settings.js'
-import { capabilitiesOf } from '../hsm/capabilities.js'
-import { secretsOf } from '../regions/secrets/published-secret.js'
+} from '../core/errors/errors.js'
+import type { RepeatedFlags } from '../core/errors/global-flags.js'
+import type { RegionName } from '../core/ids.js'
+import { isoTime } from '../core/io/clock.js'
+import type { Cluster } from '../core/model/cluster.js'
+import { packagePath } from '../core/package-path.js'
+import { formatDay, formatList, shellWord } from '../core/text/format.js'
+import { printable } from '../core/text/printable.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { secretsOf } from '../family/secrets/published-secret.js'
+import { parseSecretSource } from '../family/settings/password-source.js'
+import { localSettingsOf } from '../family/settings/settings.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
+import { chooseUtility } from '../hsm/client-config/installation.js'
 
 const TEMPLATE = packagePath('templates/runbook.md')
 

@@ -1,8 +1,8 @@
-import { readHostConfig } from '../client-config/host-config.js'
-import type { UtilityName } from '../common/utility.js'
+import type { UtilityName } from '../core/model/utility.js'
+import type { ClientOptions, HsmClient, UtilitySession } from './api/hsm-client.js'
+import { readHostConfig } from './client-config/host-config.js'
 import { CliClient } from './cloudhsm-cli/client.js'
 import { CmuClient } from './cmu/client.js'
-import type { ClientOptions, HsmClient, UtilitySession } from './hsm-client.js'
 
 const DRIVERS = { cmu: CmuClient, 'cloudhsm-cli': CliClient } satisfies Record<UtilityName, unknown>
 

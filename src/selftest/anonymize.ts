@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net'
-import { cached } from '../common/maps.js'
+import { cached } from '../core/collections.js'
 
 /** What identifies a customer, and its placeholder. `number` counts the different values from 1. */
 const RULES: readonly [RegExp, (number: number, found: string) => string][] = [

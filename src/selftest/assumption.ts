@@ -2,11 +2,11 @@
 // Secrets Manager, is an `Assumption` with a test that `lockstep selftest` runs.
 
 import { AssertionError } from 'node:assert'
-import type { Step } from '../advice/step.js'
 import { isTransient } from '../aws/errors.js'
-import { LockstepError, Message, orError, Quotation } from '../common/errors.js'
-import type { ShieldedOperator } from '../common/shield.js'
-import { HsmFailure } from '../hsm/hsm-client.js'
+import { LockstepError, Message, orError, Quotation } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import type { ShieldedOperator } from '../core/io/interrupt-guard.js'
+import { HsmFailure } from '../hsm/api/hsm-client.js'
 
 /** The groups of commands that get a verdict, each with its name on the screen. */
 export const COMMAND_GROUPS = {

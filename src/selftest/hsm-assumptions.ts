@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { ExternalCommand } from '../advice/command.js'
 import { awsFlags } from '../aws/aws.js'
-import { type HsmEndpoint, hsmIdsOf } from '../clusters/cluster.js'
-import { LockstepError, orError } from '../common/errors.js'
-import { findUser } from '../common/hsm-user.js'
-import { type Credential, generatePassword } from '../common/password.js'
-import { shellWord } from '../common/text.js'
-import type { UtilityName } from '../common/utility.js'
+import { ExternalCommand } from '../core/errors/command.js'
+import { LockstepError, orError } from '../core/errors/errors.js'
+import { type HsmEndpoint, hsmIdsOf } from '../core/model/cluster.js'
+import { findUser } from '../core/model/hsm-user.js'
+import { type Credential, generatePassword } from '../core/model/password.js'
+import type { UtilityName } from '../core/model/utility.js'
+import { shellWord } from '../core/text/format.js'
 import { type Assumption, EVERY_GROUP, Skipped } from './assumption.js'
 import {
   assertDone,
@@ -16,7 +16,7 @@ import {
   NO_CLONE,
   requireDone,
   SEND,
-} from './hsm-lab.js'
+} from './hsm-testbed.js'
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import * as z from 'zod'
-import { findUser, type HsmUserRef } from '../common/hsm-user.js'
-import type { Credential } from '../common/password.js'
-import { type KeyCommands, parseOutput, type TokenKey } from '../hsm/hsm-client.js'
-import type { Target } from '../hsm/target.js'
+import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
+import type { Credential } from '../core/model/password.js'
+import { type KeyCommands, parseOutput, type TokenKey } from '../hsm/api/hsm-client.js'
+import type { Target } from '../hsm/api/target.js'
 import type { Assumption } from './assumption.js'
-import { assertDone, type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-lab.js'
+import { assertDone, type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-testbed.js'
 
 /** What lockstep assumes about CloudHSM CLI's commands for keys. */
 export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { PutSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import type { SecretVersion } from '../aws/secret.js'
-import { hasCode } from '../common/errors.js'
-import { Secret } from '../common/secret.js'
-import { sha256Hex } from '../common/sha256.js'
+import { hasCode } from '../core/errors/errors.js'
+import { sha256Hex } from '../core/sha256.js'
+import { Secret } from '../core/text/secret.js'
 import type { Assumption } from './assumption.js'
-import type { SecretLab } from './secret-lab.js'
+import type { SecretLab } from './secret-testbed.js'
 
 const RACES = 5
 /** The commands that keep a state in Secrets Manager. */

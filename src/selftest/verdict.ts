@@ -1,9 +1,9 @@
 // Decides from the tests' results which commands are safe.
 
-import type { Step } from '../advice/step.js'
-import { EXIT, type LockstepError } from '../common/errors.js'
-import type { UtilityName } from '../common/utility.js'
-import { capabilitiesOf } from '../hsm/capabilities.js'
+import { EXIT, type LockstepError } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import type { UtilityName } from '../core/model/utility.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import { type Assumption, type CommandGroup, EVERY_GROUP, type Observation } from './assumption.js'
 import { assumptionsOf } from './plan.js'
 

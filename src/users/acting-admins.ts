@@ -1,27 +1,29 @@
-import { LockstepError, orError } from '../common/errors.js'
-import { findUser, type HsmUserRef, isReserved, sameName, sameUser } from '../common/hsm-user.js'
-import type { RegionName } from '../common/ids.js'
-import { groupBy } from '../common/maps.js'
-import type { Secret } from '../common/secret.js'
-import { formatList, shortenList } from '../common/text.js'
-import { AdminPasswords } from '../family/admin-passwords.js'
-import { adminOf } from '../family/family.js'
-import { type AdminPasswordFlag, PROMPT } from '../family/password-source.js'
-import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
-import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
-import { requireAdmin } from '../hsm/listed-users.js'
-import { formatTarget, type Target } from '../hsm/target.js'
+import { groupBy } from '../core/collections.js'
+import { LockstepError, orError } from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
 import {
-  clearAdminRefusal,
-  logInAdmin,
-  requireAdminAllowed,
-} from '../regions/logins/admin-login.js'
-import type { AdminLoginCluster, AdminScope } from '../regions/logins/admin-scope.js'
-import { readAdminPasswords, readAdminState } from '../regions/logins/admin-state.js'
-import { needsNewPassphrase } from '../regions/logins/login.js'
-import { readValidState } from '../regions/region.js'
-import { liveLease } from '../state/lease.js'
-import type { StoredState } from '../state/stored-state.js'
+  findUser,
+  type HsmUserRef,
+  isReserved,
+  sameName,
+  sameUser,
+} from '../core/model/hsm-user.js'
+import { formatList, shortenList } from '../core/text/format.js'
+import type { Secret } from '../core/text/secret.js'
+import { AdminPasswords } from '../family/context/admin-passwords.js'
+import { adminOf } from '../family/context/family.js'
+import { clearAdminRefusal, logInAdmin, requireAdminAllowed } from '../family/logins/admin-login.js'
+import type { AdminLoginCluster, AdminScope } from '../family/logins/admin-scope.js'
+import { readAdminPasswords, readAdminState } from '../family/logins/admin-state.js'
+import { needsNewPassphrase } from '../family/logins/login.js'
+import { readValidState } from '../family/regions/region.js'
+import { type AdminPasswordFlag, PROMPT } from '../family/settings/password-source.js'
+import { liveLease } from '../family/state/lease.js'
+import type { StoredState } from '../family/state/stored-state.js'
+import type { HsmSession, UserListing } from '../hsm/api/hsm-client.js'
+import { formatTarget, type Target } from '../hsm/api/target.js'
+import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
+import { requireAdmin } from '../hsm/users/listed-users.js'
 import type { OpenClones } from './clones.js'
 
 /** The flags of the `users` commands that override the admin of lockstep.yaml, or the admin's password. */

@@ -2,23 +2,29 @@
 // one write after another.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { Ending, EndingSummary } from '../advice/ending.js'
-import { stepAfterFailedWrite } from '../advice/user-steps.js'
 import { accountOf } from '../aws/arn.js'
 import { type AwsScope, findCaller } from '../aws/aws.js'
-import { serverIdOf } from '../client-config/host-config.js'
-import { LockstepError, Message, orError, Quotation, throwIfInterrupted } from '../common/errors.js'
-import { formatUser, type HsmUser, type HsmUserRef } from '../common/hsm-user.js'
-import { rerunStep } from '../common/operator.js'
-import { withSecondTry } from '../common/second-try.js'
+import {
+  LockstepError,
+  Message,
+  orError,
+  Quotation,
+  throwIfInterrupted,
+} from '../core/errors/errors.js'
+import { rerunStep } from '../core/io/io.js'
+import { withSecondTry } from '../core/io/reprompt.js'
+import { formatUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
+import { stepAfterFailedWrite } from '../family/next-step/user-steps.js'
+import type { Ending, EndingSummary } from '../family/results/command-result.js'
 import {
   type CommandResult,
   type HsmSession,
   isRefusedAsLoggedIn,
   type WriteOptions,
-} from '../hsm/hsm-client.js'
-import { SessionPool } from '../hsm/session-pool.js'
-import { formatTarget, locationOf, type Target, type TargetId } from '../hsm/target.js'
+} from '../hsm/api/hsm-client.js'
+import { SessionPool } from '../hsm/api/session-pool.js'
+import { formatTarget, locationOf, type Target, type TargetId } from '../hsm/api/target.js'
+import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { ActingAdmins, type AdminOptions } from './acting-admins.js'
 import type { OpenClones } from './clones.js'
 import { askBeforeLastLogins } from './last-login.js'

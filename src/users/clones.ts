@@ -1,29 +1,29 @@
 import pLimit from 'p-limit'
-import type { FamilyCommandName, FlagsOf } from '../advice/command.js'
-import { LockstepCommand } from '../advice/command.js'
-import type { CommandScope } from '../advice/user-steps.js'
-import { type HostConfig, readHostConfig } from '../client-config/host-config.js'
-import { chooseUtility } from '../client-config/installation.js'
-import { inactiveError, inactiveHsms } from '../clusters/active.js'
-import { type Cluster, formatClusterRef } from '../clusters/cluster.js'
-import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../common/errors.js'
-import type { ClusterId } from '../common/ids.js'
-import { cached } from '../common/maps.js'
-import type { Operator } from '../common/operator.js'
-import type { Secret } from '../common/secret.js'
-import { Skip } from '../common/skip.js'
-import { chooseClusters, type NamedClusters } from '../family/choose-clusters.js'
-import type { OpenFamily } from '../family/family.js'
+import { cached } from '../core/collections.js'
+import type { FamilyCommandName, FlagsOf } from '../core/errors/command.js'
+import { LockstepCommand } from '../core/errors/command.js'
+import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../core/errors/errors.js'
+import type { ClusterId } from '../core/ids.js'
+import type { Operator } from '../core/io/io.js'
+import { inactiveError, inactiveHsms } from '../core/model/active.js'
+import { type Cluster, formatClusterRef } from '../core/model/cluster.js'
+import { Skip } from '../core/model/skip.js'
+import type { Secret } from '../core/text/secret.js'
+import { chooseClusters, type NamedClusters } from '../discovery/choose-clusters.js'
+import type { OpenFamily } from '../family/context/family.js'
+import type { CommandScope } from '../family/next-step/user-steps.js'
 import {
   isSecretName,
   type PasswordSource,
   readPassword,
   type WhichPassword,
-} from '../family/password-source.js'
-import { type HsmClient, readUsers, type UserListing } from '../hsm/hsm-client.js'
+} from '../family/settings/password-source.js'
+import { type HsmClient, readUsers, type UserListing } from '../hsm/api/hsm-client.js'
+import { activeTargets, type Target } from '../hsm/api/target.js'
+import type { Transcript } from '../hsm/api/transcript.js'
+import { type HostConfig, readHostConfig } from '../hsm/client-config/host-config.js'
+import { chooseUtility } from '../hsm/client-config/installation.js'
 import { openClient } from '../hsm/open-client.js'
-import { activeTargets, type Target } from '../hsm/target.js'
-import type { Transcript } from '../hsm/transcript.js'
 
 const UTILITIES_AT_ONCE = 8
 

@@ -1,12 +1,12 @@
 // No `users` command makes the last login before a lock without asking. These commands remember no
 // refusal, so the utility's count of failed logins is all that they can go by.
 
-import { LockstepError } from '../common/errors.js'
-import { findUser, type HsmUserRef } from '../common/hsm-user.js'
-import { type Operator, personAgrees } from '../common/operator.js'
-import type { HsmSession, UserListing } from '../hsm/hsm-client.js'
-import { mayLockAtNextFailure } from '../hsm/listed-users.js'
-import { formatTarget } from '../hsm/target.js'
+import { LockstepError } from '../core/errors/errors.js'
+import { type Operator, personAgrees } from '../core/io/io.js'
+import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
+import type { HsmSession, UserListing } from '../hsm/api/hsm-client.js'
+import { formatTarget } from '../hsm/api/target.js'
+import { mayLockAtNextFailure } from '../hsm/users/listed-users.js'
 
 /**
  * Asks a person if one more failed login may lock the user on the target of this listing.

@@ -1,11 +1,11 @@
 // The `users list` command: lists and compares the users of cloned clusters.
 
-import type { Step } from '../advice/step.js'
-import { serverIdOf } from '../client-config/host-config.js'
-import type { LockstepError } from '../common/errors.js'
-import { formatUser, type HsmUser, isReserved } from '../common/hsm-user.js'
-import { canLogIn, isLocked, rowsByUser } from '../hsm/listed-users.js'
-import { type HsmLocation, locationOf } from '../hsm/target.js'
+import type { LockstepError } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import { formatUser, type HsmUser, isReserved } from '../core/model/hsm-user.js'
+import { type HsmLocation, locationOf } from '../hsm/api/target.js'
+import { serverIdOf } from '../hsm/client-config/host-config.js'
+import { canLogIn, isLocked, rowsByUser } from '../hsm/users/listed-users.js'
 import { listEachTarget, type OpenClones } from './clones.js'
 import { nextSteps } from './managed-users.js'
 

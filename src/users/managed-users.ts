@@ -1,30 +1,30 @@
 // A user is *managed* if a family's state or secret has its password. The `users` commands don't
 // change such a user, and take their next step from the family.
 
-import { nextStep } from '../advice/next-step.js'
-import type { Step } from '../advice/step.js'
-import type { TriedListing } from '../advice/user-steps.js'
-import { stepsForUser } from '../advice/user-steps.js'
-import { LockstepError, orError } from '../common/errors.js'
-import { type HsmUserRef, sameUser } from '../common/hsm-user.js'
-import type { RegionName } from '../common/ids.js'
-import type { Credential } from '../common/password.js'
-import type { Skip } from '../common/skip.js'
-import type { OpenFamily } from '../family/family.js'
-import type { SyncDestination } from '../hsm/copy-rules.js'
-import { canLogIn } from '../hsm/listed-users.js'
-import type { Target } from '../hsm/target.js'
-import { readRegions } from '../regions/read-family.js'
+import { LockstepError, orError } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import type { RegionName } from '../core/ids.js'
+import { type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
+import type { Credential } from '../core/model/password.js'
+import type { Skip } from '../core/model/skip.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { nextStep } from '../family/next-step/next-step.js'
+import type { TriedListing } from '../family/next-step/user-steps.js'
+import { stepsForUser } from '../family/next-step/user-steps.js'
+import { readRegions } from '../family/regions/read-family.js'
 import {
   historyOf,
   publishedAnywhere,
   type Region,
   readableRegions,
   readValidState,
-} from '../regions/region.js'
-import { readSecrets } from '../regions/secrets/published-secret.js'
-import { credentialsOf, includesCredential } from '../regions/slots.js'
-import { desiredGeneration, hasUser, isKnown } from '../state/history.js'
+} from '../family/regions/region.js'
+import { credentialsOf, includesCredential } from '../family/secrets/credentials.js'
+import { readSecrets } from '../family/secrets/published-secret.js'
+import { desiredGeneration, hasUser, isKnown } from '../family/state/history.js'
+import type { Target } from '../hsm/api/target.js'
+import type { SyncDestination } from '../hsm/users/copy-rules.js'
+import { canLogIn } from '../hsm/users/listed-users.js'
 import type { OpenClones } from './clones.js'
 
 /**

@@ -1,21 +1,26 @@
 // The `users set-password` command, also called `users unlock`: writes a password that a person
 // gives, and verifies it by a login.
 
-import type { Step } from '../advice/step.js'
-import { stepsForUser, userFlagOf, verifyStep, withSameSecret } from '../advice/user-steps.js'
-import { requireActive } from '../clusters/active.js'
-import { hasCode, LockstepError, orError } from '../common/errors.js'
-import { findUser, formatUser, type HsmUserRef } from '../common/hsm-user.js'
-import { personAgrees } from '../common/operator.js'
-import type { Credential } from '../common/password.js'
-import { formatList } from '../common/text.js'
-import type { PasswordSource } from '../family/password-source.js'
-import { capabilitiesOf } from '../hsm/capabilities.js'
-import { isRefusedAsLoggedIn, readListings } from '../hsm/hsm-client.js'
-import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/listed-users.js'
-import type { SessionPool } from '../hsm/session-pool.js'
-import { formatTarget, locationOf, type Target } from '../hsm/target.js'
-import { requireNoAdminPassword } from '../regions/logins/admin-state.js'
+import { hasCode, LockstepError, orError } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import { personAgrees } from '../core/io/io.js'
+import { requireActive } from '../core/model/active.js'
+import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
+import type { Credential } from '../core/model/password.js'
+import { formatList } from '../core/text/format.js'
+import { requireNoAdminPassword } from '../family/logins/admin-state.js'
+import {
+  stepsForUser,
+  userFlagOf,
+  verifyStep,
+  withSameSecret,
+} from '../family/next-step/user-steps.js'
+import type { PasswordSource } from '../family/settings/password-source.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
+import { isRefusedAsLoggedIn, readListings } from '../hsm/api/hsm-client.js'
+import type { SessionPool } from '../hsm/api/session-pool.js'
+import { formatTarget, locationOf, type Target } from '../hsm/api/target.js'
+import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/users/listed-users.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,

@@ -1,16 +1,16 @@
 // The `users sync` command: copies a user between clones with `syncUser` or `user replicate`.
 
-import { setPasswordStep, verifyStep } from '../advice/user-steps.js'
-import { requireActive } from '../clusters/active.js'
-import { LockstepError, Message } from '../common/errors.js'
-import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
-import { Skip } from '../common/skip.js'
-import { capabilitiesOf } from '../hsm/capabilities.js'
-import { planDestination, type SyncDestination } from '../hsm/copy-rules.js'
-import { type HsmSession, readListings, type UserListing } from '../hsm/hsm-client.js'
-import { lacksUser } from '../hsm/listed-users.js'
-import type { SessionPool } from '../hsm/session-pool.js'
-import { formatTarget, type Target } from '../hsm/target.js'
+import { LockstepError, Message } from '../core/errors/errors.js'
+import { requireActive } from '../core/model/active.js'
+import type { HsmUser, HsmUserRef } from '../core/model/hsm-user.js'
+import { Skip } from '../core/model/skip.js'
+import { setPasswordStep, verifyStep } from '../family/next-step/user-steps.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
+import { type HsmSession, readListings, type UserListing } from '../hsm/api/hsm-client.js'
+import type { SessionPool } from '../hsm/api/session-pool.js'
+import { formatTarget, type Target } from '../hsm/api/target.js'
+import { planDestination, type SyncDestination } from '../hsm/users/copy-rules.js'
+import { lacksUser } from '../hsm/users/listed-users.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,

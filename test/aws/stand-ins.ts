@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { afterAll, beforeEach } from '@jest/globals'
 import type { AwsScope, Identity } from '../../src/aws/aws.js'
-import type { RegionName } from '../../src/common/ids.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import type { RegionName } from '../../src/core/ids.js'
+import { tempFolders } from '../harness/temp-folder.js'
 
 /** Gives each test keys in the environment, and none of this host's AWS settings. */
 export function useAwsEnvironment() {

@@ -6,10 +6,10 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { type Started, startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
-import { readSecretValue } from '../helpers/read-secret.js'
-import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
+import { type Started, startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { readSecretValue } from '../harness/read-secret.js'
+import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
 
 const HSM_MS = 100
 const AWS_MS = 50

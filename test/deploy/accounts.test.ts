@@ -10,8 +10,8 @@ import {
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
-import { lockstep } from '../helpers/lockstep.js'
-import { accessTo, simulate } from '../helpers/simulator.js'
+import { lockstep } from '../harness/lockstep.js'
+import { accessTo, simulate } from '../harness/simulator.js'
 import { readDeployFile } from './job.js'
 import { startRecorder } from './recorder.js'
 

@@ -1,6 +1,6 @@
 // Renders the chart of deploy/helm.
 import { parseAllDocuments } from 'yaml'
-import { projectPath } from '../helpers/project.js'
+import { projectPath } from '../harness/project.js'
 import { CA_CERTIFICATE, readDeployFile, runTool } from './job.js'
 
 export const CHART = projectPath('deploy/helm')

@@ -1,10 +1,10 @@
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from '@jest/globals'
-import { testWith } from '../helpers/installed.js'
-import { startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { testWith } from '../harness/installed.js'
+import { startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { tempFolders } from '../harness/temp-folder.js'
 import { blockOf } from '../recipes/page.js'
 
 const newFolder = tempFolders()

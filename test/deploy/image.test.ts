@@ -3,9 +3,9 @@ import { readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
-import { startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { tempFolders } from '../harness/temp-folder.js'
 import { CA_CERTIFICATE, readDeployFile, runJob } from './job.js'
 
 const CLIENT_KEY = CA_CERTIFICATE.replaceAll('CERTIFICATE', 'PRIVATE KEY')

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Ended, startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
+import { type Ended, startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
 
 /** A certificate's form, which is all that the module and the chart look at. */
 export const CA_CERTIFICATE = '-----BEGIN CERTIFICATE-----\nVEVTVA==\n-----END CERTIFICATE-----\n'

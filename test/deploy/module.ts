@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { cp, mkdir, symlink, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { projectPath } from '../helpers/project.js'
+import { projectPath } from '../harness/project.js'
 import type { Statement } from './iam.js'
 import { CA_CERTIFICATE, readDeployFile, runTool } from './job.js'
 

@@ -1,8 +1,8 @@
 // Who may assume each of an account's roles, and what the role for recovery adds.
 import { readFileSync } from 'node:fs'
 import { expect } from '@jest/globals'
-import { testWith } from '../helpers/installed.js'
-import { projectPath } from '../helpers/project.js'
+import { testWith } from '../harness/installed.js'
+import { projectPath } from '../harness/project.js'
 import { allows, grantsOf, type Statement, trusts } from './iam.js'
 import { readPolicies } from './module.js'
 
@@ -70,7 +70,7 @@ testWith(
   'the role for recovery has the action of every aws command in a failover and the runbook',
   async () => {
     const { recovery, job_policies } = await readPolicies(INPUTS)
-    const printed = ['templates/runbook.md', 'src/dr/start-plan.ts'].flatMap(readActions)
+    const printed = ['templates/runbook.md', 'src/dr/failover/start-plan.ts'].flatMap(readActions)
     expect(printed).toEqual(
       expect.arrayContaining(['cloudhsm:DeleteHsm', 'ec2:AuthorizeSecurityGroupIngress']),
     )

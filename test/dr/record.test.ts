@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
-import { runOnFleet } from '../helpers/in-process-command.js'
-import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { readSecretValue } from '../helpers/read-secret.js'
-import { fleetFixture, simulate } from '../helpers/simulator.js'
+import { runOnFleet } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { readSecretValue } from '../harness/read-secret.js'
+import { fleetFixture, simulate } from '../harness/simulator.js'
 import { A, B, EU, US } from '../world/layout.js'
 
 const FAILOVER = `dr:failover payments --yes --lost ${US} --out dr.html`

@@ -1,9 +1,9 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
-import { runOnFleet } from '../helpers/in-process-command.js'
-import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { lockstepOnScreen } from '../helpers/terminal.js'
+import { runOnFleet } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { lockstepOnScreen } from '../harness/terminal.js'
 import { PASSWORDS, ROTATE, Site, TO_NEW } from './site.js'
 
 const DELIVER = 'lockstep password get --to file:$LOCKSTEP_REGION.password'

@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { parse as parseScript, type Token } from 'acorn'
 import { parse as parseYaml } from 'yaml'
-import { type Ended, startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { type Ended, startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { tempFolders } from '../harness/temp-folder.js'
 
 const newFolder = tempFolders()
 const RANGES: string[] = JSON.parse(read('package.json')).engines.node.split(' || ')
@@ -13,7 +13,7 @@ const RANGES: string[] = JSON.parse(read('package.json')).engines.node.split(' |
 const FIRST_VERSIONS = RANGES.map((range) => range.replace(/^\D+/, ''))
 
 describe.each([
-  ['bin/run.js', 'dist/src/ui/main.js', 'main'],
+  ['bin/run.js', 'dist/src/cli/main.js', 'main'],
   ['bin/lockstep-sim.js', 'dist/src/simulator/cli/main.js', 'runSimulatorCli'],
 ])('%s', (program, built, entry) => {
   test.each([

@@ -6,9 +6,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { type Ended, startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { type Ended, startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { tempFolders } from '../harness/temp-folder.js'
 
 const newFolder = tempFolders()
 const VERSION = '1.0.0'

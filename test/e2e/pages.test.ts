@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
+import { tempFolders } from '../harness/temp-folder.js'
 import { BLOCK, followPage } from './reader.js'
 
 const newFolder = tempFolders()

@@ -1,17 +1,17 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { generateX25519Identity } from 'age-encryption'
-import type { RunEvent } from '../../src/common/operator.js'
-import type { UtilityName } from '../../src/common/utility.js'
+import type { RunEvent } from '../../src/core/io/io.js'
+import type { UtilityName } from '../../src/core/model/utility.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
 import {
   type Ended,
   type ProgramOptions,
   type Started,
   startLockstep,
-} from '../helpers/lockstep.js'
-import { readSecretValue } from '../helpers/read-secret.js'
-import { onHsmRequest, type RunningFleet, simulate } from '../helpers/simulator.js'
+} from '../harness/lockstep.js'
+import { readSecretValue } from '../harness/read-secret.js'
+import { onHsmRequest, type RunningFleet, simulate } from '../harness/simulator.js'
 
 /** Nothing else looks like any eight characters of these passwords, and each needs escaping somewhere. */
 export const PASSWORDS = {

@@ -1,4 +1,4 @@
-import { systemClock } from '../../src/common/clock.js'
+import { systemClock } from '../../src/core/io/clock.js'
 
 /**
  * The loop that renews leases waits this long. It would never rest if its waits were skipped. A bake

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { Config } from '@oclif/core'
-import { FINDING_CODES } from '../../src/advice/findings.js'
-import { ERROR_CODES } from '../../src/common/errors.js'
-import { clusterSchema, familySchema, fileSchema } from '../../src/family/yaml/schema.js'
-import { projectPath } from '../helpers/project.js'
-import { expectScreen } from '../helpers/screens.js'
+import { ERROR_CODES } from '../../src/core/errors/errors.js'
+import { FINDING_CODES } from '../../src/family/results/findings.js'
+import { clusterSchema, familySchema, fileSchema } from '../../src/family/settings/schema.js'
+import { expectScreen } from '../assertions/screens.js'
+import { projectPath } from '../harness/project.js'
 
 // People and scripts depend on each of these, so a new one should show in a review.
 test('the commands, flags, keys and codes are those in surface.txt', async () => {

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect } from '@jest/globals'
 import { parse } from 'yaml'
-import { testWith } from '../helpers/installed.js'
-import { startBin } from '../helpers/lockstep.js'
-import { projectPath } from '../helpers/project.js'
+import { testWith } from '../harness/installed.js'
+import { startBin } from '../harness/lockstep.js'
+import { projectPath } from '../harness/project.js'
 
 const RELEASE = parse(readFileSync(projectPath('.github/workflows/release.yml'), 'utf8'))
 

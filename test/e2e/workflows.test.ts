@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
-import { projectPath } from '../helpers/project.js'
+import { projectPath } from '../harness/project.js'
 
 const RELEASE = parse(readFileSync(projectPath('.github/workflows/release.yml'), 'utf8'))
 

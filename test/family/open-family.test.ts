@@ -3,24 +3,27 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import { generateIdentity } from 'age-encryption'
 import type { Aws, AwsScope } from '../../src/aws/aws.js'
-import { Secret } from '../../src/common/secret.js'
-import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/family.js'
-import { parseAdminPassword, parsePasswordSource } from '../../src/family/password-source.js'
-import { parseSettings } from '../../src/family/yaml/settings-file.js'
-import { emptyState, formatState } from '../../src/state/document.js'
-import { newGeneration } from '../../src/state/history.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/context/family.js'
+import {
+  parseAdminPassword,
+  parsePasswordSource,
+} from '../../src/family/settings/password-source.js'
+import { parseSettings } from '../../src/family/settings/settings-file.js'
+import { emptyState, formatState } from '../../src/family/state/document.js'
+import { newGeneration } from '../../src/family/state/history.js'
 import {
   deliverPassword,
   getPassword,
   type PasswordRequest,
   parsePasswordSink,
-} from '../../src/users/get-password.js'
+} from '../../src/password-delivery/get-password.js'
+import { errorOf } from '../assertions/errors.js'
 import { secretFinder } from '../e2e/secret-search.js'
-import { useCheapPassphrases } from '../helpers/cheap-passphrases.js'
-import { errorOf } from '../helpers/errors.js'
-import { RecordingOperator } from '../helpers/operator.js'
-import { skipping } from '../helpers/skip.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { useCheapPassphrases } from '../harness/cheap-passphrases.js'
+import { RecordingOperator } from '../harness/io.js'
+import { skipping } from '../harness/skip.js'
+import { tempFolders } from '../harness/temp-folder.js'
 import { change } from '../world/changes.js'
 import {
   A,

@@ -1,19 +1,19 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
-import { systemClock } from '../../src/common/clock.js'
-import { LockstepError } from '../../src/common/errors.js'
-import type { UtilityName } from '../../src/common/utility.js'
-import { type CommandResult, HsmFailure } from '../../src/hsm/hsm-client.js'
-import type { startInTerminal } from '../../src/hsm/process/terminal.js'
-import type { Turn } from '../../src/hsm/process/terminal-driver.js'
-import { Transcript } from '../../src/hsm/transcript.js'
-import { inTerminal } from '../helpers/in-process-utilities.js'
-import { TEST_ALL } from '../helpers/test-all.js'
+import { LockstepError } from '../../src/core/errors/errors.js'
+import { systemClock } from '../../src/core/io/clock.js'
+import type { UtilityName } from '../../src/core/model/utility.js'
+import { type CommandResult, HsmFailure } from '../../src/hsm/api/hsm-client.js'
+import { Transcript } from '../../src/hsm/api/transcript.js'
+import type { startInTerminal } from '../../src/hsm/pty/terminal.js'
+import type { Turn } from '../../src/hsm/pty/terminal-driver.js'
+import { inTerminal } from '../harness/in-process-utilities.js'
+import { TEST_ALL } from '../harness/test-all.js'
 import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
 import { recording, replaying } from './replaying.js'
 
 const start = jest.fn<typeof startInTerminal>()
-jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
+jest.unstable_mockModule('../../src/hsm/pty/terminal.js', () => ({ startInTerminal: start }))
 
 // The pauses before a restart take no time.
 jest.spyOn(systemClock, 'wait').mockResolvedValue()

@@ -1,18 +1,18 @@
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, jest } from '@jest/globals'
-import { LOCATIONS } from '../../src/client-config/installation.js'
-import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
-import { Secret } from '../../src/common/secret.js'
-import type { UtilityName } from '../../src/common/utility.js'
+import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/core/ids.js'
+import type { UtilityName } from '../../src/core/model/utility.js'
+import { Secret } from '../../src/core/text/secret.js'
 import {
   type ClientOptions,
   HsmFailure,
   type LoginOptions,
   type UtilitySession,
-} from '../../src/hsm/hsm-client.js'
-import { type Target, targetsOf } from '../../src/hsm/target.js'
-import { RecordingOperator } from '../helpers/operator.js'
-import { simulate } from '../helpers/simulator.js'
+} from '../../src/hsm/api/hsm-client.js'
+import { type Target, targetsOf } from '../../src/hsm/api/target.js'
+import { LOCATIONS } from '../../src/hsm/client-config/installation.js'
+import { RecordingOperator } from '../harness/io.js'
+import { simulate } from '../harness/simulator.js'
 
 export const A = 'cluster-aaaaaaaaaaa' as ClusterId
 const B = 'cluster-bbbbbbbbbbb' as ClusterId

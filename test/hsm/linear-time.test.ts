@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { expect, test } from '@jest/globals'
-import { tryOrNull } from '../../src/common/errors.js'
-import { plainText } from '../../src/common/printable.js'
+import { tryOrNull } from '../../src/core/errors/errors.js'
+import { plainText } from '../../src/core/text/printable.js'
 import { findCliPrompt } from '../../src/hsm/cloudhsm-cli/commands.js'
 import { parseAnswer } from '../../src/hsm/cloudhsm-cli/json-answer.js'
 import { withoutLog } from '../../src/hsm/cloudhsm-cli/log.js'
@@ -9,7 +9,7 @@ import { parseListUsers } from '../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser } from '../../src/hsm/cmu/results.js'
 import { parseBanner, parseInfoServer } from '../../src/hsm/cmu/screens.js'
 import { parseMValue, validityOf } from '../../src/hsm/cmu/tokens.js'
-import { Output } from '../../src/hsm/process/output.js'
+import { Output } from '../../src/hsm/pty/output.js'
 
 /**
  * At this size, linear time is a fraction of a second, and quadratic time is minutes.

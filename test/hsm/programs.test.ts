@@ -4,15 +4,15 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
-import { systemClock } from '../../src/common/clock.js'
-import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
-import type { UtilityName } from '../../src/common/utility.js'
-import { type Target, targetsOf } from '../../src/hsm/target.js'
-import { Transcript } from '../../src/hsm/transcript.js'
-import { errorOf } from '../helpers/errors.js'
-import { startBin } from '../helpers/lockstep.js'
-import { onHsmRequest } from '../helpers/simulator.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import type { EniIp, HsmId, RegionName } from '../../src/core/ids.js'
+import { systemClock } from '../../src/core/io/clock.js'
+import type { UtilityName } from '../../src/core/model/utility.js'
+import { type Target, targetsOf } from '../../src/hsm/api/target.js'
+import { Transcript } from '../../src/hsm/api/transcript.js'
+import { errorOf } from '../assertions/errors.js'
+import { startBin } from '../harness/lockstep.js'
+import { onHsmRequest } from '../harness/simulator.js'
+import { tempFolders } from '../harness/temp-folder.js'
 import {
   A,
   ADMIN,
@@ -338,7 +338,7 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
   execFileSync('mkfifo', [`${path}.pipe`])
   const source = new URL('../../src', import.meta.url)
   const stdin = `
-    import { Secret } from '${source}/common/secret.js'
+    import { Secret } from '${source}/core/text/secret.js'
     import { openClient } from '${source}/hsm/open-client.js'
     const [target, admin, user, utilityPath] = ${JSON.stringify([a, ADMIN, APP, path])}
     const options = { utility: 'cloudhsm-cli', utilityPath, operator: { report() {} } }

@@ -1,6 +1,6 @@
-import type { Terminal } from '../../src/hsm/process/terminal.js'
-import type { Turn } from '../../src/hsm/process/terminal-driver.js'
-import type { FakeTerminal } from '../helpers/in-process-utilities.js'
+import type { Terminal } from '../../src/hsm/pty/terminal.js'
+import type { Turn } from '../../src/hsm/pty/terminal-driver.js'
+import type { FakeTerminal } from '../harness/in-process-utilities.js'
 
 /** Returns a terminal that appends all that passes through it to `turns`. */
 export function recording(terminal: FakeTerminal, turns: Turn[]): Terminal {

@@ -6,7 +6,7 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { claimAddress, startServer } from '../helpers/servers.js'
+import { claimAddress, startServer } from '../harness/servers.js'
 
 /** The token of a user in the group `lockstep`, who may do only what a role allows. */
 export const USER_TOKEN = 'TEST-lockstep'

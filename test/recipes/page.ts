@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { isScalar, parse, parseAllDocuments, stringify, visit } from 'yaml'
-import { projectPath } from '../helpers/project.js'
+import { projectPath } from '../harness/project.js'
 
 const PAGE = 'docs/applications.md'
 

@@ -1,7 +1,7 @@
 // ShellCheck finds the variables that a hook leaves unquoted, through which others could add arguments.
 import { expect } from '@jest/globals'
-import { testWith } from '../helpers/installed.js'
-import { startBin } from '../helpers/lockstep.js'
+import { testWith } from '../harness/installed.js'
+import { startBin } from '../harness/lockstep.js'
 import { printedHooks } from './page.js'
 
 const FLAGS = [

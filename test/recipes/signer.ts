@@ -1,8 +1,8 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { shellWord } from '../../src/common/text.js'
-import { startBin } from '../helpers/lockstep.js'
-import type { RunningFleet } from '../helpers/simulator.js'
+import { shellWord } from '../../src/core/text/format.js'
+import { startBin } from '../harness/lockstep.js'
+import type { RunningFleet } from '../harness/simulator.js'
 
 /** The recipes' application in one Region: a process that logs in to the simulated HSMs, and stays logged in. */
 export class SignerApp {

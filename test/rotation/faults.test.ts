@@ -1,8 +1,8 @@
 // Promise 9: after trouble in a stage, applications run again if they can.
 import { describe, expect, test } from '@jest/globals'
-import type { Credential } from '../../src/common/password.js'
-import { Secret } from '../../src/common/secret.js'
-import { UTILITIES } from '../../src/common/utility.js'
+import type { Credential } from '../../src/core/model/password.js'
+import { UTILITIES } from '../../src/core/model/utility.js'
+import { Secret } from '../../src/core/text/secret.js'
 import type { Fault } from '../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
 import {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
-import { Secret } from '../../src/common/secret.js'
-import { PROMPT } from '../../src/family/password-source.js'
-import { errorOf } from '../helpers/errors.js'
-import { stepText } from '../helpers/screens.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { PROMPT } from '../../src/family/settings/password-source.js'
+import { errorOf } from '../assertions/errors.js'
+import { stepText } from '../assertions/screens.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import {
   ADMIN,

@@ -1,9 +1,9 @@
 // While a run has a Region stopped, it keeps trying to start it.
 
 import { describe, expect, test } from '@jest/globals'
-import { Secret } from '../../src/common/secret.js'
-import { UTILITIES } from '../../src/common/utility.js'
-import { errorOf } from '../helpers/errors.js'
+import { UTILITIES } from '../../src/core/model/utility.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { errorOf } from '../assertions/errors.js'
 import { isHook } from '../world/calls.js'
 import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
 import { EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layout.js'

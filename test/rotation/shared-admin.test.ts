@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
-import { run } from '../helpers/in-process-command.js'
-import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { simulate } from '../helpers/simulator.js'
+import { run } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { simulate } from '../harness/simulator.js'
 import { A, ADMIN, B, EU, US } from '../world/layout.js'
 
 const NAMES = ['p1', 'p2', 'p3', 'p4', 'p5']

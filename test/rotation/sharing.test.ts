@@ -2,8 +2,8 @@
 
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { Secret } from '../../src/common/secret.js'
-import { commandsIn } from '../helpers/screens.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { commandsIn } from '../assertions/screens.js'
 import { keysSeenBy } from '../scenarios/keys.js'
 import { TWO_REGIONS } from '../world/each-call.js'
 import { B, EU, FIRST_PASSWORD, INACTIVE, type Layout, US, USER } from '../world/layout.js'

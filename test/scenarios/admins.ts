@@ -1,5 +1,5 @@
-import type { ClusterId } from '../../src/common/ids.js'
-import { Secret } from '../../src/common/secret.js'
+import type { ClusterId } from '../../src/core/ids.js'
+import { Secret } from '../../src/core/text/secret.js'
 import { hasPassword, isSameHash } from '../../src/simulator/hsm/user.js'
 import { type Call, HSM_WRITES } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { Secret } from '../../src/common/secret.js'
+import { Secret } from '../../src/core/text/secret.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
 import type { CallPattern, Fault } from '../world/calls.js'
 import {

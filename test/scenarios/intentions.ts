@@ -1,5 +1,5 @@
-import type { Credential } from '../../src/common/password.js'
-import { includesCredential, includesCredentials } from '../../src/regions/slots.js'
+import type { Credential } from '../../src/core/model/password.js'
+import { includesCredential, includesCredentials } from '../../src/family/secrets/credentials.js'
 import { type Call, HSM_WRITES } from '../world/calls.js'
 import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'

@@ -1,7 +1,7 @@
 // What lockstep leaves to the owners of keys. They do it only when a screen asks for it.
 
-import type { Step } from '../../src/advice/step.js'
-import { stepText } from '../helpers/screens.js'
+import type { Step } from '../../src/core/errors/step.js'
+import { stepText } from '../assertions/screens.js'
 import { isTwin, keysSeenBy, namesWithPassword } from './keys.js'
 import type { Scenario } from './scenario.js'
 

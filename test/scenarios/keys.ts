@@ -1,4 +1,4 @@
-import type { KeySync } from '../../src/keys/sync-keys.js'
+import type { KeySync } from '../../src/key-sync/sync-keys.js'
 import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'

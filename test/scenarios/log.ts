@@ -1,4 +1,4 @@
-import type { Secret } from '../../src/common/secret.js'
+import type { Secret } from '../../src/core/text/secret.js'
 import type { Call } from '../world/calls.js'
 import { ADMIN_STATE, FIRST_PASSWORD, STATE } from '../world/layout.js'
 import { BEGINNING } from '../world/virtual-time.js'

@@ -1,5 +1,5 @@
-import type { RegionName } from '../../src/common/ids.js'
-import type { Member } from '../../src/family/settings.js'
+import type { RegionName } from '../../src/core/ids.js'
+import type { Member } from '../../src/family/settings/settings.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'

@@ -1,5 +1,5 @@
-import type { RegionName } from '../../src/common/ids.js'
-import type { UtilityName } from '../../src/common/utility.js'
+import type { RegionName } from '../../src/core/ids.js'
+import type { UtilityName } from '../../src/core/model/utility.js'
 import { AP, EU, type Layout, US, USER } from '../world/layout.js'
 import type { Random } from './random.js'
 import { EVERY_MS } from './schedule.js'

@@ -1,4 +1,4 @@
-import { sha256 } from '../../src/common/sha256.js'
+import { sha256 } from '../../src/core/sha256.js'
 
 /** Random choices that are the same for the same seed. */
 export class Random {

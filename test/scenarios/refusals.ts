@@ -1,4 +1,4 @@
-import type { ClusterId } from '../../src/common/ids.js'
+import type { ClusterId } from '../../src/core/ids.js'
 import type { Call } from '../world/calls.js'
 import { ADMIN_STATE, isAdminName, STATE } from '../world/layout.js'
 import { MAX_READ_LAG_MS, type World } from '../world/world.js'

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { projectPath } from '../helpers/project.js'
-import { TEST_ALL } from '../helpers/test-all.js'
+import { projectPath } from '../harness/project.js'
+import { TEST_ALL } from '../harness/test-all.js'
 import { playScenario } from './play.js'
 import { playUsersScenario } from './users.js'
 

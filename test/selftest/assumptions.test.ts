@@ -1,14 +1,14 @@
 import { afterAll, describe, expect, test } from '@jest/globals'
-import { UTILITIES } from '../../src/common/utility.js'
+import { UTILITIES } from '../../src/core/model/utility.js'
 import type { Assumption } from '../../src/selftest/assumption.js'
 import { HSM_ASSUMPTIONS } from '../../src/selftest/hsm-assumptions.js'
-import type { HsmLab } from '../../src/selftest/hsm-lab.js'
+import type { HsmLab } from '../../src/selftest/hsm-testbed.js'
 import { SECRET_ASSUMPTIONS } from '../../src/selftest/secret-assumptions.js'
 import type { Switches } from '../../src/simulator/switches.js'
-import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import { OLD } from '../hsm/fleet.js'
-import { testState } from '../state/in-secrets-manager.js'
 import { FAILS_WITH } from './fails-with.js'
+import { testState } from './in-secrets-manager.js'
 import { type StandIns, startStandIns } from './stand-ins.js'
 
 afterAll(runUtilitiesInProcess())

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { SECRET_ASSUMPTIONS } from '../../src/selftest/secret-assumptions.js'
-import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
-import { isInstalled } from '../helpers/installed.js'
-import { type Moto, startMoto } from '../helpers/moto.js'
-import { testState } from '../state/in-secrets-manager.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { isInstalled } from '../harness/installed.js'
+import { type Moto, startMoto } from '../harness/moto.js'
+import { testState } from './in-secrets-manager.js'
 import { startStandIns } from './stand-ins.js'
 
 afterAll(runUtilitiesInProcess())

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { anonymizer } from '../../src/selftest/anonymize.js'
-import { projectPath } from '../helpers/project.js'
+import { projectPath } from '../harness/project.js'
 import { expectReplay, parseReport } from './replay.js'
 
 /** This folder is for reports from real clusters, as CONTRIBUTING.md describes. */

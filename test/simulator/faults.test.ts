@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
-import { type RunningFleet, simulate } from '../helpers/simulator.js'
+import { type RunningFleet, simulate } from '../harness/simulator.js'
 import { PROMPT, TypedSession, writeCmuConfig } from './support/typed-session.js'
 
 const fleet = {

@@ -5,7 +5,7 @@ import {
 } from '@aws-sdk/client-secrets-manager'
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import { accessTo, fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
+import { accessTo, fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
 import {
   A,
   B,

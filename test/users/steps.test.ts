@@ -2,15 +2,15 @@
 
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { Secret } from '../../src/common/secret.js'
-import { PROMPT } from '../../src/family/password-source.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { PROMPT } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { type SetPasswordRequest, setPassword } from '../../src/users/set-password.js'
 import { syncUser } from '../../src/users/sync-user.js'
 import { verifyUser } from '../../src/users/verify-user.js'
-import { errorOf } from '../helpers/errors.js'
-import { again, commandsIn, stepText } from '../helpers/screens.js'
+import { errorOf } from '../assertions/errors.js'
+import { again, commandsIn, stepText } from '../assertions/screens.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,

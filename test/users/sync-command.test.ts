@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { lockstep } from '../helpers/lockstep.js'
-import { fleetFixture, type RunningFleet, simulate } from '../helpers/simulator.js'
+import { lockstep } from '../harness/lockstep.js'
+import { fleetFixture, type RunningFleet, simulate } from '../harness/simulator.js'
 
 const SOURCE = 'us-east-1/cluster-aaaaaaaaaaa'
 const CLONE = 'eu-west-1/cluster-bbbbbbbbbbb'

@@ -1,15 +1,15 @@
 import { describe, expect, test } from '@jest/globals'
-import { Secret } from '../../src/common/secret.js'
-import { PROMPT } from '../../src/family/password-source.js'
-import { renderSteps } from '../../src/ui/views/step.js'
-import { renderSyncPlan, renderSyncResult } from '../../src/ui/views/user-change.js'
-import { renderUsers } from '../../src/ui/views/users.js'
+import { renderSteps } from '../../src/cli/views/step.js'
+import { renderSyncPlan, renderSyncResult } from '../../src/cli/views/user-change.js'
+import { renderUsers } from '../../src/cli/views/users.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { PROMPT } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
 import { type SyncRequest, syncUser } from '../../src/users/sync-user.js'
-import { errorOf } from '../helpers/errors.js'
-import { commandsIn, expectScreen } from '../helpers/screens.js'
-import { skipping } from '../helpers/skip.js'
+import { errorOf } from '../assertions/errors.js'
+import { commandsIn, expectScreen } from '../assertions/screens.js'
+import { skipping } from '../harness/skip.js'
 import {
   ADMIN,
   ADMIN_PASSWORD,

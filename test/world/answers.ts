@@ -1,8 +1,8 @@
 // What the drivers make of the replies of a target's HSMs, once a utility has put them into words.
 
-import type { HsmUser } from '../../src/common/hsm-user.js'
-import { groupBy } from '../../src/common/maps.js'
-import type { CommandResult, RefusalReason, TokenKey } from '../../src/hsm/hsm-client.js'
+import { groupBy } from '../../src/core/collections.js'
+import type { HsmUser } from '../../src/core/model/hsm-user.js'
+import type { CommandResult, RefusalReason, TokenKey } from '../../src/hsm/api/hsm-client.js'
 import { commonRefusal, refusalsIn } from '../../src/simulator/cloudhsm-cli/replies.js'
 import type { ListedUser } from '../../src/simulator/hsm/protocol.js'
 import { type HsmReply, type HsmStatus, STATUS } from '../../src/simulator/hsm/status.js'

@@ -1,4 +1,4 @@
-import type { Credential } from '../../src/common/password.js'
+import type { Credential } from '../../src/core/model/password.js'
 import { keyOf } from '../../src/simulator/hsm/user.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 

@@ -1,4 +1,4 @@
-import type { Secret } from '../../src/common/secret.js'
+import type { Secret } from '../../src/core/text/secret.js'
 
 /** What a call of AWS, an HSM or a hook is about. */
 export interface Subject {

@@ -1,9 +1,9 @@
-import type { OpenFamily } from '../../src/family/family.js'
-import type { ChangeRequest, ChangeResult } from '../../src/rotation/change.js'
-import { failoverKind } from '../../src/rotation/kinds/failover.js'
+import { failoverKind } from '../../src/dr/failover/kind.js'
+import type { OpenFamily } from '../../src/family/context/family.js'
 import { rehearsalKind, repairKind } from '../../src/rotation/kinds/repair.js'
 import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
 import { type RotationOptions, rotationKind } from '../../src/rotation/kinds/rotate.js'
+import type { ChangeRequest, ChangeResult } from '../../src/rotation/model/change.js'
 import { runChange } from '../../src/rotation/run-change.js'
 
 /** A request, with the flags that only some commands have. */

@@ -1,7 +1,7 @@
 import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { Aws } from '../../src/aws/aws.js'
-import type { RegionName } from '../../src/common/ids.js'
+import type { RegionName } from '../../src/core/ids.js'
 import { AwsError } from '../../src/simulator/aws/call.js'
 import { CLOUDHSM } from '../../src/simulator/aws/cloudhsm.js'
 import { AwsFaults } from '../../src/simulator/aws/faults.js'

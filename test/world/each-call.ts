@@ -1,4 +1,4 @@
-import { TEST_ALL } from '../helpers/test-all.js'
+import { TEST_ALL } from '../harness/test-all.js'
 import { EU, type Layout, US } from './layout.js'
 import { rotated, type World } from './world.js'
 

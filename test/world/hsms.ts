@@ -1,5 +1,5 @@
-import type { ClusterId, HsmId, RegionName } from '../../src/common/ids.js'
-import type { Secret } from '../../src/common/secret.js'
+import type { ClusterId, HsmId, RegionName } from '../../src/core/ids.js'
+import type { Secret } from '../../src/core/text/secret.js'
 import type { CloudHsmState, ReportedBackup } from '../../src/simulator/aws/cloudhsm.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../../src/simulator/fleet/fleet.js'
 import type { SimulatedHsm } from '../../src/simulator/hsm/hsm.js'

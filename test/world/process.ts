@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events'
-import type { Clock } from '../../src/common/clock.js'
-import { LockstepError } from '../../src/common/errors.js'
-import type { Operator, RunEvent } from '../../src/common/operator.js'
-import type { Secret } from '../../src/common/secret.js'
+import { LockstepError } from '../../src/core/errors/errors.js'
+import type { Clock } from '../../src/core/io/clock.js'
+import type { Operator, RunEvent } from '../../src/core/io/io.js'
+import type { Secret } from '../../src/core/text/secret.js'
 import type { Call, Calls, Subject } from './calls.js'
 import type { VirtualTime } from './virtual-time.js'
 

@@ -1,11 +1,11 @@
-import { Failure } from '../../src/advice/ending.js'
-import { Skip } from '../../src/common/skip.js'
-import { type Failback, type FailbackRequest, failBack } from '../../src/dr/failback.js'
-import { failOver } from '../../src/dr/failover.js'
-import type { Failover } from '../../src/dr/failover-result.js'
-import type { FailoverRequest } from '../../src/dr/family-failover.js'
-import { Families } from '../../src/family/families.js'
-import type { OpenFamily } from '../../src/family/family.js'
+import { Skip } from '../../src/core/model/skip.js'
+import { type Failback, type FailbackRequest, failBack } from '../../src/dr/failback/failback.js'
+import { failOver } from '../../src/dr/failover/failover.js'
+import type { Failover } from '../../src/dr/failover/failover-result.js'
+import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
+import { Families } from '../../src/family/context/families.js'
+import type { OpenFamily } from '../../src/family/context/family.js'
+import { Failure } from '../../src/family/results/command-result.js'
 
 /** Fails one family over as the command does, and throws its error. */
 export async function failOverOne(family: OpenFamily, flags: FailoverRequest): Promise<Failover> {

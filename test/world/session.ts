@@ -1,7 +1,7 @@
-import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
-import type { Secret } from '../../src/common/secret.js'
-import { sha256 } from '../../src/common/sha256.js'
-import type { UtilityName } from '../../src/common/utility.js'
+import type { HsmUser, HsmUserRef } from '../../src/core/model/hsm-user.js'
+import type { UtilityName } from '../../src/core/model/utility.js'
+import { sha256 } from '../../src/core/sha256.js'
+import type { Secret } from '../../src/core/text/secret.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
@@ -15,8 +15,8 @@ import {
   type TokenKey,
   type UtilitySession,
   type WriteOptions,
-} from '../../src/hsm/hsm-client.js'
-import { locationOf, type Target } from '../../src/hsm/target.js'
+} from '../../src/hsm/api/hsm-client.js'
+import { locationOf, type Target } from '../../src/hsm/api/target.js'
 import { type HsmRequest, type ListedUser, SERVICE } from '../../src/simulator/hsm/protocol.js'
 import { requiredApprovals } from '../../src/simulator/hsm/quorum.js'
 import { handleRequest } from '../../src/simulator/hsm/requests.js'

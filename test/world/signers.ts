@@ -1,6 +1,6 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { cached } from '../../src/common/maps.js'
-import type { ShellOptions, ShellResult } from '../../src/common/shell.js'
+import { cached } from '../../src/core/collections.js'
+import type { ShellOptions, ShellResult } from '../../src/core/os/shell.js'
 import { signDigest } from '../../src/hsm/approvals/rsa.js'
 import type { Signer } from '../../src/hsm/approvals/signers.js'
 import type { Process } from './process.js'

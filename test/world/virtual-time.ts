@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Clock } from '../../src/common/clock.js'
+import type { Clock } from '../../src/core/io/clock.js'
 
 /** Every world begins at this time, in milliseconds since 1970. */
 export const BEGINNING = Date.UTC(2026, 11, 2, 3, 15)

@@ -1,9 +1,9 @@
-import { searchProfiles } from '../../clusters/discover.js'
-import { EXIT, LockstepError, orError, tryOrNull } from '../../common/errors.js'
-import { BaseCommand } from '../../ui/base-command.js'
-import { clusterFlags, searchRegionFlag } from '../../ui/clusters-command.js'
-import { verboseFlag } from '../../ui/flags.js'
-import { clustersJson, renderClusters } from '../../ui/views/clusters.js'
+import { BaseCommand } from '../../cli/base-command.js'
+import { clusterFlags, searchRegionFlag } from '../../cli/clusters-command.js'
+import { verboseFlag } from '../../cli/flags.js'
+import { clustersJson, renderClusters } from '../../cli/views/clusters.js'
+import { EXIT, LockstepError, orError, tryOrNull } from '../../core/errors/errors.js'
+import { searchProfiles } from '../../discovery/discover.js'
 
 export default class ClustersList extends BaseCommand {
   static override summary = 'Find your clusters and their clones.'

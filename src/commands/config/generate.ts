@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core'
-import { EXIT } from '../../common/errors.js'
-import { formatJson } from '../../common/printable.js'
-import { UTILITIES } from '../../common/utility.js'
-import { writeConfig } from '../../setup/write-config.js'
-import { ClustersCommand, clusterFlags } from '../../ui/clusters-command.js'
-import { familyArg, outFlag, settingsFlags, skipFlag } from '../../ui/flags.js'
-import { renderConfig } from '../../ui/views/config.js'
+import { ClustersCommand, clusterFlags } from '../../cli/clusters-command.js'
+import { familyArg, outFlag, settingsFlags, skipFlag } from '../../cli/flags.js'
+import { renderConfig } from '../../cli/views/config.js'
+import { writeConfig } from '../../config-generation/write-config.js'
+import { EXIT } from '../../core/errors/errors.js'
+import { UTILITIES } from '../../core/model/utility.js'
+import { formatJson } from '../../core/text/printable.js'
 
 export default class ConfigGenerate extends ClustersCommand {
   static override summary = 'Write the merged client config of cloned clusters.'

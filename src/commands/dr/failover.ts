@@ -1,10 +1,10 @@
-import { failOver } from '../../dr/failover.js'
-import type { DrillRecord } from '../../dr/record-schema.js'
-import type { RemainingRegion } from '../../dr/remaining-region.js'
-import { Marked } from '../../ui/blocks.js'
-import { ChangeCommand } from '../../ui/change-command.js'
-import { drillFlags, familyArg, regionFlag } from '../../ui/flags.js'
-import { failoverView, verdictOnRemaining } from '../../ui/views/failover.js'
+import { ChangeCommand } from '../../cli/change-command.js'
+import { drillFlags, familyArg, regionFlag } from '../../cli/flags.js'
+import { Marked } from '../../cli/render/blocks.js'
+import { failoverView, verdictOnRemaining } from '../../cli/views/failover.js'
+import { failOver } from '../../dr/failover/failover.js'
+import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
+import type { DrillRecord } from '../../dr/record/record-schema.js'
 
 export default class FailOver extends ChangeCommand {
   static override summary = 'Go on without a lost Region, and repair the others.'

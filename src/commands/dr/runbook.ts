@@ -1,7 +1,7 @@
+import { BaseCommand } from '../../cli/base-command.js'
+import { familiesArg, needlessAllFlag, outFlag, settingsFlags } from '../../cli/flags.js'
+import { renderRunbookPage } from '../../cli/views/runbook-page.js'
 import { buildRunbook } from '../../dr/runbook.js'
-import { BaseCommand } from '../../ui/base-command.js'
-import { familiesArg, needlessAllFlag, outFlag, settingsFlags } from '../../ui/flags.js'
-import { renderRunbookPage } from '../../ui/views/runbook-page.js'
 
 export default class Runbook extends BaseCommand {
   static override summary = 'Write the runbook for an outage, to keep or to print.'

@@ -1,7 +1,4 @@
-import { LockstepCommand } from '../../advice/command.js'
-import type { Ending } from '../../advice/ending.js'
-import { syncKeys } from '../../keys/sync-keys.js'
-import { ChangeCommand } from '../../ui/change-command.js'
+import { ChangeCommand } from '../../cli/change-command.js'
 import {
   allFlag,
   dryRunFlag,
@@ -13,8 +10,11 @@ import {
   transcriptFlag,
   verboseFlag,
   yesFlag,
-} from '../../ui/flags.js'
-import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../ui/views/keys.js'
+} from '../../cli/flags.js'
+import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
+import { LockstepCommand } from '../../core/errors/command.js'
+import type { Ending } from '../../family/results/command-result.js'
+import { syncKeys } from '../../key-sync/sync-keys.js'
 
 export default class Sync extends ChangeCommand {
   static override summary = 'Copy keys to the clusters that lack them.'

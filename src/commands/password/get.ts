@@ -1,14 +1,14 @@
 import { Flags } from '@oclif/core'
-import { formatUser } from '../../common/hsm-user.js'
-import { BaseCommand } from '../../ui/base-command.js'
-import { Headline } from '../../ui/blocks.js'
-import { familyArg, regionFlag, settingsFlags, timeFlag } from '../../ui/flags.js'
+import { BaseCommand } from '../../cli/base-command.js'
+import { familyArg, regionFlag, settingsFlags, timeFlag } from '../../cli/flags.js'
+import { Headline } from '../../cli/render/blocks.js'
+import { formatUser } from '../../core/model/hsm-user.js'
 import {
   deliverPassword,
   getPassword,
   type PasswordSink,
   parsePasswordSink,
-} from '../../users/get-password.js'
+} from '../../password-delivery/get-password.js'
 
 export default class GetPassword extends BaseCommand {
   static override summary = "Write a user's password to a file or a command."

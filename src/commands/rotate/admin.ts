@@ -1,7 +1,7 @@
-import type { ChangeResult } from '../../rotation/change.js'
+import { ChangeCommand } from '../../cli/change-command.js'
+import { changeFlags, familyArg, reasonFlag } from '../../cli/flags.js'
 import { rotateAdmins } from '../../rotation/kinds/admins.js'
-import { ChangeCommand } from '../../ui/change-command.js'
-import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
+import type { ChangeResult } from '../../rotation/model/change.js'
 
 const { skip: _skip, ...flagsWithoutSkip } = changeFlags
 

@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core'
-import type { Ending } from '../../advice/ending.js'
-import type { ChangeResult } from '../../rotation/change.js'
+import { ChangeCommand } from '../../cli/change-command.js'
+import { changeFlags, familyArg, pauseBeforeFlag } from '../../cli/flags.js'
+import { changeView } from '../../cli/views/change-result.js'
+import type { Ending } from '../../family/results/command-result.js'
 import { resumeKind } from '../../rotation/kinds/repair.js'
+import type { ChangeResult } from '../../rotation/model/change.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
 import { runChange } from '../../rotation/run-change.js'
-import { ChangeCommand } from '../../ui/change-command.js'
-import { changeFlags, familyArg, pauseBeforeFlag } from '../../ui/flags.js'
-import { changeView } from '../../ui/views/results.js'
 
 export default class Resume extends ChangeCommand {
   static override summary = 'Finish a change that has paused or was killed.'

@@ -1,8 +1,8 @@
-import type { ChangeResult } from '../../rotation/change.js'
+import { ChangeCommand } from '../../cli/change-command.js'
+import { changeFlags, familyArg, reasonFlag } from '../../cli/flags.js'
 import { rollbackKind } from '../../rotation/kinds/rollback.js'
+import type { ChangeResult } from '../../rotation/model/change.js'
 import { runChange } from '../../rotation/run-change.js'
-import { ChangeCommand } from '../../ui/change-command.js'
-import { changeFlags, familyArg, reasonFlag } from '../../ui/flags.js'
 
 export default class Rollback extends ChangeCommand {
   static override summary = 'Go back to the password from before the last rotation.'

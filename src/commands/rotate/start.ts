@@ -1,13 +1,5 @@
 import { Flags, type Interfaces } from '@oclif/core'
-import type { FlagValues, LockstepCommand } from '../../advice/command.js'
-import type { Ending } from '../../advice/ending.js'
-import { LockstepError } from '../../common/errors.js'
-import type { ChangeResult } from '../../rotation/change.js'
-import { rotationKind } from '../../rotation/kinds/rotate.js'
-import { rotateAll } from '../../rotation/rotate-all.js'
-import { runChange } from '../../rotation/run-change.js'
-import { rotateIfDue } from '../../rotation/schedule.js'
-import { ChangeCommand } from '../../ui/change-command.js'
+import { ChangeCommand } from '../../cli/change-command.js'
 import {
   changeFlags,
   currentPasswordFlag,
@@ -15,9 +7,17 @@ import {
   pauseBeforeFlag,
   reasonFlag,
   userPasswordFlag,
-} from '../../ui/flags.js'
-import { hasTerminal } from '../../ui/prompts.js'
-import { changeView } from '../../ui/views/results.js'
+} from '../../cli/flags.js'
+import { hasTerminal } from '../../cli/terminal/prompts.js'
+import { changeView } from '../../cli/views/change-result.js'
+import type { FlagValues, LockstepCommand } from '../../core/errors/command.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { Ending } from '../../family/results/command-result.js'
+import { rotationKind } from '../../rotation/kinds/rotate.js'
+import type { ChangeResult } from '../../rotation/model/change.js'
+import { rotateAll } from '../../rotation/rotate-all.js'
+import { runChange } from '../../rotation/run-change.js'
+import { rotateIfDue } from '../../rotation/schedule.js'
 
 type StartFlags = Interfaces.InferredFlags<typeof Start.flags>
 

@@ -1,8 +1,8 @@
-import { EXIT } from '../../common/errors.js'
-import { clusterFlags } from '../../ui/clusters-command.js'
-import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../ui/flags.js'
-import { UsersCommand } from '../../ui/users-command.js'
-import { renderUsers } from '../../ui/views/users.js'
+import { clusterFlags } from '../../cli/clusters-command.js'
+import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
+import { UsersCommand } from '../../cli/users-command.js'
+import { renderUsers } from '../../cli/views/users.js'
+import { EXIT } from '../../core/errors/errors.js'
 import { listUsers, type UserReport } from '../../users/list-users.js'
 
 export default class UsersList extends UsersCommand {

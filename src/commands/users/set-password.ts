@@ -1,8 +1,8 @@
-import { PROMPT } from '../../family/password-source.js'
-import { clusterFlags } from '../../ui/clusters-command.js'
-import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../ui/flags.js'
-import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../ui/users-command.js'
-import { renderPasswordPlan, renderPasswordResult } from '../../ui/views/user-change.js'
+import { clusterFlags } from '../../cli/clusters-command.js'
+import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
+import { passwordFlag, UsersCommand, userChangeFlags, userFlag } from '../../cli/users-command.js'
+import { renderPasswordPlan, renderPasswordResult } from '../../cli/views/user-change.js'
+import { PROMPT } from '../../family/settings/password-source.js'
 import { setPassword } from '../../users/set-password.js'
 
 const VIEWS = {

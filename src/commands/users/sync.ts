@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core'
-import type { HsmUserRef } from '../../common/hsm-user.js'
-import { clusterFlags } from '../../ui/clusters-command.js'
-import { familyArg, settingsFlags, transcriptFlag } from '../../ui/flags.js'
-import { parseUser, UsersCommand, userChangeFlags } from '../../ui/users-command.js'
-import { renderSyncPlan, renderSyncResult } from '../../ui/views/user-change.js'
+import { clusterFlags } from '../../cli/clusters-command.js'
+import { familyArg, settingsFlags, transcriptFlag } from '../../cli/flags.js'
+import { parseUser, UsersCommand, userChangeFlags } from '../../cli/users-command.js'
+import { renderSyncPlan, renderSyncResult } from '../../cli/views/user-change.js'
+import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import { syncUser } from '../../users/sync-user.js'
 
 const VIEWS = { question: 'Copy the user?', plan: renderSyncPlan, result: renderSyncResult }

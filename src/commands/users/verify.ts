@@ -1,9 +1,9 @@
-import { EXIT } from '../../common/errors.js'
-import { PROMPT } from '../../family/password-source.js'
-import { clusterFlags } from '../../ui/clusters-command.js'
-import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../ui/flags.js'
-import { passwordFlag, UsersCommand, userFlag } from '../../ui/users-command.js'
-import { renderVerification } from '../../ui/views/users.js'
+import { clusterFlags } from '../../cli/clusters-command.js'
+import { familyArg, settingsFlags, skipFlag, transcriptFlag } from '../../cli/flags.js'
+import { passwordFlag, UsersCommand, userFlag } from '../../cli/users-command.js'
+import { renderVerification } from '../../cli/views/users.js'
+import { EXIT } from '../../core/errors/errors.js'
+import { PROMPT } from '../../family/settings/password-source.js'
 import { isWrong, type Verification, verifyUser } from '../../users/verify-user.js'
 
 export default class UsersVerify extends UsersCommand {

@@ -4,8 +4,8 @@
 import { constants, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { errnoOf } from '../../common/files.js'
-import { sha256Hex } from '../../common/sha256.js'
+import { errnoOf } from '../../core/os/files.js'
+import { sha256Hex } from '../../core/sha256.js'
 
 const MAX_FILE_BYTES = 65_536
 

@@ -8,9 +8,9 @@ import {
   privateEncrypt,
   publicDecrypt,
 } from 'node:crypto'
-import { LockstepError, tryOrNull } from '../../common/errors.js'
-import { readText } from '../../common/files.js'
-import type { Operator } from '../../common/operator.js'
+import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import type { Operator } from '../../core/io/io.js'
+import { readText } from '../../core/os/files.js'
 import type { Signer } from './signers.js'
 
 /** The length of an RSA-2048 signature. */

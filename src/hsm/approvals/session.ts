@@ -1,8 +1,8 @@
-import { LockstepError, Message, Quotation } from '../../common/errors.js'
-import { formatUser, type HsmUser, type HsmUserRef } from '../../common/hsm-user.js'
-import { cached } from '../../common/maps.js'
-import type { Secret } from '../../common/secret.js'
-import { formatDuration } from '../../common/text.js'
+import { cached } from '../../core/collections.js'
+import { LockstepError, Message, Quotation } from '../../core/errors/errors.js'
+import { formatUser, type HsmUser, type HsmUserRef } from '../../core/model/hsm-user.js'
+import { formatDuration } from '../../core/text/format.js'
+import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
   type CommandResult,
@@ -14,8 +14,8 @@ import {
   type UnsignedToken,
   type UtilitySession,
   type WriteOptions,
-} from '../hsm-client.js'
-import { formatTarget, type Target, type TargetId } from '../target.js'
+} from '../api/hsm-client.js'
+import { formatTarget, type Target, type TargetId } from '../api/target.js'
 import type { SignatureCollector } from './collector.js'
 import {
   formatSigners,

@@ -1,9 +1,9 @@
-import { LockstepError } from '../../common/errors.js'
-import { findUser, formatUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
-import { groupBy } from '../../common/maps.js'
-import { counted, formatList } from '../../common/text.js'
-import type { UserListing } from '../hsm-client.js'
-import { formatTarget } from '../target.js'
+import { groupBy } from '../../core/collections.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import { findUser, formatUser, type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
+import { counted, formatList } from '../../core/text/format.js'
+import type { UserListing } from '../api/hsm-client.js'
+import { formatTarget } from '../api/target.js'
 
 /** One entry of `approvers` or `admin-mfa` in lockstep.yaml. Paths are absolute. */
 export interface Signer {

@@ -1,21 +1,20 @@
-import { cliSessionClusters } from '../../client-config/cloudhsm-cli.js'
-import type { HostConfig } from '../../client-config/host-config.js'
-import { systemClock } from '../../common/clock.js'
-import { retryWhileBusy } from '../busy.js'
-import { Dialog, SILENT_AFTER_MS } from '../dialog.js'
+import { systemClock } from '../../core/io/clock.js'
 import {
   type ClientOptions,
   type HsmClient,
   HsmFailure,
   type HsmFailureKind,
   type UtilitySession,
-} from '../hsm-client.js'
-
-import { notStartedError, startProgram } from '../process/program.js'
-import { SessionFolder } from '../process/session-folder.js'
-import { explainFailedStart, type RoutedTarget, routeTargets } from '../routes.js'
-import type { Target } from '../target.js'
-import { requireOneWord } from '../typable.js'
+} from '../api/hsm-client.js'
+import type { Target } from '../api/target.js'
+import { cliSessionClusters } from '../client-config/cloudhsm-cli.js'
+import type { HostConfig } from '../client-config/host-config.js'
+import { retryWhileBusy } from '../driver/busy.js'
+import { Dialog, SILENT_AFTER_MS } from '../driver/dialog.js'
+import { notStartedError, startProgram } from '../driver/program.js'
+import { explainFailedStart, type RoutedTarget, routeTargets } from '../driver/routes.js'
+import { SessionFolder } from '../driver/session-folder.js'
+import { requireOneWord } from '../pty/safe-input.js'
 import { type CliDialog, findCliPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
 import { connectFailure, HsmCheck } from './hsm-check.js'

@@ -1,8 +1,8 @@
 // Recognizes CloudHSM CLI's prompts, and runs the commands that ask no questions.
 
-import { isBusy } from '../busy.js'
-import type { Dialog } from '../dialog.js'
-import type { Target } from '../target.js'
+import type { Target } from '../api/target.js'
+import { isBusy } from '../driver/busy.js'
+import type { Dialog } from '../driver/dialog.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 
 /**

@@ -1,8 +1,8 @@
-import { LockstepCommand } from '../../advice/command.js'
-import type { HostConfig } from '../../client-config/host-config.js'
-import { formatCluster, hasAddress } from '../../clusters/cluster.js'
-import { LockstepError, Message } from '../../common/errors.js'
-import type { Target } from '../target.js'
+import { LockstepCommand } from '../../core/errors/command.js'
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import { formatCluster, hasAddress } from '../../core/model/cluster.js'
+import type { Target } from '../api/target.js'
+import type { HostConfig } from '../client-config/host-config.js'
 
 /**
  * Checks that the host's client config lists each target's cluster with exactly the addresses that

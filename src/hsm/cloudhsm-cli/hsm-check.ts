@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
-import { systemClock } from '../../common/clock.js'
-import { isBusy } from '../busy.js'
-import { type HsmFailure, parseOutput } from '../hsm-client.js'
-import type { Target, TargetId } from '../target.js'
+import { systemClock } from '../../core/io/clock.js'
+import { type HsmFailure, parseOutput } from '../api/hsm-client.js'
+import type { Target, TargetId } from '../api/target.js'
+import { isBusy } from '../driver/busy.js'
 import { type CliDialog, queryData, runOn } from './commands.js'
 import { anyText } from './fields.js'
 

@@ -1,9 +1,9 @@
 import { visit } from 'jsonc-parser'
 import * as z from 'zod'
-import { parseJson } from '../../common/json.js'
-import { plainText } from '../../common/printable.js'
-import { parseOutput, UnexpectedOutput } from '../hsm-client.js'
-import { matchLines } from '../process/output.js'
+import { parseJson } from '../../core/text/json.js'
+import { plainText } from '../../core/text/printable.js'
+import { parseOutput, UnexpectedOutput } from '../api/hsm-client.js'
+import { matchLines } from '../pty/output.js'
 
 /** What one command of CloudHSM CLI printed. */
 export type CliAnswer =

@@ -1,6 +1,6 @@
 import * as z from 'zod'
-import { parseOutput, type TokenKey, UnexpectedOutput } from '../hsm-client.js'
-import type { Target } from '../target.js'
+import { parseOutput, type TokenKey, UnexpectedOutput } from '../api/hsm-client.js'
+import type { Target } from '../api/target.js'
 import { type CliDialog, queryData } from './commands.js'
 import { anyText, count, entriesLike } from './fields.js'
 

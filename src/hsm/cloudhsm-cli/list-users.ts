@@ -1,14 +1,14 @@
 import * as z from 'zod'
-import { LockstepError } from '../../common/errors.js'
+import { LockstepError } from '../../core/errors/errors.js'
 import {
   formatUser,
   type HsmUser,
   type HsmUserRef,
   type HsmUserType,
   UNREADABLE,
-} from '../../common/hsm-user.js'
-import { parseOutput, UnexpectedOutput } from '../hsm-client.js'
-import { requireOneWord } from '../typable.js'
+} from '../../core/model/hsm-user.js'
+import { parseOutput, UnexpectedOutput } from '../api/hsm-client.js'
+import { requireOneWord } from '../pty/safe-input.js'
 import { entriesLike } from './fields.js'
 
 /** The roles that commands accept. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */

@@ -1,7 +1,7 @@
 // CloudHSM CLI's log: configures it, reads errors from it, and filters it out of the output.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { plainText } from '../../common/printable.js'
+import { plainText } from '../../core/text/printable.js'
 
 const COLOR = String.raw`\u001b\[[\d;]*m`
 /** Real logs have times in UTC, and times with an offset such as `+02:00`. */

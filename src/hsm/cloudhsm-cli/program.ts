@@ -1,9 +1,9 @@
 // Finds out which version of CloudHSM CLI is installed, and which features it has.
-import { LockstepError } from '../../common/errors.js'
-import type { ClientOptions } from '../hsm-client.js'
-import { findProgram, notStartedError, type Program, startProgram } from '../process/program.js'
-import { SessionFolder } from '../process/session-folder.js'
-import type { TerminalDriver } from '../process/terminal-driver.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { ClientOptions } from '../api/hsm-client.js'
+import { findProgram, notStartedError, type Program, startProgram } from '../driver/program.js'
+import { SessionFolder } from '../driver/session-folder.js'
+import type { TerminalDriver } from '../pty/terminal-driver.js'
 import { withoutLog } from './log.js'
 
 /** A CloudHSM CLI that `inspectCli` has run successfully. */

@@ -1,14 +1,14 @@
 // Turns CloudHSM CLI's answers to logins and writes into a `CommandResult`.
 import * as z from 'zod'
-import { sameName } from '../../common/hsm-user.js'
-import { isBusy } from '../busy.js'
+import { sameName } from '../../core/model/hsm-user.js'
 import {
   type CommandResult,
   parseOutput,
   type RefusalReason,
   speaksOfPassword,
   UnexpectedOutput,
-} from '../hsm-client.js'
+} from '../api/hsm-client.js'
+import { isBusy } from '../driver/busy.js'
 import type { CliAnswer } from './json-answer.js'
 import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-users.js'
 

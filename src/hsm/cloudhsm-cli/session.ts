@@ -1,7 +1,6 @@
-import { LockstepError } from '../../common/errors.js'
-import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
-import type { Secret } from '../../common/secret.js'
-import type { DialogCommand, Question } from '../dialog.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import { type HsmUser, type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
+import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
@@ -16,9 +15,10 @@ import {
   UnexpectedOutput,
   type UtilitySession,
   type WriteOptions,
-} from '../hsm-client.js'
-import type { SessionFolder } from '../process/session-folder.js'
-import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
+} from '../api/hsm-client.js'
+import { hasSeveralHsms, type Target, type TargetId } from '../api/target.js'
+import type { DialogCommand, Question } from '../driver/dialog.js'
+import type { SessionFolder } from '../driver/session-folder.js'
 import { type CliDialog, type CliPrompt, queryData, requireEveryHsmAnswers } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'

@@ -1,9 +1,9 @@
 // CloudHSM CLI's formats for quorum and MFA: token files, and the answers of `quorum token-sign`.
 
 import * as z from 'zod'
-import { isUserName } from '../../common/hsm-user.js'
-import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
-import { digest, fromBase64, parseTokenFile, toBase64 } from '../token-file.js'
+import { isUserName } from '../../core/model/hsm-user.js'
+import type { ApproverSignature, UnsignedToken } from '../api/hsm-client.js'
+import { digest, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
 import { count, entriesLike } from './fields.js'
 
 /**

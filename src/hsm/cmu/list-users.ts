@@ -1,7 +1,7 @@
-import { formatUser, type HsmUser, type HsmUserType } from '../../common/hsm-user.js'
-import { plainText } from '../../common/printable.js'
-import { UnexpectedOutput } from '../hsm-client.js'
-import { matchLines } from '../process/output.js'
+import { formatUser, type HsmUser, type HsmUserType } from '../../core/model/hsm-user.js'
+import { plainText } from '../../core/text/printable.js'
+import { UnexpectedOutput } from '../api/hsm-client.js'
+import { matchLines } from '../pty/output.js'
 import type { ServerName } from './results.js'
 
 const HEADING = /^(?:Users on|listUsers on) server (\d+)\(([^)]*)\):$/

@@ -1,9 +1,9 @@
 // Turns CMU's replies to logins and writes into a `CommandResult`.
 
-import { linesOf } from '../../common/text.js'
-import { isBusy, isBusyResult } from '../busy.js'
-import { type CommandResult, type RefusalReason, UnexpectedOutput } from '../hsm-client.js'
-import { matchLines } from '../process/output.js'
+import { linesOf } from '../../core/text/format.js'
+import { type CommandResult, type RefusalReason, UnexpectedOutput } from '../api/hsm-client.js'
+import { isBusy, isBusyResult } from '../driver/busy.js'
+import { matchLines } from '../pty/output.js'
 
 /**
  * How CMU names a server, as in `server 0(10.0.0.1)`: by its position in the client config, and its

@@ -1,7 +1,7 @@
 // Recognizes CMU's prompts, and parses its startup banner and the reply of `info server`.
-import type { HsmId } from '../../common/ids.js'
-import { UnexpectedOutput } from '../hsm-client.js'
-import { matchLines } from '../process/output.js'
+import type { HsmId } from '../../core/ids.js'
+import { UnexpectedOutput } from '../api/hsm-client.js'
+import { matchLines } from '../pty/output.js'
 
 /**
  * CMU's prompts. Each pattern must match a whole line, because the same words may also appear in an

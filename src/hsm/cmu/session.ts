@@ -1,6 +1,5 @@
-import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
-import type { Secret } from '../../common/secret.js'
-import type { DialogCommand, Question } from '../dialog.js'
+import type { HsmUser, HsmUserRef } from '../../core/model/hsm-user.js'
+import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
@@ -11,10 +10,11 @@ import {
   UnexpectedOutput,
   type UtilitySession,
   type WriteOptions,
-} from '../hsm-client.js'
-import type { SessionFolder } from '../process/session-folder.js'
-import type { Target } from '../target.js'
-import { requireOneWord } from '../typable.js'
+} from '../api/hsm-client.js'
+import type { Target } from '../api/target.js'
+import type { DialogCommand, Question } from '../driver/dialog.js'
+import type { SessionFolder } from '../driver/session-folder.js'
+import { requireOneWord } from '../pty/safe-input.js'
 import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
 import type { CmuDialog, Servers } from './servers.js'

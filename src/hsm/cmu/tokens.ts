@@ -1,13 +1,13 @@
 // CMU's formats for quorum and MFA: token files, and the replies of `listTokens` and `getMValue`.
 
 import * as z from 'zod'
-import { sameName } from '../../common/hsm-user.js'
-import { sha256 } from '../../common/sha256.js'
-import { firstLine } from '../../common/text.js'
-import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
-import { matchLines } from '../process/output.js'
-import { digest, fromBase64, parseTokenFile, toBase64 } from '../token-file.js'
-import { requireOneWord } from '../typable.js'
+import { sameName } from '../../core/model/hsm-user.js'
+import { sha256 } from '../../core/sha256.js'
+import { firstLine } from '../../core/text/format.js'
+import type { ApproverSignature, UnsignedToken } from '../api/hsm-client.js'
+import { digest, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
+import { matchLines } from '../pty/output.js'
+import { requireOneWord } from '../pty/safe-input.js'
 
 /**
  * Returns the digest to sign for a quorum token. The file holds a record for each HSM, and is

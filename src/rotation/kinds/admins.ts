@@ -1,24 +1,27 @@
 // `rotate admin`: sets new passwords for `admin` and `second-admin`, or finishes an interrupted run.
 // It's a change of `family.admins`, whose users are the two admins, and whose state is `admin-state`.
 
-import { nextStep } from '../../advice/next-step.js'
-import { LockstepError } from '../../common/errors.js'
-import { type Credential, generatePassword } from '../../common/password.js'
-import { Skip } from '../../common/skip.js'
-import { formatList } from '../../common/text.js'
-import type { OpenFamily } from '../../family/family.js'
-import type { Member } from '../../family/settings.js'
-import { firstAdminCredential, requireAdmins } from '../../regions/logins/admin-state.js'
-import { readFamily } from '../../regions/read-family.js'
-import { unpublishedSources } from '../../regions/secrets/admin-secret.js'
-import { credentialsOf, fillsAllSlots } from '../../regions/slots.js'
-import type { Generation } from '../../state/document.js'
-import { desiredGeneration, isKnown, newGeneration, withGeneration } from '../../state/history.js'
-import type { ChangeRequest, ChangeResult } from '../change.js'
-import type { ChangeKind } from '../change-kind.js'
-import { AdminWriter } from '../phases/admin-writer.js'
-import { runChange } from '../run-change.js'
-import type { ListedRegion } from '../situation.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import { type Credential, generatePassword } from '../../core/model/password.js'
+import { Skip } from '../../core/model/skip.js'
+import { formatList } from '../../core/text/format.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { firstAdminCredential, requireAdmins } from '../../family/logins/admin-state.js'
+import { nextStep } from '../../family/next-step/next-step.js'
+import { readFamily } from '../../family/regions/read-family.js'
+import { unpublishedSources } from '../../family/secrets/admin-secret.js'
+import { credentialsOf, fillsAllSlots } from '../../family/secrets/credentials.js'
+import type { Member } from '../../family/settings/settings.js'
+import type { Generation } from '../../family/state/document.js'
+import {
+  desiredGeneration,
+  isKnown,
+  newGeneration,
+  withGeneration,
+} from '../../family/state/history.js'
+import { AdminWriter } from '../apply/admin-writer.js'
+import type { ChangeRequest, ChangeResult } from '../model/change.js'
+import type { ListedRegion } from '../model/change-context.js'
 import {
   type Choice,
   type ConfirmedCredential,
@@ -28,8 +31,10 @@ import {
   type Situation,
   storedHistory,
   withOwnDecision,
-} from '../situation.js'
-import { USUAL_KIND } from './usual.js'
+} from '../model/change-context.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import { runChange } from '../run-change.js'
+import { USUAL_KIND } from './base.js'
 
 const ADMINS_KIND: ChangeKind = {
   ...USUAL_KIND,

@@ -1,32 +1,22 @@
 // A repair, `repair` or `rotate resume`: sets the desired password again in every Region. It decides
 // nothing, unless it adopts a current password, which means that it stores it as the desired one.
 
-import { LockstepError } from '../../common/errors.js'
-import type { Credential } from '../../common/password.js'
-import type { UserPasswordFlag } from '../../family/given-passwords.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { Credential } from '../../core/model/password.js'
+import type { UserPasswordFlag } from '../../family/context/given-passwords.js'
 import {
   credentialsOf,
   emptySlots,
   includesCredential,
   oneForEachSlot,
-} from '../../regions/slots.js'
+} from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
   generationWith,
   isKnown,
   isUnfinished,
   newGeneration,
-} from '../../state/history.js'
-import type { ChangeKind } from '../change-kind.js'
-import {
-  currentRefusedError,
-  currentSources,
-  publishedInSituation,
-  requireNotSetByHand,
-  tryCurrentPassword,
-  wasTyped,
-} from '../current-passwords.js'
-import { stepForRefusedPassword, stepForUnknownPassword } from '../remedies.js'
+} from '../../family/state/history.js'
 import {
   type Choice,
   desiredEverywhere,
@@ -36,8 +26,18 @@ import {
   type Situation,
   storedHistory,
   withOwnDecision,
-} from '../situation.js'
-import { USUAL_KIND } from './usual.js'
+} from '../model/change-context.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import {
+  currentRefusedError,
+  currentSources,
+  publishedInSituation,
+  requireNotSetByHand,
+  tryCurrentPassword,
+  wasTyped,
+} from '../model/current-passwords.js'
+import { stepForRefusedPassword, stepForUnknownPassword } from '../model/remedies.js'
+import { USUAL_KIND } from './base.js'
 
 const SURE =
   "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:"

@@ -1,20 +1,17 @@
 // A rollback, `rotate rollback`: sets the password from before the last rotation in every Region.
 
-import { typeCurrentPassword } from '../../advice/changes.js'
-import type { Step } from '../../advice/step.js'
-import { LockstepError } from '../../common/errors.js'
-import { formatMinute } from '../../common/text.js'
-import { credentialsOf, fillsAllSlots } from '../../regions/slots.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import { formatMinute } from '../../core/text/format.js'
+import { typeCurrentPassword } from '../../family/next-step/change-steps.js'
+import { credentialsOf, fillsAllSlots } from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
   isKnown,
   isUnfinished,
   lastRotation,
   rollbackTarget,
-} from '../../state/history.js'
-import type { ChangeKind } from '../change-kind.js'
-import { publishedInSituation, requireNotSetByHand } from '../current-passwords.js'
-import { inputsOf, stepForRefusedPassword } from '../remedies.js'
+} from '../../family/state/history.js'
 import {
   type Choice,
   desiredEverywhere,
@@ -23,8 +20,11 @@ import {
   type Situation,
   storedHistory,
   withOwnDecision,
-} from '../situation.js'
-import { USUAL_KIND } from './usual.js'
+} from '../model/change-context.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import { publishedInSituation, requireNotSetByHand } from '../model/current-passwords.js'
+import { inputsOf, stepForRefusedPassword } from '../model/remedies.js'
+import { USUAL_KIND } from './base.js'
 
 export function rollbackKind(): ChangeKind {
   return {

@@ -1,29 +1,20 @@
 // A rotation, `rotate start`: sets a new password in every Region. If the state lacks the current
 // password, the rotation first stores that, so that it can be rolled back.
 
-import { LockstepError, Message } from '../../common/errors.js'
-import { type HsmUserRef, sameUser } from '../../common/hsm-user.js'
-import { type Credential, generatePassword } from '../../common/password.js'
-import { matchUsers, type UserPasswordFlag } from '../../family/given-passwords.js'
-import { PROMPT } from '../../family/password-source.js'
-import type { FamilySettings } from '../../family/settings.js'
-import { publishedCredentials } from '../../regions/region.js'
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
+import { type Credential, generatePassword } from '../../core/model/password.js'
+import { matchUsers, type UserPasswordFlag } from '../../family/context/given-passwords.js'
+import { publishedCredentials } from '../../family/regions/region.js'
 import {
   emptySlots,
   fillsAllSlots,
   includesCredential,
   oneForEachSlot,
-} from '../../regions/slots.js'
-import { isKnown, newGeneration } from '../../state/history.js'
-import type { ChangeKind } from '../change-kind.js'
-import {
-  credentialsInUse,
-  currentRefusedError,
-  currentSources,
-  generationInUse,
-  tryCurrentPassword,
-} from '../current-passwords.js'
-import { familyStep, stepForUnknownPassword } from '../remedies.js'
+} from '../../family/secrets/credentials.js'
+import { PROMPT } from '../../family/settings/password-source.js'
+import type { FamilySettings } from '../../family/settings/settings.js'
+import { isKnown, newGeneration } from '../../family/state/history.js'
 import {
   type Choice,
   desiredEverywhere,
@@ -33,8 +24,17 @@ import {
   type Situation,
   storedHistory,
   withOwnDecision,
-} from '../situation.js'
-import { USUAL_KIND } from './usual.js'
+} from '../model/change-context.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import {
+  credentialsInUse,
+  currentRefusedError,
+  currentSources,
+  generationInUse,
+  tryCurrentPassword,
+} from '../model/current-passwords.js'
+import { familyStep, stepForUnknownPassword } from '../model/remedies.js'
+import { USUAL_KIND } from './base.js'
 
 export interface RotationOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined

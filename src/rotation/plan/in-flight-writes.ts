@@ -1,13 +1,13 @@
 // A run that was killed or cut off may have sent a command that is still on its way. Such a late
 // command can reach an HSM or a secret and undo a later run's work. The state's `inFlight` says
 // until when that is possible, and which generation the command would set.
-import { isoTime } from '../../common/clock.js'
-import type { Credential } from '../../common/password.js'
-import type { OpenFamily } from '../../family/family.js'
-import { credentialsOf, includesCredentials } from '../../regions/slots.js'
-import { type RegionState, unlessExpired } from '../../state/document.js'
-import { generationById } from '../../state/history.js'
-import type { ChangeRules } from '../change-rules.js'
+import { isoTime } from '../../core/io/clock.js'
+import type { Credential } from '../../core/model/password.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { credentialsOf, includesCredentials } from '../../family/secrets/credentials.js'
+import { type RegionState, unlessExpired } from '../../family/state/document.js'
+import { generationById } from '../../family/state/history.js'
+import type { ChangeRules } from '../model/change-rules.js'
 
 /**
  * Added to the response timeout. It covers the age of a lease's confirmation (5 s), a stale read

@@ -1,33 +1,37 @@
 import { accountOf } from '../../aws/arn.js'
-import { hsmIdsOf } from '../../clusters/cluster.js'
-import { findUser, formatUser, type HsmUserRef } from '../../common/hsm-user.js'
-import type { RegionName } from '../../common/ids.js'
-import { formatDuration, formatList } from '../../common/text.js'
-import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
-import { capabilitiesOf } from '../../hsm/capabilities.js'
-import { canSyncUser } from '../../hsm/copy-rules.js'
-import { lacksUser } from '../../hsm/listed-users.js'
-import { formatTarget } from '../../hsm/target.js'
-import { isStopped } from '../../regions/condition.js'
+import type { RegionName } from '../../core/ids.js'
+import { hsmIdsOf } from '../../core/model/cluster.js'
+import { findUser, formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
+import { formatDuration, formatList } from '../../core/text/format.js'
+import { isStopped } from '../../family/regions/condition.js'
 import {
   historyOf,
   losesPassword,
   nameOfDesired,
   publishedCredentials,
   readableRegions,
-} from '../../regions/region.js'
-import { credentialFor, credentialsOf, includesCredentials } from '../../regions/slots.js'
-import { rulesOfLastDecision } from '../../state/decisions.js'
+} from '../../family/regions/region.js'
+import {
+  credentialFor,
+  credentialsOf,
+  includesCredentials,
+} from '../../family/secrets/credentials.js'
+import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import {
   desiredGeneration,
   generationById,
   hasSameDecision,
   isUnfinished,
   unfinishedKind,
-} from '../../state/history.js'
-import { killedLease, liveLease } from '../../state/lease.js'
-import type { PlanSummary, RegionSummary, StageRegion } from '../change.js'
-import { conditionInChange, storedHistory } from '../situation.js'
+} from '../../family/state/history.js'
+import { killedLease, liveLease } from '../../family/state/lease.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import { formatTarget } from '../../hsm/api/target.js'
+import { describeRequiredSigners } from '../../hsm/approvals/signers.js'
+import { canSyncUser } from '../../hsm/users/copy-rules.js'
+import { lacksUser } from '../../hsm/users/listed-users.js'
+import type { PlanSummary, RegionSummary, StageRegion } from '../model/change.js'
+import { conditionInChange, storedHistory } from '../model/change-context.js'
 import { safeFrom } from './in-flight-writes.js'
 import { inactiveToSet } from './inactive-user.js'
 import {

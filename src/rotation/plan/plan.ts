@@ -1,10 +1,7 @@
 // Works out what a password change would do, and what prevents it (its blockers), before any
 // prompt for an HSM's password.
 
-import type { Step } from '../../advice/step.js'
 import { describeCaller, findCaller } from '../../aws/aws.js'
-import { requireClones } from '../../clusters/clones.js'
-import { activeHsms, type Cluster, requireDistinctAddresses } from '../../clusters/cluster.js'
 import {
   hasCode,
   LockstepError,
@@ -12,47 +9,47 @@ import {
   orError,
   waitForAll,
   withoutErrors,
-} from '../../common/errors.js'
-import type { RegionName } from '../../common/ids.js'
-import { rerunStep } from '../../common/operator.js'
-import { type Credential, generatePassword } from '../../common/password.js'
-import { formatList, formatMinute } from '../../common/text.js'
-import type { GivenCredential, UserSource } from '../../family/given-passwords.js'
-import { asksForPassphrase, type FamilySettings } from '../../family/settings.js'
-import { requireHsmsLeft } from '../../family/skip.js'
-import type { RequiredSigners } from '../../hsm/approvals/signers.js'
-import { HsmFailure, type UserListing } from '../../hsm/hsm-client.js'
-import {
-  likelyAdmin,
-  requireAdmin,
-  requireListed,
-  requireRotatable,
-} from '../../hsm/listed-users.js'
-import type { SessionPool } from '../../hsm/session-pool.js'
-import { CONDITIONS } from '../../regions/condition.js'
-import { requireAdminAllowed } from '../../regions/logins/admin-login.js'
-import { adminScopeOf } from '../../regions/logins/admin-scope.js'
+} from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import { rerunStep } from '../../core/io/io.js'
+import { requireClones } from '../../core/model/clones.js'
+import { activeHsms, type Cluster, requireDistinctAddresses } from '../../core/model/cluster.js'
+import { type Credential, generatePassword } from '../../core/model/password.js'
+import { formatList, formatMinute } from '../../core/text/format.js'
+import type { GivenCredential, UserSource } from '../../family/context/given-passwords.js'
+import { requireAdminAllowed } from '../../family/logins/admin-login.js'
+import { adminScopeOf } from '../../family/logins/admin-scope.js'
+import { CONDITIONS } from '../../family/regions/condition.js'
 import {
   damageError,
   publishedCredentials,
   type Region,
   type RegionsByName,
   readableRegions,
-} from '../../regions/region.js'
-import type { PublishedSecret } from '../../regions/secrets/published-secret.js'
-import { credentialsOf } from '../../regions/slots.js'
+} from '../../family/regions/region.js'
 import {
   type ActiveClusterWithState,
   activeClustersWithState,
   requireChangeable,
-} from '../../regions/targets.js'
-import { hasUser, isUnfinished } from '../../state/history.js'
-import { liveLease } from '../../state/lease.js'
-import type { StoredState } from '../../state/stored-state.js'
-import type { ChangeKind } from '../change-kind.js'
-import { usersInUse } from '../current-passwords.js'
-import { familyStep } from '../remedies.js'
-import type { ListedRegion } from '../situation.js'
+} from '../../family/regions/targets.js'
+import { credentialsOf } from '../../family/secrets/credentials.js'
+import type { PublishedSecret } from '../../family/secrets/published-secret.js'
+import { asksForPassphrase, type FamilySettings } from '../../family/settings/settings.js'
+import { requireHsmsLeft } from '../../family/settings/skip.js'
+import { hasUser, isUnfinished } from '../../family/state/history.js'
+import { liveLease } from '../../family/state/lease.js'
+import type { StoredState } from '../../family/state/stored-state.js'
+import { HsmFailure, type UserListing } from '../../hsm/api/hsm-client.js'
+import type { SessionPool } from '../../hsm/api/session-pool.js'
+import type { RequiredSigners } from '../../hsm/approvals/signers.js'
+import {
+  likelyAdmin,
+  requireAdmin,
+  requireListed,
+  requireRotatable,
+} from '../../hsm/users/listed-users.js'
+import type { ListedRegion } from '../model/change-context.js'
 import {
   type Choice,
   conditionInChange,
@@ -61,7 +58,10 @@ import {
   type PasswordSources,
   type Situation,
   storedHistory,
-} from '../situation.js'
+} from '../model/change-context.js'
+import type { ChangeKind } from '../model/change-kind.js'
+import { usersInUse } from '../model/current-passwords.js'
+import { familyStep } from '../model/remedies.js'
 import { inFlightOnTaking } from './in-flight-writes.js'
 import { regionNames, requirePausable, stagesOf } from './stages.js'
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
+import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
+import type { Target } from '../../../src/hsm/api/target.js'
 import type { CliDialog } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { listKeys } from '../../../src/hsm/cloudhsm-cli/list-keys.js'
-import { UnexpectedOutput } from '../../../src/hsm/hsm-client.js'
-import type { Target } from '../../../src/hsm/target.js'
 
 const A = 'cluster-aaaaaaaaaaa'
 

@@ -1,6 +1,6 @@
+import type { Target } from '../../../src/hsm/api/target.js'
 import type { CliDialog } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { listKeys } from '../../../src/hsm/cloudhsm-cli/list-keys.js'
-import type { Target } from '../../../src/hsm/target.js'
 
 /** Returns an answer as CloudHSM CLI prints it. */
 export function printed(data: unknown, code = 0): string {

@@ -2,14 +2,14 @@
 // None is a recording. A name in parentheses is a page of the AWS CloudHSM User Guide, or a public
 // repository.
 import { describe, expect, test } from '@jest/globals'
+import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
 import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import { changeResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues, parseTokenList } from '../../../src/hsm/cloudhsm-cli/tokens.js'
-import { UnexpectedOutput } from '../../../src/hsm/hsm-client.js'
-import { cursorAnswers } from '../../../src/hsm/process/terminal.js'
+import { cursorAnswers } from '../../../src/hsm/pty/terminal.js'
 import { pageOf, printed, readKeys } from './printed.js'
 
 const A = 'cluster-aaaaaaaaaaa'

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
 import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { type CliAnswer, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
@@ -8,7 +9,6 @@ import {
   replicateResult,
 } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
-import { UnexpectedOutput } from '../../../src/hsm/hsm-client.js'
 import { printed } from './printed.js'
 
 function failed(data: unknown) {

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
 import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
 import {
@@ -8,7 +9,6 @@ import {
   serverOfPrompt,
 } from '../../../src/hsm/cmu/screens.js'
 import { parseMValue } from '../../../src/hsm/cmu/tokens.js'
-import { UnexpectedOutput } from '../../../src/hsm/hsm-client.js'
 
 const SERVER = { serverId: 0, label: '10.0.2.9' }
 

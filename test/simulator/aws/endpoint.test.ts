@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-cloudhsm-v2'
 import { fromTemporaryCredentials } from '@aws-sdk/credential-providers'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
-import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { type RunningFleet, simulate } from '../../harness/simulator.js'
 
 const OTHER_ACCOUNT = '444455556666'
 const letters = 'abcdefghijklmnopqrstuvwxyzABCD'

@@ -1,7 +1,7 @@
 import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
 import { expect, test } from '@jest/globals'
 import type { Switches } from '../../../src/simulator/switches.js'
-import { simulate } from '../../helpers/simulator.js'
+import { simulate } from '../../harness/simulator.js'
 import { A, ADMIN, B, changeTo, runProgram } from '../support/cloudhsm-cli.js'
 
 const [US, EU] = ['us-east-1', 'eu-west-1']

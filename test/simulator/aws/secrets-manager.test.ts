@@ -1,7 +1,7 @@
 import { SecretsManager } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { SecretVersions } from '../../../src/simulator/aws/secret-versions.js'
-import { accessTo, fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { accessTo, fleetFixture, type RunningFleet, simulate } from '../../harness/simulator.js'
 
 const ID = 'hsm/payments'
 const [T1, T2, T3] = ['1', '2', '3'].map((digit) => digit.repeat(32)) as [string, string, string]

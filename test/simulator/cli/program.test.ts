@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { FAULTS } from '../../../src/simulator/faults/catalog.js'
-import { type Ended, startBin } from '../../helpers/lockstep.js'
-import { projectPath } from '../../helpers/project.js'
-import { fleetFixture, type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { type Ended, startBin } from '../../harness/lockstep.js'
+import { projectPath } from '../../harness/project.js'
+import { fleetFixture, type RunningFleet, simulate } from '../../harness/simulator.js'
 
 const PROGRAM = projectPath('bin/lockstep-sim.js')
 

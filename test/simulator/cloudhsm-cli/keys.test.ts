@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from '@jest/globals'
 import { parseFleet } from '../../../src/simulator/fleet/read-fleet.js'
-import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { type RunningFleet, simulate } from '../../harness/simulator.js'
 import { A, ADMIN, B, cliFleet, runProgram, writeCliConfig } from '../support/cloudhsm-cli.js'
 
 const PASSWORDS = { app_crypto: 'TEST-old-1', app_batch: 'TEST-old-2' }

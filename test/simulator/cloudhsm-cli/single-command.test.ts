@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
-import { simulate } from '../../helpers/simulator.js'
+import { simulate } from '../../harness/simulator.js'
 import {
   A,
   ADMIN,

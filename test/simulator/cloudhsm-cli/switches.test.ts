@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from '@jest/globals'
-import { simulate } from '../../helpers/simulator.js'
+import { simulate } from '../../harness/simulator.js'
 import {
   A,
   B,

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
-import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { type RunningFleet, simulate } from '../../harness/simulator.js'
 import { PROMPT, TypedSession, writeCmuConfig } from '../support/typed-session.js'
 
 function fleet(behaviour: object, more: object = {}): object {

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { type RunningFleet, simulate } from '../../helpers/simulator.js'
+import { type RunningFleet, simulate } from '../../harness/simulator.js'
 import { PROMPT, TypedSession, writeCmuConfig } from '../support/typed-session.js'
 
 const users = [

@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import type { Fleet, FleetCluster } from '../../../src/simulator/fleet/fleet.js'
 import { parseFleet, readFleet } from '../../../src/simulator/fleet/read-fleet.js'
-import { fleetFixture } from '../../helpers/simulator.js'
+import { fleetFixture } from '../../harness/simulator.js'
 
 function errorOf(fleet: object | string): string {
   try {

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { simulateWithPipes } from '../../helpers/in-process-utilities.js'
-import type { RunningFleet } from '../../helpers/simulator.js'
+import { simulateWithPipes } from '../../harness/in-process-utilities.js'
+import type { RunningFleet } from '../../harness/simulator.js'
 import { TypedSession } from './typed-session.js'
 
 /** The prompt of CloudHSM CLI at the end of the output. */

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type FakeTerminal, inTerminal } from '../../helpers/in-process-utilities.js'
-import type { RunningFleet } from '../../helpers/simulator.js'
+import { type FakeTerminal, inTerminal } from '../../harness/in-process-utilities.js'
+import type { RunningFleet } from '../../harness/simulator.js'
 
 /** CMU's prompt, in either mode, at the end of the output. */
 export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/

@@ -1,0 +1,176 @@
+import { hasCode, LockstepError, tryOrNull } from '../core/errors/errors.js'
+import { rerunStep } from '../core/io/io.js'
+import { formatCluster } from '../core/model/cluster.js'
+import type { FailoverRequest } from '../dr/failover/family-failover.js'
+import type { StartPlan } from '../dr/failover/start-plan.js'
+import type { DrillRecord } from '../dr/record/record-schema.js'
+import type { Families } from '../family/context/families.js'
+import type { OpenFamily } from '../family/context/family.js'
+import type { Ending, Failure } from '../family/results/command-result.js'
+import type { AdminPasswordFlag } from '../family/settings/password-source.js'
+import type { SettingsFile } from '../family/settings/settings-file.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/model/change.js'
+import { BaseCommand } from './base-command.js'
+import type { ChangeFlags } from './flags.js'
+import type { RecordedCommand, Recorder } from './recorder.js'
+import { hasTerminal } from './terminal/prompts.js'
+import { changeView } from './views/change-result.js'
+import type { EndingView } from './views/command-result.js'
+import { failureNotice, noticeOf, renderEndings } from './views/command-result.js'
+import { renderPlans } from './views/plan.js'
+import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
+
+/**
+ * The base class of commands that change passwords or copy keys. Such a command shows its plan, asks for
+ * confirmation, shows progress, and ends with a verdict.
+ */
+export abstract class ChangeCommand extends BaseCommand {
+  #recorder: Recorder | null = null
+  /** The families whose notification has been sent. */
+  readonly #notified = new Set<string>()
+
+  /**
+   * Records this run for auditors, also if it fails. Call it first. `finish` then writes the record
+   * to `--out`.
+   * @param name what the record calls the command
+   */
+  protected async startRecording(
+    name: RecordedCommand['name'],
+    flags: ChangeFlags,
+  ): Promise<Recorder> {
+    // Loaded here, because most changes keep no record and should start without it.
+    const { Recorder } = await import('./recorder.js')
+    this.#recorder = await Recorder.open(this.operator, { name, flags, skip: this.skip })
+    return this.#recorder
+  }
+
+  /** Runs a change for one family, from its plan to the final screen. */
+  protected async change(
+    name: string | undefined,
+    flags: ChangeFlags,
+    run: (family: OpenFamily, request: ChangeRequest) => Promise<ChangeResult>,
+  ): Promise<ChangeResult> {
+    const { families, request } = await this.prepareChange(name, flags)
+    const result = await families.single((family, skip) => run(family, { ...request, skip }))
+    await this.finish([result], changeView())
+    return result
+  }
+
+  /** Opens every family with `--all`, and otherwise the named family, or the only one. */
+  protected async openChosen(
+    name: string | undefined,
+    flags: Partial<ChangeFlags>,
+  ): Promise<Families> {
+    const { all, lost, reason, out, 'admin-password': given = [] } = flags
+    if (all && name) throw new LockstepError('USAGE', "--all can't be used with a family's name")
+    const file = await this.readSettings()
+    if (this.#recorder && !all && !name && file.names.length > 1)
+      throw new LockstepError(
+        'USAGE',
+        'the settings have several families',
+        `Name one of these: ${file.names.join(', ')}.`,
+      ).withRemedy(rerunStep(this.operator, 'Or take them all', { all: true }))
+    const recorded = this.#recorder ? { all, reason, out } : undefined
+    const families = await this.openFamilies(
+      all ? file.names : [file.family(name).name],
+      (own) => ({ recorded, adminPasswords: all ? ownAdminPasswords(file, own, given) : given }),
+      lost,
+    )
+    await this.#recorder?.follow(families)
+    return families
+  }
+
+  /** Opens the families to change, and turns the shared flags into a request. */
+  protected async prepareChange(
+    name: string | undefined,
+    flags: ChangeFlags,
+  ): Promise<{ families: Families; request: Pick<FailoverRequest, keyof ChangeRequest> }> {
+    const families = await this.openChosen(name, flags)
+    if (!flags['dry-run'])
+      await families.readEach(async (family, skip) => this.outbox.addFamily(family, skip.regions))
+    const request = {
+      dryRun: flags['dry-run'],
+      reason: flags.reason,
+      pauseBefore: flags['pause-before'],
+      retry: flags.retry,
+      takeOver: flags['take-over'],
+      asksPerson: !flags.yes && hasTerminal(),
+      confirm: (plans: readonly PlanSummary[], starts: readonly StartPlan[] = []) =>
+        this.#confirmPlans(plans, starts, flags),
+    }
+    return { families, request }
+  }
+
+  /**
+   * Ends the command: writes the record, shows the last screen, sets the exit code, and sends each
+   * family's notification.
+   * @returns the record, if the command keeps one
+   */
+  protected async finish<Result extends Ending>(
+    endings: readonly (Result | Failure)[],
+    view: EndingView<Result>,
+  ): Promise<DrillRecord | undefined> {
+    // The record comes first, so that nothing is printed after the next step.
+    const record = await this.#recorder?.finish(endings)
+    await this.showEnd(endings, renderEndings(endings, view))
+    for (const ending of endings) this.notify(ending, view)
+    return record
+  }
+
+  /** Sends a family's notification, only once. Call it if that shouldn't wait for the other families. */
+  protected notify<Result extends Ending>(
+    ending: Result | Failure,
+    view: EndingView<Result>,
+  ): void {
+    if (!this.#notified.has(ending.family)) this.outbox.send(noticeOf(ending, view), ending.family)
+    this.#notified.add(ending.family)
+  }
+
+  protected override async catch(error: Error): Promise<void> {
+    if (error instanceof LockstepError) await this.#recorder?.fail(error)
+    await super.catch(error)
+    const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.hasBegun
+    if (!isCanceled) this.outbox.send(failureNotice(error))
+  }
+
+  async #confirmPlans(
+    plans: readonly PlanSummary[],
+    starts: readonly StartPlan[],
+    { verbose }: ChangeFlags,
+  ): Promise<boolean> {
+    const isConfirmed = await this.confirm(
+      renderPlans(plans, starts, verbose),
+      questionAbout(plans, starts),
+    )
+    for (const plan of plans) {
+      const { family, blocker } = plan
+      if (isConfirmed && !blocker) this.operator.expectChange(plan)
+      const takesOver = [...plan.takesOver, ...plan.killedRuns]
+      this.#recorder?.addPlan(family, planHeadline(plan), isConfirmed && !blocker, takesOver)
+    }
+    for (const start of starts)
+      this.#recorder?.addPlan(
+        start.family,
+        `Start ${formatCluster(start.cluster)}: ${startAction(start)}`,
+        isConfirmed,
+      )
+    return isConfirmed
+  }
+}
+
+/**
+ * Returns the `--admin-password` values for one family of an `--all` run, leaving out those for
+ * other families' clusters. A value for a cluster that no family has is kept, so that it's refused
+ * later instead of being ignored.
+ */
+function ownAdminPasswords(
+  file: SettingsFile,
+  name: string,
+  given: readonly AdminPasswordFlag[],
+): AdminPasswordFlag[] {
+  function has(family: string, { clusterId }: AdminPasswordFlag): boolean {
+    const members = tryOrNull(() => file.family(family).members) ?? []
+    return members.some((member) => member.clusterId === clusterId)
+  }
+  return given.filter((flag) => has(name, flag) || !file.names.some((other) => has(other, flag)))
+}

@@ -1,0 +1,74 @@
+import { Flags } from '@oclif/core'
+import { LockstepError } from '../core/errors/errors.js'
+import type { ClusterRef } from '../core/model/cluster.js'
+import type { NamedClusters } from '../discovery/choose-clusters.js'
+import type { OpenFamily, OpenOptions } from '../family/context/family.js'
+import { hasSettingsFile, SETTINGS_FILE } from '../family/settings/settings-file.js'
+import { BaseCommand } from './base-command.js'
+import { clusterFlag, regionFlag } from './flags.js'
+
+/** The flags that choose clusters directly, without lockstep.yaml. */
+export const clusterFlags = {
+  cluster: clusterFlag({
+    summary: 'Use this cluster and its clones. Repeat it to use exactly the clusters that you name',
+    multiple: true,
+  }),
+  profile: Flags.string({
+    summary: 'Sign in with this AWS profile; repeat it to search several accounts',
+    helpValue: 'NAME',
+    multiple: true,
+    multipleNonGreedy: true,
+  }),
+}
+
+export const searchRegionFlag = regionFlag({
+  summary: 'Search only this Region; by default all that are enabled',
+  multiple: true,
+  delimiter: ',',
+})
+
+/** The values of `clusterFlags` and `--file`. */
+export interface ClusterFlags {
+  readonly cluster: readonly ClusterRef[] | undefined
+  readonly profile: readonly string[] | undefined
+  readonly file: string | undefined
+}
+
+/** The base class of commands that take either a family or clusters chosen by `clusterFlags`. */
+export abstract class ClustersCommand extends BaseCommand {
+  /**
+   * Opens the family. If `--cluster` or several profiles are given, or there is no lockstep.yaml to
+   * use, it returns what is needed to find the clusters in AWS instead.
+   * @throws {LockstepError} `USAGE` if those flags are combined with a family's name or `--file`
+   */
+  protected async openClusters(
+    name: string | undefined,
+    { cluster, profile, file }: ClusterFlags,
+    options?: OpenOptions,
+  ): Promise<OpenFamily | NamedClusters> {
+    const hasFlags = cluster !== undefined || (profile !== undefined && profile.length > 1)
+    const namesFamily = name !== undefined || file !== undefined
+    if (hasFlags && namesFamily) {
+      const flag = cluster ? '--cluster' : 'a second --profile'
+      throw new LockstepError(
+        'USAGE',
+        `${flag} can't be used with a family`,
+        `A family's clusters and their accounts are in ${SETTINGS_FILE}.`,
+      )
+    }
+    if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
+    const { aws, operator } = this
+    return { aws, operator, refs: cluster ?? [], profiles: profile }
+  }
+
+  /** Opens every family of lockstep.yaml except `opened`. Without that file, the list is empty. */
+  protected async openOtherFamilies(
+    opened: OpenFamily | NamedClusters,
+    file: string | undefined,
+  ): Promise<OpenFamily[]> {
+    if (!hasSettingsFile(file)) return []
+    const own = 'settings' in opened ? opened.settings.name : null
+    const names = (await this.readSettings()).names.filter((name) => name !== own)
+    return Promise.all(names.map((name) => this.openFamily(name)))
+  }
+}

@@ -1,0 +1,194 @@
+// The arguments and flags that several commands share.
+// An error must never quote a flag's value, which may be a password typed in the wrong place.
+// Repeatable flags set `multipleNonGreedy`, or oclif would read a family's name that follows the
+// flag as one more value.
+import { Args, Flags, type Interfaces } from '@oclif/core'
+import * as z from 'zod'
+import { LockstepError } from '../core/errors/errors.js'
+import { mapRepeatedFlags } from '../core/errors/global-flags.js'
+import { isRegionName, type RegionName } from '../core/ids.js'
+import { type ClusterRef, parseClusterRef } from '../core/model/cluster.js'
+import { Skip } from '../core/model/skip.js'
+import type { UserPasswordFlag } from '../family/context/given-passwords.js'
+import {
+  type AdminPasswordFlag,
+  hideFromChildren,
+  parseAdminPassword,
+  parsePasswordSource,
+} from '../family/settings/password-source.js'
+import { MAX_REASON_LENGTH } from '../family/state/document.js'
+
+/** Without `ignoreStdin`, oclif would read a piped password as the family. */
+export const familyArg = Args.string({
+  description: 'A family of lockstep.yaml; not needed if it has only one',
+  ignoreStdin: true,
+})
+
+export const familiesArg = Args.string({
+  description: 'Families of lockstep.yaml; by default all',
+  multiple: true,
+  ignoreStdin: true,
+})
+
+/** The flags of every command that reads lockstep.yaml. To add one, see `REPEATED_FLAGS`. */
+export const settingsFlags = mapRepeatedFlags((_, { summary, helpValue, form }) =>
+  Flags.string({
+    summary,
+    helpValue,
+    helpGroup: 'GLOBAL',
+    async parse(text) {
+      if (form === undefined || form.pattern.test(text)) return text
+      throw new LockstepError('USAGE', `expected ${form.description}`)
+    },
+  }),
+)
+
+export const verboseFlag = Flags.boolean({ summary: 'Show more detail', helpGroup: 'GLOBAL' })
+
+export const transcriptFlag = Flags.string({
+  summary: "Append the dialog with AWS's utility to a file, without passwords",
+  helpValue: 'FILE',
+  helpGroup: 'GLOBAL',
+})
+
+export const yesFlag = Flags.boolean({ char: 'y', summary: "Don't ask for confirmation" })
+
+export const dryRunFlag = Flags.boolean({ summary: 'Show the plan, and change nothing' })
+
+export const retryFlag = Flags.boolean({
+  summary: 'Try a password once more, although it was refused',
+})
+
+export const outFlag = Flags.string({ summary: 'Write the result to this file', helpValue: 'FILE' })
+
+export const reasonFlag = Flags.string({
+  summary: 'Record why in the history, e.g. a ticket',
+  helpValue: 'TEXT',
+  async parse(text) {
+    if (text.length <= MAX_REASON_LENGTH) return text
+    throw new LockstepError('USAGE', `expected at most ${MAX_REASON_LENGTH} characters`)
+  },
+})
+
+export const skipFlag = Flags.custom<Skip>({
+  summary: 'Leave this Region or HSM alone',
+  helpValue: 'REGION|HSM',
+  multipleNonGreedy: true,
+  delimiter: ',',
+  parse: async (text) => Skip.parse(text),
+})({ multiple: true })
+
+export const regionFlag = Flags.custom<RegionName>({
+  helpValue: 'REGION',
+  multipleNonGreedy: true,
+  async parse(text) {
+    if (isRegionName(text)) return text
+    throw new LockstepError('USAGE', 'expected a Region, such as eu-west-1')
+  },
+})
+
+export const pauseBeforeFlag = regionFlag({
+  summary: 'Pause before changing this Region, while all applications run',
+})
+
+/**
+ * Makes a flag that parses an ISO 8601 date or time into milliseconds since 1970. A date without a
+ * time means midnight UTC.
+ */
+export const timeFlag = Flags.custom<number>({
+  helpValue: 'DATE',
+  async parse(text) {
+    const forms = z.union([
+      z.iso.date(),
+      z.iso.datetime({ offset: true }),
+      z.iso.datetime({ offset: true, precision: -1 }),
+    ])
+    if (forms.safeParse(text).success) return Date.parse(text)
+    throw new LockstepError('USAGE', 'expected a day, or a time such as 2026-09-30T14:05Z')
+  },
+})
+
+export const clusterFlag = Flags.custom<ClusterRef>({
+  helpValue: '[REGION/]CLUSTER',
+  multipleNonGreedy: true,
+  async parse(text) {
+    const ref = parseClusterRef(text)
+    if (ref !== null) return ref
+    throw new LockstepError('USAGE', 'expected a cluster, such as us-east-1/cluster-aaaaaaaaaaa')
+  },
+})
+
+/** Makes a flag that says where a user's password comes from. */
+export const userPasswordFlag = Flags.custom<UserPasswordFlag>({
+  helpValue: '[USER=]SOURCE',
+  multipleNonGreedy: true,
+  async parse(text) {
+    const [, user = null, source = text] = /^((?:C[UO]:|crypto-user:)?\w+)=(.*)/s.exec(text) ?? []
+    return { user, source: hideFromChildren(parsePasswordSource(source)) }
+  },
+})
+
+export const currentPasswordFlag = userPasswordFlag({
+  summary:
+    "Give the user's current password: prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+  multiple: true,
+})
+
+export const adminPasswordFlag = Flags.custom<AdminPasswordFlag>({
+  summary:
+    "Read the admin's password from prompt, env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+  helpValue: '[CLUSTER=]SOURCE',
+  multipleNonGreedy: true,
+  parse: async (text) => parseAdminPassword(text),
+})({ multiple: true })
+
+/** The flags of the commands that change passwords. */
+export const changeFlags = {
+  yes: yesFlag,
+  'dry-run': dryRunFlag,
+  skip: skipFlag,
+  'admin-password': adminPasswordFlag,
+  retry: retryFlag,
+  'take-over': Flags.boolean({
+    summary: 'Stop another run, replace an unfinished rotation, or rebuild a damaged state',
+  }),
+  events: Flags.string({
+    summary: 'Append a line of JSON to this file for each step, login and write',
+    helpValue: 'FILE',
+  }),
+  ...settingsFlags,
+  verbose: verboseFlag,
+  transcript: transcriptFlag,
+}
+
+/** The shared flags of a change, and those that only some commands have. */
+export interface ChangeFlags extends Omit<Interfaces.InferredFlags<typeof changeFlags>, 'skip'> {
+  readonly all?: boolean
+  readonly lost?: readonly RegionName[] | undefined
+  readonly reason?: string | undefined
+  readonly out?: string | undefined
+  readonly 'pause-before'?: RegionName | undefined
+}
+
+export const allFlag = Flags.boolean({ summary: 'Do this for every family of lockstep.yaml' })
+
+/** For commands that take all families anyway. People type it there too, as they do for a change. */
+export const needlessAllFlag = Flags.boolean({ hidden: true })
+
+export const exceptFlag = Flags.string({
+  summary: "Don't copy the keys with this label or reference",
+  helpValue: 'KEY',
+  multiple: true,
+  multipleNonGreedy: true,
+})
+
+/** The flags that `dr failover` and `dr failback` share. */
+export const drillFlags = {
+  all: allFlag,
+  reason: reasonFlag,
+  out: Flags.string({
+    summary: 'Add this run to a record for auditors, in a .html or .json file',
+    helpValue: 'FILE',
+  }),
+  ...changeFlags,
+}

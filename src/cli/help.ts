@@ -1,0 +1,89 @@
+// The help, which package.json names as oclif's `helpClass`. It's ordered by what people want to do.
+
+import { type Command, CommandHelp, Help } from '@oclif/core'
+import { breakCommand } from './render/lines.js'
+
+/** Every command, under the task that it's for. A test notices one that is missing. */
+const TASKS = {
+  'GET STARTED': ['clusters list', 'init', 'doctor', 'selftest', 'config generate'],
+  ROTATE: [
+    'rotate start',
+    'rotate resume',
+    'rotate rollback',
+    'rotate admin',
+    'password get',
+    'approve',
+  ],
+  CHECK: ['check', 'status', 'history'],
+  RECOVER: ['dr failover', 'dr failback', 'dr runbook', 'repair', 'keys sync'],
+  'FIX ONE USER': [
+    'users list',
+    'users verify',
+    'users sync',
+    'users set-password',
+    'users unlock',
+  ],
+}
+
+const EXAMPLES = `lockstep init payments --user app_crypto --secret hsm/payments
+lockstep rotate start payments
+lockstep dr failover payments --lost us-east-1`
+
+const LEARN_MORE = `Add --help to a command for its examples and flags.
+Run "lockstep autocomplete" to set up your shell's completion.`
+
+const SECTIONS = ['EXAMPLES', 'DESCRIPTION', 'USAGE', 'ARGUMENTS', 'FLAGS']
+
+class ExamplesFirst extends CommandHelp {
+  protected override sections() {
+    return SECTIONS.flatMap((name) => super.sections().filter(({ header }) => header === name))
+  }
+
+  /** oclif would wrap an example like a sentence, so that it couldn't be pasted. */
+  protected override examples(examples: Command.Example[] = []): string {
+    const lines = examples.flatMap((example) =>
+      breakCommand(this.render(String(example)), this.opts.maxWidth),
+    )
+    return lines.map((line) => line.slice(this.indentSpacing)).join('\n')
+  }
+
+  /** oclif would begin with the summary, which stands at the top already. */
+  protected override description(): string {
+    return this.wrap(this.command.description ?? '')
+  }
+
+  /** A flag with a letter must come first, since oclif trims the first line's indent. */
+  protected override flags(flags: Command.Flag.Any[]) {
+    return super.flags(flags.toSorted((a, b) => Number(!a.char) - Number(!b.char)))
+  }
+}
+
+export default class HelpByTask extends Help {
+  protected override CommandHelpClass = ExamplesFirst
+
+  protected override async showRootHelp(): Promise<void> {
+    const width = Math.max(
+      ...Object.values(TASKS)
+        .flat()
+        .map(({ length }) => length),
+    )
+    const tasks = Object.entries(TASKS).map(([task, names]) =>
+      this.section(
+        task,
+        names.map((name): [string, string | undefined] => [
+          name.padEnd(width),
+          this.config.findCommand(name.replace(' ', ':'))?.summary,
+        ]),
+      ),
+    )
+    const about = this.wrap(this.config.pjson.oclif.description ?? '')
+    this.log(
+      [
+        about,
+        this.section('EXAMPLES', EXAMPLES),
+        ...tasks,
+        this.section('LEARN MORE', LEARN_MORE),
+      ].join('\n\n'),
+    )
+  }
+}

@@ -1,0 +1,116 @@
+import { closeSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
+import { isatty } from 'node:tty'
+import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
+import { commandsAsText } from '../core/errors/command.js'
+import { EXIT, exitCodeOf, LockstepError } from '../core/errors/errors.js'
+import { NO_REPEATED_FLAGS } from '../core/errors/global-flags.js'
+import { formatJson } from '../core/text/printable.js'
+import { formatFor } from './render/lines.js'
+import { renderError, reportOf, unknownCommand } from './views/errors.js'
+
+/**
+ * Runs the CLI and then exits the process. Without the explicit exit, a connection that never
+ * answers would keep the process alive.
+ */
+export async function main(argv: string[]): Promise<never> {
+  surviveLostOutput()
+  // Node's default handler prints the error's message and properties, which may contain a password.
+  process.on('uncaughtException', (error) => {
+    reportError(error, argv)
+    process.exit(EXIT.bug)
+  })
+  const config = await loadConfig()
+  const words = argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv
+  try {
+    refuseDiagnostics()
+    await run(words, config)
+  } catch (thrown) {
+    // Commands report their own errors, so an error from oclif means an unknown command. Its
+    // message is replaced, because it quotes what was typed, which may be a password.
+    reportError(
+      thrown instanceof Errors.CLIError
+        ? unknownCommand(words, config, await readFamilyNames())
+        : thrown,
+      argv,
+    )
+  }
+  for (const stream of [process.stdout, process.stderr]) {
+    if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
+  }
+  // A failed write emits its error a moment later. Wait for it, since it affects the exit code.
+  await setImmediate()
+  return process.exit()
+}
+
+async function readFamilyNames(): Promise<readonly string[]> {
+  // Loaded here, so that the help starts without it.
+  const { readSettingsFile } = await import('../family/settings/settings-file.js')
+  return readSettingsFile(undefined).then(
+    ({ names }) => names,
+    () => [],
+  )
+}
+
+function reportError(error: unknown, argv: readonly string[]): void {
+  process.exitCode = exitCodeOf(error)
+  if (argv.includes('--json'))
+    process.stdout.write(formatJson({ error: reportOf(error) }, commandsAsText(NO_REPEATED_FLAGS)))
+  else process.stderr.write(formatFor(process.stderr, renderError(error), NO_REPEATED_FLAGS))
+}
+
+function loadConfig(): Promise<Config> {
+  // Otherwise, with NODE_ENV=test or development, oclif looks for sources and warns.
+  settings.enableAutoTranspile = false
+  // With DEBUG=*, oclif's own logger prints the arguments, and a misplaced password with them.
+  const logger: Interfaces.Logger = {
+    namespace: 'lockstep',
+    child: () => logger,
+    debug() {},
+    error() {},
+    info() {},
+    trace() {},
+    warn() {},
+  }
+  // A plugin from the home folder would run in this process, and could read every password.
+  return Config.load({ root: import.meta.dirname, userPlugins: false, devPlugins: false, logger })
+}
+
+/**
+ * Handles write errors on stdout and stderr, so that a closed pipe, a closed terminal or a full
+ * disk can't end the program in the middle of a change.
+ */
+function surviveLostOutput(): void {
+  let isResultLost = false
+  process.stderr.removeAllListeners('error').on('error', () => {})
+  process.stdout.removeAllListeners('error').on('error', (error) => {
+    if (error.code === 'EPIPE' || process.stdout.isTTY) return
+    isResultLost = true
+    process.stderr.write(`Warning: can't write to stdout: ${error.message}\n`)
+  })
+  const terminals = [0, 1, 2].filter(isatty)
+  process.on('exit', () => {
+    if (isResultLost) process.exitCode ||= EXIT.doneWithIssues
+    // At exit, Node restores the settings of its terminals, and aborts if a terminal is gone.
+    // Closing the descriptor first prevents that.
+    for (const fd of terminals) if (!isatty(fd)) closeSync(fd)
+  })
+}
+
+/**
+ * Refuses to run with `NODE_DEBUG`, or with options that dump memory. Node writes that output
+ * itself, so lockstep can't remove passwords from it.
+ * @throws {LockstepError} `USAGE`
+ */
+function refuseDiagnostics(): void {
+  const { NODE_DEBUG, NODE_OPTIONS } = process.env
+  const options = [...process.execArgv, NODE_OPTIONS].join(' ')
+  const dump = /--(heapsnapshot[\w-]*|abort.on.uncaught.exception)/.exec(options)?.[0]
+  const setting = NODE_DEBUG ? 'NODE_DEBUG' : dump
+  if (setting === undefined) return
+  throw new LockstepError(
+    'USAGE',
+    `with ${setting}, Node could expose passwords`,
+    'Run lockstep without it.',
+  )
+}

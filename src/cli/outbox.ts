@@ -1,0 +1,55 @@
+import type { RegionName } from '../core/ids.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { type Notice, notify } from '../family/notify/notify.js'
+import type { Block } from './render/blocks.js'
+import { drawLines } from './render/lines.js'
+import type { TerminalOperator } from './terminal/terminal-io.js'
+
+/** A `Notice` whose lines haven't been drawn yet. */
+export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Block[] }
+
+/**
+ * Sends a command's notifications in the background. The command passes its results to `send`. When
+ * approvers must sign, the outbox sends that notification by itself.
+ */
+export class Outbox {
+  readonly #runs: { family: OpenFamily; excluded: readonly RegionName[] }[] = []
+  readonly #pending: Promise<void>[] = []
+
+  constructor(
+    private readonly operator: TerminalOperator,
+    private readonly command: string,
+  ) {
+    operator.on('event', (event) => {
+      if (event.type !== 'signatures-needed') return
+      const lines = [...event.message.lines, ...event.commands]
+      this.send({ outcome: event.type, code: null, lines }, event.family)
+    })
+  }
+
+  /**
+   * Registers a family, so that `send` notifies its receivers.
+   *
+   * A family with invalid settings can't be opened, so it never gets here, and notifies nobody.
+   * @param excluded the Regions of `--lost` and `--skip`, through which no message is sent
+   */
+  addFamily(family: OpenFamily, excluded: readonly RegionName[]): void {
+    this.#runs.push({ family, excluded })
+  }
+
+  /** Starts to notify the receivers of the named family, or of all registered families. */
+  send(notice: NoticeView | null, name?: string): void {
+    if (notice === null) return
+    const lines = drawLines(notice.lines, this.operator.repeated)
+    for (const { family, excluded } of this.#runs) {
+      if (name !== undefined && name !== family.settings.name) continue
+      const sender = { command: this.command, excluded, isWatched: this.operator.isWatched }
+      this.#pending.push(notify(family, sender, { ...notice, lines }))
+    }
+  }
+
+  /** Waits until every notification has been delivered, or lockstep has given up on it. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#pending)
+  }
+}

@@ -1,0 +1,256 @@
+import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { extname } from 'node:path'
+import { cached } from '../core/collections.js'
+import { EXIT, LockstepError, Message, orError } from '../core/errors/errors.js'
+import { isoTime } from '../core/io/clock.js'
+import type { Skip } from '../core/model/skip.js'
+import { readText, writeFileAtomically } from '../core/os/files.js'
+import { formatJson } from '../core/text/printable.js'
+import {
+  asUnfinished,
+  type Caller,
+  closedFamilies,
+  identifyCaller,
+  recordRun,
+  runsOf,
+} from '../dr/record/record.js'
+import type { RunRecord } from '../dr/record/record-schema.js'
+import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record/record-schema.js'
+import type { Families, FamilyOutcome } from '../family/context/families.js'
+import { readFamily } from '../family/regions/read-family.js'
+import type { Ending } from '../family/results/command-result.js'
+import { Failure, unchanged } from '../family/results/command-result.js'
+import type { ChangeFlags } from './flags.js'
+import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
+import { Progress } from './terminal/progress.js'
+import type { TerminalOperator } from './terminal/terminal-io.js'
+import { renderDrillPage } from './views/drill-page.js'
+import { renderError } from './views/errors.js'
+
+/** What the record says about the command that is running. */
+export interface RecordedCommand {
+  readonly name: RunRecord['command']
+  readonly flags: ChangeFlags
+  readonly skip: Skip
+}
+
+const FORMATS = ['html', 'json'] as const
+
+/** The entries after which the file is written at once, so that it has them even if the run is killed. */
+const CHANGING_ENTRIES = ['plan-confirmed', 'write', 'published', 'hsm-created']
+
+/**
+ * Records a failover or failback for auditors, and adds it to the file of `--out`. A command opens a recorder
+ * before it does anything else, lets it `follow` the families, and calls `finish` with their results.
+ *
+ * The file isn't locked, so if two commands write it at the same moment, one run can be lost. A run
+ * that is killed leaves at most its timeline there, and no results.
+ */
+export class Recorder {
+  readonly #timeline: TimelineEntry[] = []
+  /** The write of the unfinished run that is under way or due. */
+  #saving: Promise<void> = Promise.resolve()
+  #isSaveDue = false
+  #hasEnded = false
+  #families: readonly string[] = []
+  #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
+
+  /**
+   * Checks the file of `--out`, so that a mistake shows before anything changes.
+   * @throws {LockstepError} `USAGE`, `FILE_UNUSABLE`
+   */
+  static async open(operator: TerminalOperator, command: RecordedCommand): Promise<Recorder> {
+    const { out } = command.flags
+    if (out === undefined) return new Recorder(operator, command, [])
+    formatOfFile(out, FORMATS)
+    await requireOutputPath(out)
+    return new Recorder(operator, command, await readRuns(out))
+  }
+
+  private constructor(
+    private readonly operator: TerminalOperator,
+    private readonly command: RecordedCommand,
+    private readonly earlier: RunRecord[],
+  ) {}
+
+  /**
+   * Starts to record who works on these families, and their events.
+   * @throws {LockstepError} `FILE_UNUSABLE` if this run doesn't belong in the file of `--out`
+   */
+  async follow(families: Families): Promise<void> {
+    const { name, flags } = this.command
+    if (flags.out && this.earlier.length > 0) await this.#requireSameOutage(flags.out, families)
+    this.#families = families.names
+    const isLostRemembered = name === 'failover' && !flags.lost
+    // A private network may have no route to STS, so ask it only if the record will be used.
+    if (flags.out || flags.json)
+      this.#callers = families.readEach(async (family, skip) =>
+        identifyCaller(family, isLostRemembered ? (await readFamily(family, skip)).skip : skip),
+      )
+    this.#followEvents(families.names.length === 1 ? families.names[0] : undefined)
+  }
+
+  /** Adds a line to the record's timeline. */
+  addToTimeline(entry: Omit<TimelineEntry, 'at'>): void {
+    this.#timeline.push({ at: isoTime(Date.now()), ...entry })
+    if (CHANGING_ENTRIES.includes(entry.type)) this.#saveUnfinished()
+  }
+
+  /**
+   * Adds a plan and its answer to the timeline.
+   * @param takesOver the other runs whose leases the plan takes
+   */
+  addPlan(
+    family: string,
+    headline: string,
+    isConfirmed: boolean,
+    takesOver: readonly string[] = [],
+  ): void {
+    const answer = isConfirmed ? 'confirmed' : 'shown'
+    this.addToTimeline({ family, type: `plan-${answer}`, text: `Plan ${answer}: ${headline}` })
+    for (const holder of isConfirmed ? takesOver : [])
+      this.addToTimeline({
+        family,
+        type: 'take-over',
+        text: `Taking over from another run (${holder})`,
+      })
+  }
+
+  /**
+   * Returns the record with this run, and writes it to `--out`, even if some families have failed.
+   */
+  async finish(endings: readonly Ending[]): Promise<DrillRecord> {
+    this.#hasEnded = true
+    await this.#saving
+    const record = await this.#recordWith(endings)
+    const { out, 'dry-run': isDryRun } = this.command.flags
+    if (out === undefined || isDryRun) return record
+    const error = await orError(writeRecord(out, record))
+    // The command has already run. Throwing would give the exit code for "nothing has changed", so
+    // only print the error.
+    this.operator.note(...(error ? renderError(error) : [`Wrote ${out}`]))
+    if (error) process.exitCode ||= EXIT.doneWithIssues
+    return record
+  }
+
+  /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
+  async fail(error: LockstepError): Promise<void> {
+    if (this.#families.length > 0 && error.code !== 'USAGE')
+      await this.finish(this.#families.map((family) => new Failure(family, error)))
+  }
+
+  /**
+   * A file holds one outage. Once that has ended, only a run with nothing to do may follow. The
+   * file knows only the commands that named it in `--out`. After a failback without that flag, its
+   * outage stays open, and the next failover is added to it.
+   */
+  async #requireSameOutage(out: string, families: Families): Promise<void> {
+    const closed = closedFamilies(this.earlier, families.names)
+    const conflicts = await families.readEach(async (family, skip) => {
+      const simulated = await family.aws.isSimulated(family.settings.members[0])
+      if (simulated !== this.earlier.some((run) => run.simulated))
+        return `${out} can't hold both simulated and real runs`
+      if (!closed.includes(family.settings.name)) return null
+      const isNew = this.command.flags.lost || (await readFamily(family, skip)).skip.lost.length > 0
+      return isNew ? `${out} is the record of an outage that has ended` : null
+    })
+    const conflict = conflicts.map(({ result }) => result).find((one) => typeof one === 'string')
+    if (conflict === undefined) return
+    const command = this.operator
+      .rerun()
+      ?.withFlags({ out: await nextFileName(out, families.names) })
+    const instruction = `Use another file for this outage${command ? ':' : '.'}`
+    throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
+  }
+
+  async #recordWith(endings: readonly Ending[]): Promise<DrillRecord> {
+    const { name, flags, skip } = this.command
+    const facts = {
+      command: name,
+      reason: flags.reason ?? null,
+      skipped: skip.names,
+      // Despite its type, a boolean flag that wasn't given is undefined.
+      dryRun: flags['dry-run'] ?? false,
+      host: hostname(),
+      startedAt: isoTime(performance.timeOrigin),
+      endedAt: isoTime(Date.now()),
+      timeline: this.#timeline,
+    }
+    const callers = await this.#callers
+    // Read the file again, because another command may have added its run in the meantime.
+    const stored = flags.out ? await readRuns(flags.out).catch(() => this.earlier) : []
+    // Leave out what this run has stored while it was unfinished.
+    const earlier = stored.filter(
+      ({ outcome, host, startedAt }) =>
+        outcome !== 'unfinished' || host !== facts.host || startedAt !== facts.startedAt,
+    )
+    return recordRun(earlier, facts, callers, endings, this.operator.repeated)
+  }
+
+  /** Writes in the background, and only once for all entries that come during a write. */
+  #saveUnfinished(): void {
+    const { out } = this.command.flags
+    if (out === undefined || this.#isSaveDue || this.#hasEnded) return
+    this.#isSaveDue = true
+    this.#saving = this.#saving.then(async () => {
+      this.#isSaveDue = false
+      const record = await this.#recordWith(
+        this.#families.map((family) => unchanged(family, 'paused')),
+      )
+      // If the file can't be written, `finish` says so.
+      await orError(writeRecord(out, asUnfinished(record)))
+    })
+  }
+
+  /**
+   * Adds the run's events to the timeline, worded as in the log of `--verbose`.
+   * @param onlyFamily the family of events that name none, as in a run with a single family
+   */
+  #followEvents(onlyFamily: string | undefined): void {
+    const progresses = new Map<string | null, Progress>()
+    this.operator.on('event', (event) => {
+      const { type } = event
+      const family = event.family ?? onlyFamily ?? null
+      const progress = cached(progresses, family, () => new Progress())
+      progress.apply(event)
+      // The login behind each `verified` has an event of its own.
+      if (type === 'verified') return
+      const message = 'message' in event ? String(Message.from(event.message)) : null
+      const text = progress.logLine(event, true) ?? message
+      if (text !== null) this.addToTimeline({ family, type, text })
+    })
+  }
+}
+
+/**
+ * Returns a name such as `outage-2.html`, whose file is new or has an open outage. So a failback that
+ * is pasted from the runbook is led to the same file as its failover was.
+ */
+async function nextFileName(path: string, families: readonly string[]): Promise<string> {
+  const extension = extname(path)
+  for (let number = 2; ; number++) {
+    const name = `${path.slice(0, -extension.length)}-${number}${extension}`
+    const runs = await readRuns(name).catch(() => null)
+    if (runs && closedFamilies(runs, families).length === 0) return name
+  }
+}
+
+function writeRecord(path: string, record: DrillRecord): Promise<void> {
+  const isPage = formatOfFile(path, FORMATS) === 'html'
+  return writeFileAtomically(path, isPage ? renderDrillPage(record) : formatJson(record))
+}
+
+/**
+ * Reads the runs of a record. A missing or empty file has none.
+ * @throws {LockstepError} `FILE_UNUSABLE` if the file has any other content, which may be audit
+ *   evidence that must not be overwritten
+ */
+async function readRuns(path: string): Promise<RunRecord[]> {
+  const text = existsSync(path) ? await readText(path) : ''
+  if (text === '') return []
+  const json = recordIn(text)
+  const parsed = json === null ? "exists, and isn't the record of an outage" : parseRecord(json)
+  if (typeof parsed !== 'string') return runsOf(parsed)
+  throw new LockstepError('FILE_UNUSABLE', `${path} ${parsed}`, 'In --out, name another file.')
+}

@@ -1,0 +1,158 @@
+// The building blocks of the HTML pages. `markup` escapes every value that goes into a page.
+
+import { formatCommand, isCommand } from '../../core/errors/command.js'
+import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import { NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import { sha256 } from '../../core/sha256.js'
+import { formatDay } from '../../core/text/format.js'
+import { printable } from '../../core/text/printable.js'
+import { VERSION } from '../../core/version.js'
+import type { Block } from './blocks.js'
+import { Facts, Hanging, Headline, Marked, Table } from './blocks.js'
+import { STYLE } from './html-style.js'
+import type { Text, Tone } from './style.js'
+import { MARKS, Styled, spansOf } from './style.js'
+
+/** A cell up to this length, such as a Region or a time, isn't wrapped. */
+const SHORT_CELL = 20
+
+/** Text that is already HTML, and that `markup` therefore doesn't escape. */
+export class Markup {
+  constructor(readonly text: string) {}
+}
+
+/** A value for a `markup` template. `false` adds nothing, so `condition && content` works. */
+export type Content = Markup | string | number | false | readonly Content[]
+
+/**
+ * Renders a page for auditors, with a title, lockstep's version, and a banner if the HSMs were
+ * simulated.
+ * @param about.kind what the page is, such as `readiness check`
+ * @param about.names the families that the page covers, as text for the title
+ * @param terms the words that the page explains at its end
+ */
+export function renderReport(
+  { kind, names, at, simulated }: { kind: string; names: string; at: string; simulated: boolean },
+  content: Content,
+  terms: Facts,
+): string {
+  return renderPage(`${simulated ? 'SIMULATOR ' : ''}${formatDay(at)}: ${kind} of ${names}`, [
+    simulated &&
+      markup`<p class="simulator">SIMULATOR: this ran on simulated HSMs, and not on AWS.</p>`,
+    markup`<p class="over">AWS CloudHSM ${kind}, written by lockstep ${VERSION}</p>\n`,
+    content,
+    markup`<footer>${section('How to read this page', [terms])}</footer>`,
+  ])
+}
+
+/** Renders a self-contained HTML file. Its security policy forbids scripts and external files. */
+export function renderPage(title: string, content: Content): string {
+  const hash = sha256(STYLE).toString('base64')
+  return markup`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'sha256-${hash}'">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${title}</title>
+<style>${new Markup(STYLE)}</style>
+</head>
+<body>
+<main>
+${content}
+</main>
+</body>
+</html>
+`.text
+}
+
+/**
+ * Builds HTML from a template literal. Every value that isn't `Markup` is escaped, which makes it
+ * safe in text and in quoted attributes.
+ */
+export function markup(parts: TemplateStringsArray, ...values: readonly Content[]): Markup {
+  return new Markup(String.raw({ raw: parts }, ...values.map(escaped)))
+}
+
+/**
+ * Escapes content for HTML. `Mustache.escape` isn't used, because it also encodes `/` and `=`, and
+ * a text search of the file would then miss an ARN.
+ */
+function escaped(content: Content): string {
+  if (content === false) return ''
+  if (content instanceof Markup) return content.text
+  if (typeof content === 'object') return content.map(escaped).join('')
+  return printable(String(content)).replace(/[&<>"']/g, (found) => `&#${found.charCodeAt(0)};`)
+}
+
+/** Makes a section with a heading. A section without content is left out. */
+export function section(
+  title: Block,
+  content: readonly (Block | Markup)[],
+  repeated = NO_REPEATED_FLAGS,
+): Content {
+  const heading = title instanceof Headline ? [icon(title.tone), title.text] : String(title)
+  const body = markup`${toHtml(content, repeated)}`
+  return body.text !== '' && markup`<section><h2>${heading}</h2>\n${body}</section>\n`
+}
+
+/** Draws the blocks of a screen for a page. */
+export function toHtml(blocks: readonly (Block | Markup)[], repeated = NO_REPEATED_FLAGS): Content {
+  return blocks.map((block) => drawBlock(block, repeated))
+}
+
+function drawBlock(block: Block | Markup, repeated: RepeatedFlags): Content {
+  if (block instanceof Markup) return block
+  if (isCommand(block)) return codeBlock(formatCommand(block, repeated))
+  if (block instanceof Headline)
+    return markup`<h1>${icon(block.tone)}<span>${block.text}</span></h1>\n`
+  if (block instanceof Table) return block.rows.length > 0 && drawTable(block)
+  if (block instanceof Hanging) return toHtml([block.rest], repeated)
+  if (block instanceof Facts) {
+    const items = block.rows.map(
+      ([name, value]) => markup`<div><dt>${name}</dt><dd>${inline(value)}</dd></div>`,
+    )
+    return markup`<dl>${items}</dl>\n`
+  }
+  if (block instanceof Marked)
+    return markup`<div class="problem">${icon(block.tone)}<div>${toHtml([block.text, ...block.details], repeated)}</div></div>\n`
+  return block !== '' && markup`<p>${inline(block instanceof Styled ? block : String(block))}</p>\n`
+}
+
+/** Draws a text within a line. A piece that has a tone gets its icon, since paper may have no color. */
+export function inline(text: Text): Content {
+  return spansOf(text).map(({ text, style }) => {
+    if (style === undefined) return text
+    return markup`<b class="${style}">${style in MARKS && icon(style as Tone)}${text}</b>`
+  })
+}
+
+/** Draws commands, which wrap only at spaces. */
+export function codeBlock(text: string): Markup {
+  const lines = text.split('\n').map((line) => markup`${line.split(/( )/).map(unbroken)}`.text)
+  return markup`<pre><code>${new Markup(lines.join('\n'))}</code></pre>\n`
+}
+
+/** Keeps a browser from breaking a word at a hyphen, which no CSS property can forbid. */
+function unbroken(word: string): Content {
+  return word.includes('-') ? markup`<span class="word">${word}</span>` : word
+}
+
+function drawTable({ head, rows }: Table): Markup {
+  const titles = head.map((title) => markup`<th scope="col">${title}</th>`)
+  const body = rows.map((row) => {
+    const cells = row.map(
+      (cell) =>
+        markup`<td${String(cell).length <= SHORT_CELL && markup` class="short"`}>${inline(cell)}</td>`,
+    )
+    return markup`<tr>${cells}</tr>\n`
+  })
+  return markup`<table><thead><tr>${titles}</tr></thead>\n<tbody>${body}</tbody></table>\n`
+}
+
+/** Draws a tone's mark. Screen readers skip it, so the text next to it must say the same. */
+function icon(tone: Tone | null): Content {
+  return (
+    tone !== null && markup`<span class="sign ${tone}" aria-hidden="true">${MARKS[tone]}</span>`
+  )
+}

@@ -1,0 +1,125 @@
+// Questions go to stderr, so that stdout stays free for the command's result.
+
+import { createInterface } from 'node:readline/promises'
+import { LockstepError, orError } from '../../core/errors/errors.js'
+import { NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import type { SecretQuestion } from '../../core/io/io.js'
+import { printable } from '../../core/text/printable.js'
+import { Secret } from '../../core/text/secret.js'
+import { formatFor } from '../render/lines.js'
+import { canRedraw, widthOf } from '../render/style.js'
+import { wrap } from '../render/table.js'
+
+/** Tells whether lockstep can ask questions, which needs a terminal on both stdin and stderr. */
+export function hasTerminal(): boolean {
+  return process.stdin.isTTY === true && process.stderr.isTTY === true
+}
+
+/**
+ * Asks a yes-or-no question whose default is no.
+ * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+ */
+export async function askYesNo(question: string, signal: AbortSignal): Promise<boolean> {
+  const message = printable(question)
+  requireTerminal(message, 'To go on without the question, add --yes.')
+  const { default: confirm } = await import('@inquirer/confirm')
+  return ask(signal, async (context) => {
+    if (canRedraw(context.output))
+      return confirm({ message: wrapped(message), default: false }, context)
+    return /^y/i.test(await readLine(`${message} (y/N)`, context, { isHidden: false }))
+  })
+}
+
+/**
+ * Asks for a secret without showing what is typed. It asks again until the answer passes
+ * `validate`, or without `validate` until it isn't empty. With `twice`, the answer must be typed a
+ * second time.
+ * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+ */
+export async function askSecret(
+  question: string,
+  { twice, validate }: SecretQuestion,
+  signal: AbortSignal,
+): Promise<Secret> {
+  requireTerminal(
+    question,
+    'In a job, use env:NAME, file:PATH, command:CMD or secretsmanager:NAME.',
+  )
+  while (true) {
+    const answer = await askHidden(printable(question), signal)
+    if (answer === '' && validate === undefined) continue
+    const fault = await orError(Promise.resolve(new Secret(answer)).then(validate))
+    if (fault instanceof LockstepError) {
+      process.stderr.write(
+        formatFor(process.stderr, [`Try again: ${fault.text.headline}.`], NO_REPEATED_FLAGS),
+      )
+      continue
+    }
+    if (!twice || answer === (await askHidden('Type it again:', signal))) return new Secret(answer)
+    process.stderr.write("They don't match.\n")
+  }
+}
+
+async function askHidden(message: string, signal: AbortSignal): Promise<string> {
+  const { default: password } = await import('@inquirer/password')
+  return ask(signal, (context) => {
+    if (canRedraw(context.output))
+      return password(
+        { message: wrapped(message), toggleMask: false, theme: { style: { maskedText: '' } } },
+        context,
+      )
+    return readLine(message, context, { isHidden: true })
+  })
+}
+
+/** inquirer would break a long question within a word. It adds "? " before it, and " (y/N) " after it. */
+function wrapped(question: string): string {
+  return wrap(question, widthOf(process.stderr) - '?  (y/N) '.length).join('\n  ')
+}
+
+function requireTerminal(question: string, remedy: string): void {
+  if (hasTerminal()) return
+  throw new LockstepError('USAGE', `no terminal to ask "${question}"`, remedy)
+}
+
+interface Context {
+  readonly output: NodeJS.WriteStream
+  readonly signal: AbortSignal
+}
+
+/** Runs a prompt. A signal, Ctrl-C, Ctrl-D or a closed terminal ends it with `INTERRUPTED`. */
+async function ask<T>(signal: AbortSignal, prompt: (context: Context) => Promise<T>): Promise<T> {
+  // During a prompt, Ctrl-C arrives as a key instead of a signal. Emit SIGINT ourselves, so that
+  // the rest of the run stops too.
+  function interrupt(): void {
+    if (!signal.aborted) process.emit('SIGINT', 'SIGINT')
+  }
+  function onKey(key: string | undefined): void {
+    if (key === '\x03' || key === '\x04') interrupt()
+  }
+  process.stdin.on('keypress', onKey).on('end', interrupt).on('error', interrupt)
+  try {
+    signal.throwIfAborted()
+    return await prompt({ output: process.stderr, signal })
+  } catch (cause) {
+    throw new LockstepError('INTERRUPTED', 'interrupted at a question', null, cause)
+  } finally {
+    process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)
+  }
+}
+
+/** Asks on a terminal that inquirer can't draw on. */
+function readLine(
+  message: string,
+  { output, signal }: Context,
+  { isHidden }: { isHidden: boolean },
+): Promise<string> {
+  // With `terminal`, readline does the echoing itself. It's given no output stream, so what is
+  // typed stays hidden.
+  const lines = createInterface({ input: process.stdin, terminal: isHidden })
+  output.write(`? ${message} `)
+  return lines.question('', { signal }).finally(() => {
+    lines.close()
+    if (isHidden || signal.aborted) output.write('\n')
+  })
+}

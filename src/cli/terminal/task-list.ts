@@ -1,0 +1,70 @@
+import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } from 'listr2'
+import { printable } from '../../core/text/printable.js'
+import type { LiveTasks } from './progress.js'
+
+/** The most lines of each kind, since listr2 can't erase a list that is taller than the screen. */
+const MAX_LINES = 6
+
+/**
+ * Draws an animated list on stderr, of what is running and what waits.
+ * @param read is called several times a second, to keep clocks up to date
+ * @returns a function that takes the list off the screen
+ */
+export function showTaskList(read: () => LiveTasks): () => Promise<void> {
+  let isRemoved = false
+  class StderrRenderer extends DefaultRenderer {
+    // listr2 only checks whether stdout is a terminal, but this list is drawn on stderr.
+    static override nonTTY = true
+
+    // Removing the list completes its tasks. Stop drawing then, or they would briefly get check
+    // marks as if they had succeeded.
+    override update(): void {
+      if (!isRemoved) super.update()
+    }
+  }
+
+  let remove: () => void
+  const removed = new Promise<void>((resolve) => {
+    remove = resolve
+  })
+  const { running, waiting, laterStages } = read()
+  const tasks = running.map(
+    ([title = ''], at): ListrTask => ({
+      title: printable(title),
+      async task(_, task) {
+        function refresh(): void {
+          const [latest, ...details] = read().running[at]?.map(printable) ?? []
+          if (latest) task.title = latest
+          if (details.length > 0) task.output = details.slice(-MAX_LINES).join('\n')
+        }
+        refresh()
+        const timer = setInterval(refresh, 250)
+        await removed
+        clearInterval(timer)
+      },
+    }),
+  )
+  tasks.push(...waitingTasks(waiting))
+  // A stage's title is printed already, above its finished phases. A blank title only indents the rest.
+  const stage: ListrTask = { title: ' ', task: (_, task) => task.newListr(tasks) }
+
+  // listr2 takes its width from stdout, even if that is a pipe.
+  if (!process.stdout.isTTY) process.stdout.columns = process.stderr.columns
+  const processOutput = new ProcessOutput(process.stderr, process.stderr)
+  const ended = new Listr(laterStages ? [stage, ...waitingTasks(laterStages)] : tasks, {
+    concurrent: running.length,
+    renderer: StderrRenderer,
+    rendererOptions: { logger: new ListrLogger({ processOutput }), clearOutput: true },
+    // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a write.
+    registerSignalListeners: false,
+  }).run()
+  return async () => {
+    isRemoved = true
+    remove()
+    await ended
+  }
+}
+
+function waitingTasks(titles: readonly string[]): ListrTask[] {
+  return titles.slice(0, MAX_LINES).map((title) => ({ title: printable(title), task() {} }))
+}

@@ -1,0 +1,270 @@
+import { EventEmitter, setMaxListeners } from 'node:events'
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import { NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import type { Operator, RunEvent, SecretQuestion } from '../../core/io/io.js'
+import { printable } from '../../core/text/printable.js'
+import type { Secret } from '../../core/text/secret.js'
+import type { PlanSummary } from '../../rotation/model/change.js'
+import type { Block } from '../render/blocks.js'
+import { problem } from '../render/blocks.js'
+import { formatFor } from '../render/lines.js'
+import { canRedraw, widthOf } from '../render/style.js'
+import { HookOutput } from './hook-output.js'
+import type { LiveTasks } from './progress.js'
+import { Progress, quotedIn } from './progress.js'
+import { askSecret, askYesNo, hasTerminal } from './prompts.js'
+
+/** How long the terminal may stay empty before `PLEASE_WAIT` appears. */
+const EMPTY_SCREEN_MS = 1500
+const PLEASE_WAIT = "Working... If a Region doesn't answer, this takes half a minute."
+/** How often a log repeats what lockstep is waiting for. Some CI systems end a job that is silent. */
+const REMINDER_MS = 50_000
+
+/** What others, such as the `Outbox` and a `Recorder`, can listen to. */
+interface Heard {
+  event: [event: RunEvent & { family?: string }]
+}
+
+/**
+ * The `Operator` of the CLI, which prints events and asks questions on stderr. Text and questions
+ * go through one queue, so that they don't mix with each other or with the animated task list.
+ */
+export class TerminalOperator extends EventEmitter<Heard> implements Operator {
+  /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
+  verbose = false
+  /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
+  isJob = false
+  /** The flags that this run was given, and that every command which it prints repeats. */
+  repeated = NO_REPEATED_FLAGS
+  readonly #progress = new Progress()
+  /** The progress of each family, if several run at the same time. */
+  readonly #families = new Map<string, Progress>()
+  readonly #hookOutput = new HookOutput('    | ')
+  /** The hook whose last line hasn't ended, and whether the cursor has gone back to that line's start. */
+  #openLine: { hook: HookOutput; isAtStart: boolean } | null = null
+  #queue: Promise<unknown> = Promise.resolve()
+  #removeList: (() => Promise<void>) | null = null
+  /** The timer that prints `PLEASE_WAIT`. The first output cancels it. */
+  #pleaseWaitTimer: NodeJS.Timeout | undefined
+  /** The timer that repeats the waits in a log. */
+  #reminder: NodeJS.Timeout | undefined
+  #openQuestions = 0
+  #mustEraseLine = false
+  #isInParagraph = false
+
+  constructor(
+    readonly signal: AbortSignal,
+    readonly rerun: NonNullable<Operator['rerun']> = () => undefined,
+  ) {
+    super()
+    // Every HSM session and AWS call listens to this signal, so lift Node's limit on listeners.
+    setMaxListeners(0, signal)
+  }
+
+  /** Whether a person sees how the run ends. */
+  get isWatched(): boolean {
+    return hasTerminal() && !this.isJob && !process.env['CI']
+  }
+
+  /** Whether the run may have changed something. */
+  get hasBegun(): boolean {
+    return this.#all.some(({ hasBegun }) => hasBegun)
+  }
+
+  get #all(): Progress[] {
+    return [this.#progress, ...this.#families.values()]
+  }
+
+  /** Whether progress is shown as an animated task list instead of log lines. */
+  get #isLive(): boolean {
+    return canRedraw(process.stderr) && !this.verbose && !this.isJob
+  }
+
+  /**
+   * Shows "Working..." if the terminal stays empty for a moment. The first real output replaces
+   * that line, if the terminal can redraw.
+   */
+  expectOutput(): void {
+    const { stderr } = process
+    if (!stderr.isTTY) return
+    this.#pleaseWaitTimer = setTimeout(() => {
+      this.#mustEraseLine = canRedraw(stderr) && widthOf(stderr) > PLEASE_WAIT.length
+      stderr.write(this.#mustEraseLine ? PLEASE_WAIT : `${PLEASE_WAIT}\n`)
+    }, EMPTY_SCREEN_MS)
+  }
+
+  /** Lets the progress show what a confirmed plan has yet to do. */
+  expectChange(plan: PlanSummary): void {
+    const progress = this.#families.get(plan.family) ?? this.#progress
+    progress.plan = plan
+  }
+
+  /** Animates a line for work that may change something, in place of the previous one. */
+  showTask(title: string): void {
+    this.#progress.hasBegun = true
+    this.#progress.task = title
+    this.note()
+  }
+
+  /** @param family set for one of several families */
+  report(reported: RunEvent, family?: string): void {
+    const event = withMessage(reported)
+    this.emit('event', family ? { family, ...event } : event)
+    const progress = this.#families.get(family ?? '') ?? this.#progress
+    const { prefix } = progress
+    progress.apply(event)
+    if (event.type === 'wait-started' && !this.#isLive) this.#remindOfWaits()
+
+    if (event.type === 'warning')
+      this.note(problem('warning', Message.from(event.message).withPrefix(prefix), event.remedy))
+    else if (event.type === 'signatures-needed')
+      this.note(...event.message.withPrefix(prefix).lines, ...event.commands)
+    else if (this.#isLive) this.note(...progress.lastingLines(event))
+    else {
+      const line = progress.logLine(event, this.verbose)
+      if (line !== null) this.note(logged(prefix + line), ...quotedIn(event))
+    }
+  }
+
+  /**
+   * Returns an operator for one of several families that run at the same time. It has one line in the
+   * task list, and adds the family's name to its other lines and its events.
+   */
+  forFamily(family: string): Operator {
+    this.#families.set(family, new Progress(`${family}: `))
+    const hookOutput = new HookOutput(`  ${printable(family)} | `)
+    return {
+      signal: this.signal,
+      rerun: this.rerun,
+      flush: () => this.flush(),
+      showHookOutput: (chunk) => this.showHookOutput(chunk, hookOutput),
+      askSecret: (question, options) => this.askSecret(question, options),
+      report: (event) => this.report(event, family),
+    }
+  }
+
+  askSecret(question: string, options: SecretQuestion = {}): Promise<Secret> {
+    this.#endPleaseWait()
+    return this.#ask(question, () => askSecret(question, options, this.signal))
+  }
+
+  showHookOutput(chunk: Uint8Array | string, hook = this.#hookOutput): void {
+    if (this.#openLine?.hook !== hook) this.#endOpenLine()
+    const text = hook.format(chunk, this.#openLine?.isAtStart === false)
+    if (text === '') return
+    this.#openLine = text.endsWith('\n') ? null : { hook, isAtStart: text.endsWith('\r') }
+    void this.#inTurn(async () => process.stderr.write(text))
+  }
+
+  async flush(): Promise<void> {
+    // Applications must not stay stopped until a person answers another family's question.
+    if (this.#openQuestions === 0) await this.#queue
+  }
+
+  /** @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C */
+  askYesNo(question: string): Promise<boolean> {
+    return this.#ask(question, () => askYesNo(question, this.signal))
+  }
+
+  /** Prints lines for people on stderr, and redraws the task list below them. */
+  note(...lines: Block[]): void {
+    this.write(process.stderr, formatFor(process.stderr, lines, this.repeated))
+  }
+
+  /** Prints an empty line, unless nothing or an empty line was printed last. */
+  endParagraph(): void {
+    if (this.#isInParagraph) this.note('')
+  }
+
+  /** Queues text for a stream. The caller must have escaped the text. */
+  write(stream: NodeJS.WriteStream, text: string): void {
+    // Empty text only redraws the task list. If there is no list to draw, "Working..." stays.
+    if (text !== '' || this.#isAnimated) this.#endPleaseWait()
+    if (text !== '') {
+      this.#endOpenLine()
+      this.#isInParagraph = text !== '\n' && !text.endsWith('\n\n')
+    }
+    void this.#inTurn(async () => stream.write(text))
+  }
+
+  /** Removes the task list, and waits for queued output. */
+  async endProgress(): Promise<void> {
+    this.#endPleaseWait()
+    clearInterval(this.#reminder)
+    for (const progress of this.#all) progress.stop()
+    if (this.#isLive) this.note()
+    await this.#queue
+  }
+
+  async #ask<T>(question: string, prompt: () => Promise<T>): Promise<T> {
+    if (this.isJob && hasTerminal()) {
+      const remedy = "With --due, add --yes, and don't take a password from a prompt."
+      throw new LockstepError('USAGE', `a job can't ask "${question}"`, remedy)
+    }
+    this.#endOpenLine()
+    this.#isInParagraph ||= hasTerminal()
+    this.#openQuestions += 1
+    return this.#inTurn(prompt).finally(() => this.#openQuestions--)
+  }
+
+  #remindOfWaits(): void {
+    this.#reminder ??= setInterval(() => {
+      for (const progress of this.#all)
+        for (const line of progress.waitLines()) this.note(logged(progress.prefix + line))
+    }, REMINDER_MS).unref()
+  }
+
+  #endOpenLine(): void {
+    if (this.#openLine) void this.#inTurn(async () => process.stderr.write('\n'))
+    this.#openLine = null
+  }
+
+  get #isAnimated(): boolean {
+    return (
+      this.#isLive &&
+      !this.#all.some(({ isInHook }) => isInHook) &&
+      this.#tasks().running.length > 0
+    )
+  }
+
+  #tasks(): LiveTasks {
+    if (this.#families.size === 0) return this.#progress.tasks()
+    const all = this.#all.map((progress) => progress.tasks())
+    return {
+      running: all.flatMap(({ running }) => running),
+      waiting: all.flatMap(({ waiting }) => waiting),
+    }
+  }
+
+  #endPleaseWait(): void {
+    clearTimeout(this.#pleaseWaitTimer)
+    if (this.#mustEraseLine) process.stderr.write('\r\x1b[K')
+    this.#mustEraseLine = false
+  }
+
+  /**
+   * Runs `work` after all output and questions that are already queued. listr2 holds back other
+   * output while it draws, so the task list is removed first, and drawn again once the queue is
+   * empty.
+   */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(() => this.#removeList?.()).then(work)
+    const turn = Promise.allSettled([result]).then(async () => {
+      if (this.#queue !== turn || !this.#isAnimated) return
+      const { showTaskList } = await import('./task-list.js')
+      if (this.#isAnimated) this.#removeList = showTaskList(() => this.#tasks())
+    })
+    this.#queue = turn
+    return result
+  }
+}
+
+/** Makes a warning's string a `Message`, so that no listener gets a password or a line break. */
+function withMessage(event: RunEvent): RunEvent {
+  return event.type === 'warning' ? { ...event, message: Message.from(event.message) } : event
+}
+
+/** Returns a line of a log, which begins with the time. */
+function logged(text: string): Block {
+  return `${new Date().toISOString().replace(/\.\d+/, '')} ${text}`
+}

@@ -1,0 +1,122 @@
+import { Flags } from '@oclif/core'
+import { findCallerBehindRole } from '../aws/aws.js'
+import { LockstepError } from '../core/errors/errors.js'
+import { type HsmUserRef, parseUserRef } from '../core/model/hsm-user.js'
+import {
+  type AdminPasswordFlag,
+  hideFromChildren,
+  type PasswordSource,
+  parsePasswordSource,
+} from '../family/settings/password-source.js'
+import type { UserPlan, UserResult } from '../users/change-user.js'
+import { type OpenClones, openClones } from '../users/clones.js'
+import { type ClusterFlags, ClustersCommand } from './clusters-command.js'
+import { adminPasswordFlag, dryRunFlag, verboseFlag, yesFlag } from './flags.js'
+import type { Block } from './render/blocks.js'
+import { paragraphs } from './render/blocks.js'
+import { errorProblem } from './views/errors.js'
+import { renderSteps } from './views/step.js'
+
+/** Makes `--user`. */
+export const userFlag = Flags.custom<HsmUserRef>({
+  helpValue: 'NAME',
+  parse: async (text) => parseUser(text),
+})
+
+/** Makes `--password`, which says where the user's password comes from. */
+export const passwordFlag = Flags.custom<PasswordSource>({
+  summary:
+    "Read the user's password from prompt (the default), env:NAME, file:PATH, command:CMD or secretsmanager:NAME",
+  helpValue: 'SOURCE',
+  parse: async (text) => hideFromChildren(parsePasswordSource(text)),
+})
+
+/** The flags of the commands that change a user. */
+export const userChangeFlags = {
+  to: Flags.string({
+    summary: 'Change only this Region, cluster, HSM or server ID',
+    helpValue: 'PLACE',
+    multiple: true,
+    multipleNonGreedy: true,
+    delimiter: ',',
+  }),
+  admin: userFlag({
+    summary: "Log in as this admin; by default the family's, or admin",
+    parse: async (text) => ({ type: 'CO', name: parseUser(text).name }),
+  }),
+  'admin-password': adminPasswordFlag,
+  yes: yesFlag,
+  'dry-run': dryRunFlag,
+  verbose: verboseFlag,
+}
+
+/** How a command that changes a user shows its plan and its result. */
+interface ChangeViews {
+  readonly question: string
+  plan(plan: UserPlan): Block[]
+  result(result: UserResult): Block[]
+}
+
+/** The base class of the `users` commands. */
+export abstract class UsersCommand extends ClustersCommand {
+  protected override readonly ctrlCTexts = {
+    canceling: ['Canceling. If a write was sent, lockstep first waits for its answer.'],
+    canceled: ['Canceled. Nothing has changed.'],
+    exited: ['Exited, so only some HSMs may have the password. To finish, run your command again.'],
+  }
+
+  /**
+   * Finds the clusters, and opens the families that may manage their users. A mistake in another
+   * family's settings stops only a command that changes a user, since that family's state may have
+   * the user's password.
+   */
+  protected async openClones(
+    name: string | undefined,
+    flags: ClusterFlags & { readonly 'admin-password'?: readonly AdminPasswordFlag[] | undefined },
+    { changesUser } = { changesUser: false },
+  ): Promise<OpenClones> {
+    const from = await this.openClusters(name, flags, { adminPasswords: flags['admin-password'] })
+    const others = this.openOtherFamilies(from, flags.file)
+    const otherFamilies = await (changesUser ? others : others.catch(() => []))
+    const clones = await openClones(from, {
+      skip: this.skip,
+      transcript: this.transcript,
+      otherFamilies,
+    })
+    this.scopes = clones.clusters
+    return clones
+  }
+
+  /**
+   * Runs a change, and shows its plan, its result, its error and last its next step. With a family, a
+   * write sends a notification.
+   */
+  protected async changeUser(
+    { family, clusters }: OpenClones,
+    views: ChangeViews,
+    change: (confirm: (plan: UserPlan) => Promise<boolean>) => Promise<UserResult>,
+  ): Promise<UserResult> {
+    if (family) this.outbox.addFamily(family, this.skip.regions)
+    const result = await change((plan) => this.confirm(views.plan(plan), views.question))
+    const { outcome, changed, error, next } = result
+    const screen = paragraphs(
+      changed && views.result(result),
+      error !== null && errorProblem(error, error.remedy),
+      renderSteps(next),
+    )
+    await this.showEnd([result], screen)
+    if (changed && family?.settings.notify) {
+      const caller = await findCallerBehindRole(this.aws, family.scopeOf(clusters[0].region))
+      const lines = [`Run by ${caller}`, ...screen]
+      this.outbox.send({ outcome, code: error?.code ?? null, lines })
+    }
+    return result
+  }
+}
+
+/** @throws {LockstepError} `USAGE`, without quoting the text, which may be a misplaced password */
+export function parseUser(text: string): HsmUserRef {
+  const user = parseUserRef(text)
+  if (user !== null) return user
+  throw new LockstepError('USAGE', 'expected a user, such as app_crypto or CO:admin')
+}

@@ -1,0 +1,207 @@
+// How a change of passwords has ended, worded for the last screen and for notifications.
+
+import { hasCode, type LockstepError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import { summarizeUsers } from '../../core/model/hsm-user.js'
+import { formatDay, formatList } from '../../core/text/format.js'
+import { isRefusing } from '../../family/regions/condition.js'
+import type { RegionStatus, Status } from '../../family/regions/status.js'
+import { regionsWhere } from '../../family/regions/status.js'
+import type { Ending } from '../../family/results/command-result.js'
+import { exitCodeFor } from '../../family/results/command-result.js'
+import type { ChangingKind } from '../../family/state/document.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import { countTargets } from '../../hsm/api/target.js'
+import type { ChangeResult, PlanSummary } from '../../rotation/model/change.js'
+import { type Marked, problem, Table } from '../render/blocks.js'
+import type { Text, Verdict } from '../render/style.js'
+import { paint } from '../render/style.js'
+import type { EndingView } from './command-result.js'
+import { countDone } from './command-result.js'
+import { errorProblem } from './errors.js'
+import { problemsOf } from './findings.js'
+import { CHANGE_NAMES, DELIBERATE_PAUSES, passwordCell, problemsOfStatus } from './status.js'
+
+/** How the verdict begins for each kind of change that has ended. */
+const VERBS: Record<ChangingKind, string> = {
+  rotate: 'Rotated',
+  rollback: 'Rolled back',
+  repair: 'Set and verified',
+}
+
+/** A change that has begun, and so has a plan. */
+type Applied = ChangeResult & { readonly plan: PlanSummary }
+
+/**
+ * With `--all`, a family that was left alone may have nothing but an `Ending`.
+ * @param verb how the verdict about several families begins
+ */
+export function changeView(verb = 'Rotated'): EndingView<Ending | ChangeResult> {
+  return {
+    verdict: (results, count) =>
+      count > 1
+        ? countDone(
+            verb,
+            results,
+            count,
+            results.filter(({ changed, error }) => changed && !error),
+          )
+        : verdictOnChange(results[0]),
+    columns: ['Result', 'Detail'],
+    cells(result) {
+      const outcome = result.outcome.replaceAll('-', ' ')
+      const detail = result.reason ?? (wasApplied(result) ? describeBriefly(result) : '')
+      return [
+        exitCodeFor(result) ? paint(result.error ? 'failed' : 'warning', outcome) : outcome,
+        detail,
+      ]
+    },
+    details(result) {
+      if (!wasApplied(result)) return []
+      const { outcome, status, plan } = result
+      if (outcome !== 'done') return [regionsTable(result)]
+      const isScheduled = status.dueAt && kindOf(plan) === 'rotate' && plan.hasApplications
+      return isScheduled ? [`The next rotation is due on ${formatDay(status.dueAt)}.`] : []
+    },
+    firstSteps: stepsToStart,
+    problems(result) {
+      if (!('status' in result)) return []
+      const { outcome, error, status, findings, next } = result
+      if (error) return isDeliberate(error) ? [] : [errorProblem(error, error.remedy)]
+      if (outcome === 'blocked') return warnOfStopped(status)
+      if (!result.changed) return []
+      const behind = status.regions.flatMap(({ region, state }) =>
+        state === 'behind' ? problem('warning', `Logins in ${region} may fail until a repair`) : [],
+      )
+      return [...problemsOf(findings, next), ...behind, ...problemsOfStatus(status)]
+    },
+  }
+}
+
+/** Warns of the Regions that a change has left stopped, for a screen without a table of Regions. */
+export function warnOfStopped({ regions }: Status): Marked[] {
+  const stopped = formatList(regions.flatMap(({ region, stopped }) => (stopped ? region : [])))
+  return stopped
+    ? [
+        problem(
+          'failed',
+          `Applications in ${stopped} may be down. Keep them stopped until the change is finished.`,
+        ),
+      ]
+    : []
+}
+
+/**
+ * Without hooks, a person has stopped applications, perhaps for an earlier run. After a pause, this leaves
+ * out the Regions that have yet to change, since their applications would be in the way of a resume.
+ */
+export function stepsToStart(result: Ending | ChangeResult): Step[] {
+  if (!wasApplied(result)) return []
+  const { plan, status, converged, error } = result
+  const regions = status.regions
+    .filter(({ condition, state }) => condition === 'works' && state !== 'behind')
+    .flatMap(({ region }) => (error === null || converged.includes(region) ? region : []))
+  const mayBeStopped = plan.kind === 'rollback' || plan.stages.flat().some(({ stops }) => stops)
+  if (plan.hooks.length > 0 || !mayBeStopped || regions.length === 0) return []
+  return [
+    { instruction: `Start any stopped applications of ${plan.family} in ${formatList(regions)}` },
+  ]
+}
+
+/** One of several families has only a cell, which after a pause must tell what its table of Regions would. */
+function describeBriefly(result: Applied): string {
+  if (result.error === null) return verdictOnChange(result).text
+  return result.status.regions
+    .map((region) => `${region.region}: ${applicationsCell(region, result)}`)
+    .join('; ')
+}
+
+function wasApplied(result: Ending | ChangeResult): result is Applied {
+  return result.changed && 'plan' in result
+}
+
+/** A resume is a repair, but it's named after the change that it finishes. */
+function kindOf({ kind, finishes }: PlanSummary): ChangingKind {
+  if (kind === 'rotate' || kind === 'admins') return 'rotate'
+  return kind === 'rollback' ? kind : (finishes ?? 'repair')
+}
+
+/** Tells whether a person has asked for a pause, and nothing else has gone wrong. */
+function isDeliberate(error: LockstepError): boolean {
+  return DELIBERATE_PAUSES.includes(error.code) && error.text.details.length === 0
+}
+
+function verdictOnChange(result: Ending | ChangeResult): Verdict {
+  const { family, outcome, reason, error, findings } = result
+  if (outcome === 'not-due') return { tone: 'ok', text: `${family} isn't due: ${reason}` }
+  if (!wasApplied(result))
+    return {
+      tone: outcome === 'blocked' ? 'warning' : 'ok',
+      text: `${family} wasn't changed: ${reason}`,
+    }
+  if (error) return verdictOnPause(result, error)
+
+  const { plan } = result
+  const isRehearsal = plan.restartsAll && kindOf(plan) === 'repair'
+  const verb = isRehearsal ? 'Rehearsed the hooks, and verified' : VERBS[kindOf(plan)]
+  const verified = verifiedTargets(result)
+  const where = verified.length > 0 ? ` on ${countTargets(verified)}` : ''
+  const text = `${verb} the password of ${summarizeUsers(plan.users)}${where}`
+  // Without their keys, applications can't work, even though the login succeeded.
+  if (findings.length > 0)
+    return { tone: 'failed', text: `${text}, but applications may lack keys` }
+  return outcome === 'done'
+    ? { tone: 'ok', text }
+    : { tone: 'warning', text: `${text}, but not everywhere` }
+}
+
+function verdictOnPause({ family, plan, stopped, status }: Applied, error: LockstepError): Verdict {
+  const paused = `Paused the ${CHANGE_NAMES[kindOf(plan)]} of ${family}`
+  const down = formatList([...new Set([...stopped, ...regionsWhere(status, isRefusing)])])
+  if (down && plan.hasApplications)
+    return { tone: 'failed', text: `${paused}, and ${down} may be down` }
+  return {
+    tone: 'warning',
+    text: isDeliberate(error)
+      ? `${paused}: ${error.code === 'INTERRUPTED' ? 'it was interrupted' : error.text.headline}`
+      : paused,
+  }
+}
+
+/** Returns what this run's logins have reached: HSMs with CMU, but only clusters with CloudHSM CLI. */
+function verifiedTargets({ plan, status }: Applied): readonly string[] {
+  const isByHsm = capabilitiesOf(plan.utility).target === 'HSM'
+  return status.regions
+    .flatMap(({ clusters }) => clusters)
+    .flatMap(({ clusterId, hsms, verified }): readonly string[] => {
+      if (verified === null || hsms.length === 0) return []
+      return isByHsm ? verified.hsms : [clusterId]
+    })
+}
+
+function regionsTable(result: Applied): Table {
+  const { status, plan } = result
+  const rows = status.regions.map((region) => [
+    region.region,
+    passwordCell(region, status),
+    plan.hasApplications ? applicationsCell(region, result) : '',
+  ])
+  return new Table(['Region', 'Password', 'Applications'], rows)
+}
+
+/** lockstep knows of applications only through its hooks and its logins. */
+function applicationsCell(
+  { region, state, condition }: RegionStatus,
+  { stopped, restarted, error }: Applied,
+): Text {
+  // With a password that the HSMs don't have, applications would lock their user.
+  if (stopped.includes(region))
+    return paint('failed', hasCode(error, 'HOOK_FAILED') ? 'may be stopped' : 'must stay stopped')
+  if (state === 'skipped' || state === 'lost') return 'not touched'
+  const hook = restarted.includes(region) ? 'restarted, ' : ''
+  if (condition === 'cold') return `${hook}no HSMs`
+  if (condition === 'works') return `${hook}login works`
+  if (condition === 'without-keys') return paint('failed', `${hook}no keys`)
+  if (isRefusing(condition)) return paint('failed', `${hook}login refused`)
+  return paint('unknown', `${hook}login not verified`)
+}

@@ -1,0 +1,94 @@
+// The readiness page for auditors. It begins with an overview, and has the blocks of the screen below that.
+
+import type { FamilyCheck } from '../../check/check-family.js'
+import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import { userName } from '../../core/model/hsm-user.js'
+import { formatDay, formatDuration, formatMinute } from '../../core/text/format.js'
+import type { Row } from '../render/blocks.js'
+import { Facts, Table } from '../render/blocks.js'
+import { renderReport, section, toHtml } from '../render/html.js'
+import { paint } from '../render/style.js'
+import type { CheckReport } from './check.js'
+import {
+  checkedRegionsTable,
+  LOGIN_CELLS,
+  READINESS,
+  renderProblems,
+  verdictOnChecks,
+  worstLast,
+} from './check.js'
+import { historyTable } from './history.js'
+import { describePasswordAge } from './status.js'
+import { lastStep, renderSteps } from './step.js'
+
+const TERMS = new Facts(
+  [
+    'Ready',
+    'At the time of the check, nothing that it looked at would fail if the other Regions were lost.',
+  ],
+  ['Not ready', 'The check found a problem. The Regions may still have worked.'],
+  [
+    'Login',
+    "lockstep logged in with the password that the Region's applications get. CloudHSM CLI logs in to a whole cluster, and CMU to each HSM.",
+  ],
+  [
+    'Cold',
+    "A standby without HSMs. It would start from its last backup, and lack all newer keys, so the backup's age is its RPO.",
+  ],
+  ['Keys', 'How many keys the users had. A key pair counts as two.'],
+)
+
+/** Renders a check as one HTML file. */
+export function renderCheckPage(
+  { checkedAt, families }: CheckReport,
+  repeated: RepeatedFlags,
+): string {
+  const sorted = worstLast(families.toReversed()).reverse()
+  function all(key: 'family' | 'by' | 'accounts'): string {
+    return [...new Set(families.flatMap((family) => family[key]))].join(', ') || 'not known'
+  }
+  const overview = [
+    verdictOnChecks(families),
+    new Facts(
+      ['Checked', formatMinute(checkedAt)],
+      ['By', all('by')],
+      ['Account', all('accounts')],
+    ),
+    new Table(
+      ['Family', 'State', 'Source', 'Standby', "Standby's login", "Standby's last backup"],
+      sorted.flatMap((family) => standbyRows(family, checkedAt)),
+    ),
+  ]
+  const findings = [...renderProblems(sorted, true), ...renderSteps(lastStep(worstLast(families)))]
+  const details = sorted.map((check) => {
+    return section(families.length > 1 ? verdictOnChecks([check]) : 'Regions and history', [
+      `Users: ${check.users.map(userName).join(', ') || 'not known'}`,
+      checkedRegionsTable(check, true),
+      check.password ? describePasswordAge(check.password) : '',
+      historyTable(check.history, true),
+    ])
+  })
+  const simulated = families.some((family) => family.simulated)
+  const about = { kind: 'readiness check', names: all('family'), at: checkedAt, simulated }
+  return renderReport(
+    about,
+    [toHtml(overview), section('Findings and notes', findings, repeated), details],
+    TERMS,
+  )
+}
+
+/** Every Region but the source's is a standby. */
+function standbyRows({ family, state, regions }: FamilyCheck, checkedAt: string): Row[] {
+  const [source, ...standbys] = regions
+  const { tone, text } = READINESS[state]
+  const start = [paint('heading', family), paint(tone, text), source?.region ?? '-']
+  if (standbys.length === 0) return [[...start, source ? 'none' : '-']]
+  return standbys.map(({ region, condition, backupAt }, at) => [
+    ...start.map((cell) => (at === 0 ? cell : '')),
+    region,
+    condition === 'cold' ? 'cold' : LOGIN_CELLS[condition],
+    backupAt
+      ? `${formatDuration(Date.parse(checkedAt) - Date.parse(backupAt))} old, from ${formatDay(backupAt)}`
+      : 'none found',
+  ])
+}

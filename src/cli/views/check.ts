@@ -1,0 +1,160 @@
+// The screen of `check`, whose blocks its HTML page shows too.
+
+import type { FamilyCheck, RegionCheck } from '../../check/check-family.js'
+import { formatList } from '../../core/text/format.js'
+import type { Condition } from '../../family/regions/condition.js'
+import type { Finding, Readiness } from '../../family/results/findings.js'
+import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
+import { countTargets } from '../../hsm/api/target.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
+import type { Text, Verdict } from '../render/style.js'
+import { cellOf, paint, timeText } from '../render/style.js'
+import { countNotes, listProblems, problemsOf } from './findings.js'
+import { describePasswordAge, renderOutage } from './status.js'
+import { lastStep, renderSteps } from './step.js'
+
+/** What `check` prints as JSON. `checkedAt` is UTC, ISO 8601. */
+export interface CheckReport {
+  readonly checkedAt: string
+  readonly families: readonly FamilyCheck[]
+}
+
+/** The verdict for each state. `worstLast` relies on the order, which is from best to worst. */
+export const READINESS: Record<Readiness, Verdict> = {
+  ready: { tone: 'ok', text: 'ready' },
+  unknown: { tone: 'unknown', text: 'unknown' },
+  'not-ready': { tone: 'failed', text: 'not ready' },
+}
+
+/** What a check's logins have shown about a Region. */
+export const LOGIN_CELLS: Record<Condition, Text> = {
+  works: 'ok',
+  'without-keys': 'ok',
+  degraded: paint('failed', 'partly refused'),
+  refuses: paint('failed', 'refused'),
+  stopped: paint('failed', 'stopped'),
+  cold: '-',
+  unreachable: paint('unknown', 'unreachable'),
+  untried: paint('unknown', 'not verified'),
+}
+
+/** The notes that a screen always shows, because they cost money or keys. The others are counted. */
+const SHOWN_NOTES: readonly Finding['code'][] = ['STARTED', 'OLD_BACKUP']
+
+/** Renders one family's Regions, or a row for each family. With `verbose`, each gets its whole screen. */
+export function renderCheck({ families }: CheckReport, verbose = false): Block[] {
+  const sorted = worstLast(families)
+  const step = renderSteps(lastStep(sorted))
+  if (families.length === 1 || verbose)
+    return paragraphs(...sorted.map((one) => renderFamilyCheck(one, verbose)), step)
+
+  // The worst families come last, because the first rows of a long table scroll off the screen.
+  const rows = sorted.map((check) => [
+    check.family,
+    check.outage ? paint('warning', 'failed over') : cellOf(READINESS[check.state]),
+    listWorkingRegions(check) || paint('unknown', 'none verified'),
+    check.regions.flatMap(({ region, hsms }) => (hsms === 0 ? region : [])).join(', '),
+  ])
+  return paragraphs(
+    verdictOnChecks(families),
+    new Table(['Family', 'State', 'Logins work in', 'Cold'], rows),
+    renderProblems(families, false),
+    step,
+  )
+}
+
+/** Renders one family without its next step. */
+function renderFamilyCheck(check: FamilyCheck, verbose: boolean): Block[] {
+  const { state, password } = check
+  return paragraphs(
+    verdictOnChecks([check]),
+    checkedRegionsTable(check, verbose),
+    password !== null && (state === 'ready' || verbose) && describePasswordAge(password),
+    renderProblems([check], verbose),
+  )
+}
+
+/** Returns a row for each of a family's Regions. */
+export function checkedRegionsTable({ regions, outage }: FamilyCheck, verbose: boolean): Table {
+  const rows = regions.map(({ region, clusters, hsms, condition, keys, backupAt }) => [
+    region,
+    (verbose && clusters.join(' ')) || '-',
+    hsms === 0 ? 'cold' : String(hsms ?? '-'),
+    outage?.lost.includes(region) ? paint('warning', 'lost') : LOGIN_CELLS[condition],
+    String(keys ?? '-'),
+    backupAt ? timeText(backupAt) : '-',
+  ])
+  return new Table(['Region', 'Cluster', 'HSMs', 'Login', 'Keys', 'Last backup'], rows)
+}
+
+/** Says in one line whether the families are ready. */
+export function verdictOnChecks(families: readonly FamilyCheck[]): Headline {
+  const { tone } = READINESS[readinessOf(families.flatMap(({ findings }) => findings))]
+  const [first, second] = families
+  if (families.every(({ outage }) => outage)) {
+    const subject = second ? `${families.length} families are` : `${first?.family} is`
+    const isUp = families.every((one) => listWorkingRegions(one) && !one.needsAttention)
+    return isUp
+      ? new Headline('warning', `${subject} failed over, so not ready until you fail back`)
+      : new Headline('failed', `${subject} failed over, with problems`)
+  }
+  if (first && !second) return new Headline(tone, describeReadiness(first))
+  const ready = families.filter(({ state }) => state === 'ready').length
+  return new Headline(
+    tone,
+    `${ready} of ${families.length} families ${ready === 1 ? 'is' : 'are'} ready`,
+  )
+}
+
+/** Names the Regions that are in the family's state, unless all of them are. */
+function describeReadiness({ family, state, regions, accepted }: FamilyCheck): string {
+  const alike = regions.filter((region) => region.state === state).map(({ region }) => region)
+  const where = alike.length === regions.length ? '' : ` in ${formatList(alike)}`
+  if (state === 'unknown') return `Can't tell whether ${family} is ready${where}`
+  if (state === 'not-ready') {
+    const allWork = accepted.length > 0 && regions.every(({ works, hsms }) => works || hsms === 0)
+    return `${family} isn't ready${where}${allWork ? ', although logins work' : ''}`
+  }
+  return `${family} is ready${where}: logins work on ${countTargets(accepted)}`
+}
+
+/** Lists the families' findings. `verbose` adds the notes, and what wasn't checked. */
+export function renderProblems(families: readonly FamilyCheck[], verbose: boolean): Block[] {
+  const isHidden = ({ severity, code }: Finding) =>
+    severity === 'note' && !verbose && !SHOWN_NOTES.includes(code)
+  const problems = listProblems(families, ({ findings, next, outage, notChecked }) => {
+    const shown = findings.filter((one) => !isHidden(one) && one.code !== 'FAILED_OVER')
+    const gaps = verbose ? notChecked.map((what) => problem('warning', `Not checked: ${what}`)) : []
+    return [...renderOutage(outage), ...problemsOf(shown, next, verbose), ...gaps]
+  })
+  const { length } = listProblems(families, ({ findings }) =>
+    problemsOf(findings.filter(isHidden), null),
+  )
+  return [...problems, ...countNotes(length)]
+}
+
+/** Lists the Regions that work. Empty if no Region is known to work. */
+export function listWorkingRegions({
+  regions,
+}: {
+  regions: readonly Pick<RegionCheck, 'region' | 'works'>[]
+}): string {
+  return regions.flatMap(({ region, works }) => (works ? region : [])).join(', ')
+}
+
+/**
+ * Returns the first line of the worst finding, or an empty string if the family is ready. Keys come
+ * last, so that a new key doesn't hide why an alarm rings.
+ */
+export function reasonOf({ state, findings }: FamilyCheck): string {
+  const worst = findings.find((one) => one.severity !== 'note' && !isAboutKeys(one)) ?? findings[0]
+  return state === 'ready' ? '' : (worst?.message.headline ?? '')
+}
+
+/** Sorts the ready families first, and those that aren't ready last. */
+export function worstLast(families: readonly FamilyCheck[]): FamilyCheck[] {
+  return Object.keys(READINESS).flatMap((state) =>
+    families.filter((family) => family.state === state),
+  )
+}

@@ -1,0 +1,106 @@
+// The last screen of a change, for one family or for several, and each family's notification.
+
+import type { Step } from '../../core/errors/step.js'
+import type { Ending } from '../../family/results/command-result.js'
+import { byOutcome, exitCodeFor, Failure, OUTCOMES } from '../../family/results/command-result.js'
+import { TakenOver } from '../../family/state/stored-state.js'
+import type { NoticeView } from '../outbox.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, type Marked, paragraphs, Table } from '../render/blocks.js'
+import type { Text, Verdict } from '../render/style.js'
+import { paint } from '../render/style.js'
+import { errorProblem, renderError, reportOf } from './errors.js'
+import { listProblems } from './findings.js'
+import { lastStep, renderSteps } from './step.js'
+
+/** The parts of the last screen that differ between commands. */
+export interface EndingView<Result extends Ending> {
+  /** @param count how many families the command had. Those without a result have failed. */
+  verdict(results: readonly [Result, ...Result[]], count: number): Verdict
+  /** The titles of the columns that follow the family's name. */
+  readonly columns: readonly string[]
+  cells(result: Result): Text[]
+  /** Returns what a screen about one family has in place of that table. */
+  details?(result: Result): Block[]
+  /** Returns what is wrong, or needs attention. */
+  problems(result: Result): Marked[]
+  /** Returns what a person must do after the ending's `delivery`, and before its next step. */
+  firstSteps?(result: Result): readonly Step[]
+}
+
+/** Renders the last screen. It's empty after a plan that was only shown, unless a family has failed. */
+export function renderEndings<Result extends Ending>(
+  endings: readonly (Result | Failure)[],
+  view: EndingView<Result>,
+): Block[] {
+  if (!endings.some(wasCarriedOut)) return []
+  const [only] = endings.length === 1 ? endings : []
+  if (only instanceof Failure) return renderError(only.error)
+
+  const results = endings.filter((one): one is Result => !(one instanceof Failure))
+  const [first, ...others] = results
+  const { tone, text }: Verdict = first
+    ? view.verdict([first, ...others], endings.length)
+    : { tone: 'failed', text: 'The command failed for every family' }
+  const rows = endings.map((one) => [
+    one.family,
+    ...(one instanceof Failure ? [paint('failed', 'failed')] : view.cells(one)),
+  ])
+  const hasNews = results.some(({ outcome }) => outcome !== 'up-to-date')
+  const unplanned = endings.filter(({ outcome }) => outcome !== 'planned')
+  return paragraphs(
+    new Headline(tone, text),
+    hasNews && ((only && view.details?.(only)) ?? new Table(['Family', ...view.columns], rows)),
+    listProblems(endings, (one) =>
+      one instanceof Failure ? [errorProblem(one.error)] : view.problems(one),
+    ),
+    renderSteps(
+      ...results.flatMap((one) => [one.delivery, ...(view.firstSteps?.(one) ?? [])]),
+      lastStep(byOutcome(unplanned)),
+    ),
+  )
+}
+
+/**
+ * Returns a verdict that counts the families for which a command has succeeded.
+ * @param verb such as `Rotated`
+ */
+export function countDone(
+  verb: string,
+  results: readonly Ending[],
+  count: number,
+  done = results.filter(({ outcome }) => outcome === 'done'),
+): Verdict {
+  const planned = results.filter(({ outcome }) => outcome === 'planned').length
+  const text =
+    planned > 0
+      ? `Would change ${planned} of ${count} families`
+      : `${verb} ${done.length} of ${count} families`
+  if (results.length < count || results.some(({ error }) => error)) return { tone: 'failed', text }
+  if (planned > 0 || results.some(exitCodeFor)) return { tone: 'warning', text }
+  if (done.length === 0) return { tone: 'ok', text: 'There was nothing to do' }
+  return { tone: 'ok', text: `${verb} ${done.length} ${done.length === 1 ? 'family' : 'families'}` }
+}
+
+/** Builds a family's notification, which says what its own screen would. Null if it gets none. */
+export function noticeOf<Result extends Ending>(
+  ending: Result | Failure,
+  view: EndingView<Result>,
+): NoticeView | null {
+  if (ending instanceof Failure) return failureNotice(ending.error)
+  const { outcome, error, findings } = ending
+  if (!OUTCOMES[outcome].notifies) return null
+  const cause = error ?? findings.find(({ severity }) => severity !== 'note')
+  return { outcome, code: cause?.code ?? null, lines: renderEndings([ending], view) }
+}
+
+/** Builds the notification for an error that a run has thrown. */
+export function failureNotice(error: unknown): NoticeView {
+  const wasTakenOver = error instanceof TakenOver
+  return { outcome: 'failed', code: reportOf(error).code, lines: renderError(error), wasTakenOver }
+}
+
+/** Tells whether there is more to show than the plan, which the operator has just seen. */
+export function wasCarriedOut({ outcome }: Pick<Ending, 'outcome'>): boolean {
+  return outcome !== 'declined' && outcome !== 'planned'
+}

@@ -1,0 +1,67 @@
+// The screen of `doctor`.
+
+import { distinctBy, groupBy } from '../../core/collections.js'
+import { capitalized, counted } from '../../core/text/format.js'
+import type { Diagnosis } from '../../doctor/diagnose.js'
+import { needsInit } from '../../doctor/diagnose.js'
+import type { DoctorCheck } from '../../doctor/doctor-check.js'
+import type { Block, Fact } from '../render/blocks.js'
+import { Facts, Headline, paragraphs, problem, Table } from '../render/blocks.js'
+import type { Text } from '../render/style.js'
+import { paint } from '../render/style.js'
+import { countNotes } from './findings.js'
+import { renderSteps } from './step.js'
+
+/** The checks that are made in each Region. */
+const TOPICS: readonly DoctorCheck['topic'][] = [
+  'identity',
+  'cluster',
+  'route',
+  'state',
+  'secret',
+  'admin',
+]
+
+/** Renders a row for each Region, and what is wrong. With `verbose`, it lists every check. */
+export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): Block[] {
+  const failed = checks.filter(({ code }) => code !== null)
+  const passed = checks.filter(({ code, checked }) => checked && code === null)
+  // A route that wasn't tried, and who can read the state, are never just counted.
+  const notes = checks.filter(({ checked }) => !checked)
+  const shown = notes.filter(({ topic }) => verbose || topic === 'state' || topic === 'route')
+  const rows = [...groupBy(checks, ({ region }) => region)].flatMap(([region, own]) =>
+    region
+      ? [[region, ...TOPICS.map((name) => cellOfChecks(own.filter(({ topic }) => topic === name)))]]
+      : [],
+  )
+  const facts = passed
+    .filter(({ topic }) => verbose || topic === 'utility' || topic === 'identity')
+    .map(
+      ({ topic, region, message }): Fact => [
+        verbose && region ? `${region} ${topic}` : capitalized(topic),
+        message.headline,
+      ],
+    )
+  return paragraphs(
+    failed.length > 0
+      ? new Headline('failed', `Found ${counted(failed.length, 'problem')}`)
+      : new Headline('ok', 'Found no problem with the utility, the routes or the access to AWS'),
+    new Table(['Region', ...TOPICS.map(capitalized)], rows),
+    new Facts(...distinctBy(facts, String)),
+    [
+      // One `init` cures all missing secrets, so it's named only once, as the next step.
+      ...distinctBy(failed, ({ message }) => String(message)).map((check) =>
+        problem('failed', check.message, needsInit(check) ? null : check.remedy),
+      ),
+      ...shown.map(({ message }) => problem('warning', message)),
+      ...countNotes(notes.length - shown.length),
+    ],
+    renderSteps(next),
+  )
+}
+
+function cellOfChecks(checks: readonly DoctorCheck[]): Text {
+  if (checks.some(({ code }) => code !== null)) return paint('failed', 'failed')
+  if (checks.some(({ checked }) => !checked)) return paint('unknown', 'not tried')
+  return checks.length > 0 ? 'ok' : '-'
+}

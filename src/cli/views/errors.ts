@@ -1,0 +1,203 @@
+// Turns errors into text and exit codes. It also rewords oclif's usage errors, because they quote
+// what was typed, which may be a misplaced password.
+
+import type { Command, Config } from '@oclif/core'
+import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import { stepLines } from '../../core/errors/step.js'
+import { formatList, nearest } from '../../core/text/format.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, Marked, paragraphs } from '../render/blocks.js'
+import { joinText, paint } from '../render/style.js'
+import { renderSteps } from './step.js'
+
+/** Words that people type for a command, in lower case. Most are AWS's own commands. */
+const SYNONYMS = new Map([
+  ['syncuser', 'users sync --help'],
+  ['users replicate', 'users sync --help'],
+  ['user replicate', 'users sync --help'],
+  ['listusers', 'users list'],
+  ['changepswd', 'users set-password --help'],
+  ['change-password', 'users set-password --help'],
+  ['loginhsm', 'users verify --help'],
+  ['login', 'users verify --help'],
+  ['synckey', 'keys sync'],
+  ['keys replicate', 'keys sync'],
+  ['key replicate', 'keys sync'],
+  ['describe-clusters', 'clusters list'],
+  ['rotate undo', 'rotate rollback'],
+  ['rotate continue', 'rotate resume'],
+])
+
+/** An error as `--json` prints it. */
+interface ErrorReport {
+  readonly code: string
+  readonly message: Message
+  readonly remedy: Step | null
+}
+
+/**
+ * Returns the parts of an error that are safe to show. Anything but a `LockstepError` is a bug, and
+ * shows only its name and stack frames, since its message may quote a password.
+ */
+export function reportOf(error: unknown): ErrorReport {
+  if (error instanceof LockstepError)
+    return { code: error.code, message: error.text, remedy: error.remedy }
+  const { name = 'error', message = '', stack = '' } = Object(error) as Partial<Error>
+  const frames = stack.replace(message, '').match(/^ +at .*/gm) ?? []
+  return {
+    code: 'BUG',
+    message: new Message(`unexpected ${name}`, ...frames),
+    remedy: {
+      instruction: 'Please report this bug. To see whether anything has changed:',
+      command: new LockstepCommand('status'),
+    },
+  }
+}
+
+/**
+ * Renders an error for people, so that it ends with what to do.
+ * @param effect a sentence about what the command has changed, if a person would wonder
+ */
+export function renderError(error: unknown, effect = ''): Block[] {
+  const { code, message, remedy } = reportOf(error)
+  const lastLine = paint('detail', effect ? `${effect} (${code})` : `Code: ${code}`)
+  // A remedy without a command often only explains, so it isn't called a step.
+  const advice = remedy?.command ? renderSteps(remedy) : stepLines(remedy)
+  return paragraphs(
+    [new Headline('failed', message.headline), ...message.details, lastLine],
+    advice,
+  )
+}
+
+/** Returns an error as one of a screen's problems, with its code. */
+export function errorProblem({ code, text }: LockstepError, remedy: Step | null = null): Marked {
+  const headline = joinText([text.headline, paint('detail', `(${code})`)])
+  return new Marked('failed', headline, [...text.details, ...stepLines(remedy)])
+}
+
+/**
+ * Turns an error of oclif's parser into a `USAGE` error. oclif's own message isn't shown, because
+ * it quotes what was typed, which may be a misplaced password.
+ */
+export function usageError(error: Error, command: Command.Class): LockstepError {
+  const message = describeMistake(error, command)
+  const help = helpStep('See the arguments and flags:', `${command.id.replace(':', ' ')} --help`)
+  if (error instanceof LockstepError)
+    return new LockstepError('USAGE', message, error.remedy ?? help)
+  if (!/^Missing|Missing required flag/.test(error.message))
+    return new LockstepError('USAGE', message, help)
+  const example = helpStep('Put your own values into this example:', exampleOf(command))
+  return new LockstepError('USAGE', message, { ...example, alternative: help })
+}
+
+/**
+ * Returns a step that shows how a command is written. The command line couldn't be parsed, so there
+ * are no flags to repeat.
+ * @param words what follows "lockstep"
+ */
+function helpStep(instruction: string, words: string): Step {
+  return { instruction, command: ExternalCommand.of<string>('lockstep', words) }
+}
+
+/** An example's Region may be one of the user's own, so it must not look like advice to paste. */
+function exampleOf({ examples }: Command.Class): string {
+  return String(examples[0])
+    .replace('lockstep ', '')
+    .replace(/(?<=--(lost|from|to) )[a-z]+-[a-z]+-\d/g, 'REGION')
+}
+
+function describeMistake(error: Error, { flags = {}, args }: Command.Class): string | Message {
+  const { message } = error
+  // If a flag's `parse` threw the error, oclif has put the flag's name before its `message`.
+  if (error instanceof LockstepError) {
+    const flag = /^Parsing (\S+)/.exec(message)?.[1]
+    return flag === undefined ? error.text : error.text.withPrefix(`${flag}: `)
+  }
+  if (message.startsWith('Unexpected argument')) return 'too many arguments'
+  if (message.startsWith('Missing')) return `missing ${Object.keys(args).join(' ').toUpperCase()}`
+  if (message.startsWith('Nonexistent flag'))
+    return describeUnknownFlag(message, Object.keys(flags))
+  if (message.startsWith('Flag --')) return message.replace('Flag ', '')
+  const name = /--([\w-]+)/.exec(message)?.[1] ?? ''
+  const flag = flags[name]
+  if (message.startsWith('Expected --') && flag?.type === 'option') {
+    return `--${name} takes ${formatList(flag.options ?? [], 'or')}`
+  }
+  const missing = message.match(/(?<=Missing required flag )[\w-]+/g)
+  if (missing !== null) return `missing ${formatList(missing.map((each) => `--${each}`))}`
+  const clash = /(--[\w-]+).* cannot also be provided when using (--[\w-]+)/.exec(message)
+  if (clash !== null) return `${clash[2]} can't be used with ${clash[1]}`
+  const needed = /must be provided when using (--[\w-]+): ([\w, -]+)/.exec(message)
+  return needed === null ? 'a flag is missing or wrong' : `${needed[1]} needs ${needed[2]}`
+}
+
+/**
+ * Describes an unknown flag, and suggests a similar one. To avoid showing a password, it quotes the
+ * flag only if it's a single character or lowercase words, and never quotes the value.
+ */
+function describeUnknownFlag(message: string, known: readonly string[]): string {
+  const typed = /: (--[a-z-]+|-\w)(?=[\s,=]|$)/.exec(message)?.[1]
+  const similar = mostSimilar(/--?([\w-]+)/.exec(message)?.[1] ?? '', [...known, 'json'])
+  const fault = typed === undefined ? 'unknown flag' : `unknown flag ${typed}`
+  return similar === undefined ? fault : `${fault}; did you mean --${similar}?`
+}
+
+/**
+ * Returns the error for an unknown command, with a suggestion. oclif's plugin-not-found isn't used,
+ * because it quotes whatever was typed, even a misplaced password.
+ * @param families the names in lockstep.yaml, which are safe to repeat
+ */
+export function unknownCommand(
+  [first = '', second = '']: string[],
+  config: Config,
+  families: readonly string[] = [],
+): LockstepError {
+  const names = config.commandIDs.map((id) => id.replace(':', ' '))
+  const isTopic = names.some((name) => name.startsWith(`${first} `))
+  const typed = isTopic && /^\w/.test(second) ? [first, second] : [first]
+  const last = typed.at(-1) ?? ''
+  const words = [...names.flatMap((name) => name.split(' ')), ...SYNONYMS.keys()]
+  const shown = families.includes(last) || isSafeToShow(last, words) ? ` "${typed.join(' ')}"` : ''
+
+  const family = families.includes(second) ? ` ${second}` : ''
+  const meant = guessCommand(first, family || second.startsWith('-') ? '' : second, names)
+  const step = helpStep('Try this instead:', meant.endsWith('--help') ? meant : meant + family)
+  return new LockstepError('USAGE', `unknown command${shown}`, step)
+}
+
+/** Returns the words after "lockstep" that a person has probably meant, or else those for the help. */
+function guessCommand(first: string, second: string, names: readonly string[]): string {
+  const both = `${first} ${second}`
+  const [synonym] = [both, first, second].flatMap(
+    (words) => SYNONYMS.get(words.toLowerCase()) ?? [],
+  )
+  if (synonym) return synonym
+  const inTopic = names.flatMap((name) =>
+    name.startsWith(`${first} `) ? name.slice(first.length + 1) : [],
+  )
+  if (inTopic.length === 0) return nearest(both, names)[0] ?? mostSimilar(first, names) ?? '--help'
+  if (first === 'rotate' && second === '') return 'rotate start'
+  // In `rotate status`, the second word is a command of its own, and no misspelled `start`.
+  if (names.includes(second)) return second
+  return `${first} ${mostSimilar(second, inTopic) ?? '--help'}`
+}
+
+/** Finds the name with the closest spelling, or else the one with the most words in `typed`. */
+function mostSimilar(typed: string, names: readonly string[]): string | undefined {
+  function sharedWords(name: string): number {
+    const words = name.split(/[ -]/)
+    return words.filter((word) => word.length > 2 && typed.toLowerCase().includes(word)).length
+  }
+  const sharing = names.filter(sharedWords).sort((a, b) => sharedWords(b) - sharedWords(a))
+  return nearest(typed, names)[0] ?? sharing[0]
+}
+
+/**
+ * Tells whether a typed word is safe to show. It must have only letters and hyphens, and either
+ * resemble a known word or be shorter than seven characters, the minimum for an HSM password.
+ */
+function isSafeToShow(word: string, known: readonly string[]): boolean {
+  return /^[a-z-]+$/i.test(word) && (word.length < 7 || nearest(word, known).length > 0)
+}

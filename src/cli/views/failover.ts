@@ -1,0 +1,143 @@
+// The last screens of `dr failover` and `dr failback`.
+
+import { formatDay, formatList } from '../../core/text/format.js'
+import type { Failback } from '../../dr/failback/failback.js'
+import type { Failover } from '../../dr/failover/failover-result.js'
+import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
+import type { Condition } from '../../family/regions/condition.js'
+import { readinessOf } from '../../family/results/findings.js'
+import type { Text, Verdict } from '../render/style.js'
+import { paint } from '../render/style.js'
+import { stepsToStart, warnOfStopped } from './change-result.js'
+import { listWorkingRegions } from './check.js'
+import type { EndingView } from './command-result.js'
+import { countDone } from './command-result.js'
+import { errorProblem } from './errors.js'
+import { problemsOf } from './findings.js'
+import { countByRegion } from './keys.js'
+
+/** Whether applications can use a Region, in words that follow its name. */
+const REMAINING: Record<Condition, Verdict> = {
+  works: { tone: 'ok', text: 'works' },
+  refuses: { tone: 'failed', text: 'refuses its password' },
+  degraded: { tone: 'failed', text: 'refuses its password on some HSMs' },
+  'without-keys': { tone: 'failed', text: "doesn't work: its user sees no key" },
+  stopped: { tone: 'warning', text: 'may be down: a password change is unfinished' },
+  cold: { tone: 'warning', text: 'is cold: it has no HSMs' },
+  unreachable: { tone: 'unknown', text: 'is unreachable' },
+  untried: { tone: 'unknown', text: "couldn't be verified" },
+}
+
+/** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
+export function failoverView(verbose = false): EndingView<Failover> {
+  return {
+    verdict: verdictOnFailover,
+    columns: ['Send traffic to', 'Keys', 'Not usable'],
+    cells: (failover) => [
+      listWorkingRegions(failover) || paint('failed', 'no Region yet'),
+      describeRemainingKeys(failover),
+      failover.regions
+        .flatMap(({ region, works, hsms }) =>
+          works ? [] : `${region}${hsms === 0 ? ' (cold)' : ''}`,
+        )
+        .join(', '),
+    ],
+    problems({ findings, error, next }) {
+      const shown = findings.filter(({ code }) => code !== error?.code)
+      return [...(error ? [errorProblem(error)] : []), ...problemsOf(shown, next, verbose)]
+    },
+    firstSteps: ({ needsCluster, regions, findings, change }) => [
+      ...(needsCluster || verbose ? regions.flatMap(({ create }) => create) : []),
+      // This note says that applications need a password which no secret gives them.
+      ...findings.flatMap(
+        ({ code, severity, remedy }) => (code === 'BEHIND' && severity === 'note' && remedy) || [],
+      ),
+      ...(change ? stepsToStart(change) : []),
+    ],
+  }
+}
+
+/** @param verbose whether to show each finding's remedy */
+export function failbackView(verbose = false): EndingView<Failback> {
+  return {
+    verdict: verdictOnFailback,
+    columns: ['Send traffic to', 'Password', 'Keys copied'],
+    cells: cellsOfFailback,
+    problems: ({ error, change, findings, next }) =>
+      error && change
+        ? [...warnOfStopped(change.status), errorProblem(error, error.remedy)]
+        : problemsOf(findings, next, verbose),
+  }
+}
+
+/** Says whether a family works in a Region. People move their traffic on this line. */
+export function verdictOnRemaining({ region, condition }: RemainingRegion): Verdict {
+  const { tone, text } = REMAINING[condition]
+  return { tone, text: `${region} ${text}` }
+}
+
+function verdictOnFailover(failovers: readonly Failover[], count: number): Verdict {
+  const lost = formatList([...new Set(failovers.flatMap((one) => one.lost))])
+  const from = lost && ` from ${lost}`
+  const hold = failovers.some(({ holdsJobs }) => holdsJobs)
+    ? '. Scheduled rotations are on hold.'
+    : ''
+  const good = failovers.filter(({ outcome }) => outcome === 'done' || outcome === 'planned')
+  if (good.length < count)
+    return { tone: 'failed', text: `The failover${from} isn't complete${hold}` }
+  const verb = failovers.some(({ isDryRun }) => isDryRun) ? 'Would fail over' : 'Failed over'
+  return { tone: 'ok', text: verb + from + hold }
+}
+
+/** Keys can't be compared with a lost Region, but those of a cluster that was cold are counted. */
+function describeRemainingKeys({ regions }: Failover): string {
+  const working = regions.filter(({ works }) => works)
+  const cells = working.map(({ region, findings, started, keys, backupAt }) => {
+    if (!findings.some(({ code }) => code === 'STARTED')) return 'not compared'
+    // Once a cluster has started, its newest backup is no longer the one that it has started from.
+    const backup = started && backupAt ? `the backup of ${formatDay(backupAt)}` : 'a backup'
+    return `${keys ?? 'those'}${working.length > 1 ? ` in ${region}` : ''} from ${backup}`
+  })
+  return [...new Set(cells)].join('; ') || '-'
+}
+
+function verdictOnFailback(failbacks: readonly Failback[], count: number): Verdict {
+  const ended = failbacks.filter(({ changed, error }) => changed && !error)
+  const needless = failbacks.filter(({ outcome }) => outcome === 'up-to-date')
+  if (needless.length === count)
+    return { tone: 'ok', text: 'There is no failover to end, so lockstep has checked nothing' }
+  if (ended.length + needless.length < count) {
+    if (count > 1) return countDone('Failed back', failbacks, count, ended)
+    return { tone: 'failed', text: 'Paused the failback. Leave the traffic where it is.' }
+  }
+  const returned = formatList([...new Set(ended.flatMap((one) => one.returned))])
+  const text = `Failed back${returned && ` to ${returned}`}`
+  if (ended.some(({ findings }) => readinessOf(findings) !== 'ready'))
+    return { tone: 'warning', text: `${text}, with work left to do` }
+  const advice = ended.every(listReturned)
+    ? '. Once applications run there, move traffic back.'
+    : ''
+  return { tone: 'ok', text: text + advice }
+}
+
+function cellsOfFailback(failback: Failback): Text[] {
+  const { outcome, changed, error, change, returned } = failback
+  if (outcome === 'up-to-date') return ['not failed over']
+  if (error || !changed)
+    return [paint('warning', "don't move it yet"), '-', describeCopies(failback)]
+  const wasSet = returned.some((region) => change?.converged.includes(region))
+  const wasCompared = failback.regions.some(({ keys }) => keys !== null)
+  return [
+    listReturned(failback) || '-',
+    wasSet ? 'was set' : 'up to date',
+    describeCopies(failback) || (wasCompared ? 'none' : '-'),
+  ]
+}
+
+function listReturned({ regions, returned }: Failback): string {
+  return listWorkingRegions({ regions: regions.filter(({ region }) => returned.includes(region)) })
+}
+
+function describeCopies({ keys }: Failback): string {
+  return countByRegion(keys.filter(({ result }) => result === 'copied'))
+}

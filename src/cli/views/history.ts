@@ -1,0 +1,68 @@
+// A family's history, for `history` and the page of `check`.
+
+import { parseArn } from '../../aws/arn.js'
+import { formatList, formatMinute } from '../../core/text/format.js'
+import type { HistoryEntry } from '../../family/regions/history-entries.js'
+import type { HistoryReport } from '../../status/history-report.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, Marked, paragraphs, Table } from '../render/blocks.js'
+
+const KINDS: Record<HistoryEntry['kind'], string> = {
+  adopt: 'adopted password',
+  rotate: 'rotation',
+  rollback: 'rollback',
+  failover: 'failover from',
+  failback: 'failback to',
+}
+
+const LEFT_OUT: Record<HistoryReport['leftOut'][number]['state'], string> = {
+  lost: 'you have failed over from it',
+  skipped: 'you skipped it',
+  unknown: "it can't be read",
+}
+
+/** Matches the IDs and timestamps after which ECS, EC2 and AWS's SDKs name a role's session. */
+const GENERATED_NAME = /[0-9a-f]{12}|\d{10}/
+
+/** Renders the history as a table, and names the Regions that it doesn't cover. */
+export function renderHistory(
+  { family, history, leftOut }: HistoryReport,
+  verbose = false,
+): Block[] {
+  const gaps = leftOut.map(
+    ({ region, state, error }) =>
+      new Marked('warning', `${region} is left out, because ${LEFT_OUT[state]}`, error?.text.lines),
+  )
+  const title =
+    history.length > 0 ? `History of ${family}` : `Found no rotation or failover of ${family}`
+  return paragraphs(new Headline(null, title), historyTable(history, verbose), gaps)
+}
+
+/**
+ * Returns a row for each entry. Its times are absolute even at a terminal, to compare them with logs.
+ * @param inFull whether to show whole ARNs, and where a rotation's password came from
+ */
+export function historyTable(history: readonly HistoryEntry[], inFull: boolean): Table {
+  const rows = history.map((entry) => [
+    formatMinute(entry.at).replace(' UTC', ''),
+    describeEntry(entry, inFull),
+    entry.result,
+    inFull ? entry.by : shortName(entry.by),
+    entry.reason ?? '',
+  ])
+  return new Table(['When (UTC)', 'What', 'Result', 'By', 'Reason'], rows)
+}
+
+function describeEntry({ kind, regions, isGiven }: HistoryEntry, inFull: boolean): string {
+  if (regions) return `${KINDS[kind]} ${formatList(regions)}`
+  if (inFull && kind === 'rotate' && isGiven !== undefined)
+    return `rotation to a ${isGiven ? 'given' : 'generated'} password`
+  return KINDS[kind]
+}
+
+/** Returns the name of the caller's user or session, or of its role if a machine has named the session. */
+export function shortName(by: string): string {
+  const path = parseArn(by.split(' as ')[0])?.resource.split('/') ?? []
+  const [type, role, session = ''] = path
+  return (type === 'assumed-role' && GENERATED_NAME.test(session) ? role : path.at(-1)) || by
+}

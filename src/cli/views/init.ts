@@ -1,0 +1,79 @@
+// The screens of `init`, in the order in which they appear.
+
+import { groupBy } from '../../core/collections.js'
+import type { LockstepError } from '../../core/errors/errors.js'
+import { counted, formatList, shortenList } from '../../core/text/format.js'
+import type { AddedFamily } from '../../init/add-family.js'
+import type { ListedSecret, PreparedSecrets } from '../../init/prepare-secrets.js'
+import type { AdminOffer } from '../../init/store-admin-password.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
+import { clusterTable } from './clusters.js'
+import { renderSteps } from './step.js'
+
+const PURPOSES: Record<ListedSecret['key'], string> = {
+  state: "lockstep's state",
+  secret: 'applications',
+  'admin-password': "the admin's password",
+  'admin-state': "the admins' state",
+}
+
+/** Renders the file that was written, and the new family's clusters. */
+export function renderAddedFamily({ path, isNewFile, name, clusters }: AddedFamily): Block[] {
+  return paragraphs(
+    new Headline('ok', `${isNewFile ? 'Wrote' : 'Added'} the family ${name} to ${path}`),
+    clusterTable(clusters),
+  )
+}
+
+/** Renders the secrets that `init` asks to create. */
+export function renderMissingSecrets(family: string, missing: readonly ListedSecret[]): Block[] {
+  const rows = missing.map(({ region, account, name, key }) => {
+    return [region, account ?? 'not known', name, PURPOSES[key]]
+  })
+  const unread = new Set(missing.filter(({ key }) => key === 'secret').map(({ name }) => name))
+  const warning = `No application reads the new secret ${shortenList([...unread])} yet. Applications that get their password elsewhere can't log in after a rotation.`
+  return paragraphs(
+    new Headline(
+      null,
+      `Create ${counted(missing.length, 'secret')} of ${family} in Secrets Manager`,
+    ),
+    new Table(['Region', 'Account', 'Secret', 'For'], rows),
+    unread.size > 0 && problem('warning', warning),
+  )
+}
+
+/** Renders what stands above the prompt for the admin's password. */
+export function renderAdminOffer({ name, regions, cluster }: AdminOffer): Block[] {
+  return [
+    `The secret ${name} is empty in ${formatList(regions)}. If you type the admin's password, lockstep tries it on ${cluster}, and then stores it in that secret.`,
+  ]
+}
+
+/** Renders what was done about the secrets, what wasn't, and the next step. */
+export function renderPreparedSecrets(family: string, prepared: PreparedSecrets): Block[] {
+  const { created, filled, errors, next } = prepared
+  const lines = [
+    ...placesOf(created).map((place) => new Headline('ok', `Created ${place}`)),
+    ...placesOf(filled).map(
+      (place) => new Headline('ok', `Stored the admin's password in ${place}`),
+    ),
+    ...errors.map((error) =>
+      error.code === 'INTERRUPTED' ? 'Canceled.' : renderSecretError(error),
+    ),
+  ]
+  if (lines.length === 0) lines.push(new Headline('ok', `No secret of ${family} is missing`))
+  return paragraphs(lines, renderSteps(next))
+}
+
+/** Returns a phrase for each name, such as `hsm/app in us-east-1 and eu-west-1`. */
+function placesOf(secrets: PreparedSecrets['filled']): string[] {
+  return [...groupBy(secrets, ({ name }) => name)].map(
+    ([name, same]) => `${name} in ${formatList(same.map(({ region }) => region))}`,
+  )
+}
+
+/** Leaves out a remedy that has a command, since the screen ends with the only one. */
+function renderSecretError({ text, remedy }: LockstepError): Block {
+  return problem('failed', text, remedy?.command ? null : remedy)
+}

@@ -1,0 +1,109 @@
+// The plan and the last screen of `keys sync`.
+
+import { groupBy } from '../../core/collections.js'
+import { capitalized, counted, formatList } from '../../core/text/format.js'
+import { foreignText } from '../../core/text/printable.js'
+import type { KeySync, SyncedKey } from '../../key-sync/sync-keys.js'
+import { hasArrived } from '../../key-sync/sync-keys.js'
+import type { Block } from '../render/blocks.js'
+import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.js'
+import type { Verdict } from '../render/style.js'
+import { cellOf } from '../render/style.js'
+import type { EndingView } from './command-result.js'
+import { countDone, wasCarriedOut } from './command-result.js'
+import { errorProblem } from './errors.js'
+import { problemsOf } from './findings.js'
+import { accountFact } from './plan.js'
+
+const NOT_UNIQUE = "These labels wouldn't be unique there, so applications may find the wrong key"
+const COMES_BACK = 'If a key was deleted on purpose, it comes back, unless --except names it'
+
+/** Renders the plans of all families, with every key. */
+export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
+  const lists = plans.flatMap(({ family, keys }) => {
+    const groups = groupBy(keys, (key) => `${routeOf(key)} ${key.reason} ${key.repeatsLabel}`)
+    return [...groups.values()].map((alike) => {
+      const [first] = alike
+      const action = first.shareWith === null ? 'Copy' : 'Share'
+      const title = first.reason === null ? action : 'Hold back'
+      return [
+        new Headline(null, `${title} ${counted(alike.length, 'key')} of ${family}`),
+        routeOf(first),
+        ...warnings(first.reason ?? (first.repeatsLabel && NOT_UNIQUE)),
+        new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], alike.map(cellsOfKey)),
+      ]
+    })
+  })
+  const hasCopies = plans.some(({ keys }) => keys.some(({ shareWith }) => shareWith === null))
+  return paragraphs(...lists, [
+    new Facts(plans.some(({ simulated }) => simulated) && accountFact(true, [])),
+    ...warnings(hasCopies && COMES_BACK),
+  ])
+}
+
+/** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */
+export function keyPlanHeadline(plans: readonly KeySync[]): string {
+  const planned = plans.flatMap(({ keys }) => keys).filter(({ result }) => result === 'planned')
+  return describeSums(planned, 'copy', 'share')
+}
+
+export const KEYS_VIEW: EndingView<KeySync> = {
+  verdict: (results, count) =>
+    count > 1 ? countDone('Synced the keys of', results, count) : verdictOnSync(results[0]),
+  columns: ['Result'],
+  cells: (result) => [wasCarriedOut(result) ? cellOf(verdictOnSync(result)) : result.outcome],
+  details: () => [],
+  problems: ({ error, findings, next }) => [
+    ...(error ? [errorProblem(error)] : []),
+    ...problemsOf(findings, next),
+  ],
+}
+
+function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
+  const arrived = describeSums(keys.filter(hasArrived), 'copied', 'shared')
+  if (outcome !== 'done')
+    return {
+      tone: 'failed',
+      text: arrived ? `${arrived}, but the sync isn't complete` : "The sync isn't complete",
+    }
+  if (from.length === 0)
+    return {
+      tone: 'warning',
+      text: 'Compared no keys, since these Regions have no two running clusters',
+    }
+  return {
+    tone: 'ok',
+    text: arrived || `No key of ${formatList(from, 'or')} is missing in ${formatList(to, 'or')}`,
+  }
+}
+
+/** Writes `40 keys to us-east-1, 1 key to eu-west-1`. */
+export function countByRegion(keys: readonly SyncedKey[]): string {
+  return [...groupBy(keys, ({ region }) => region)]
+    .map(([region, alike]) => `${counted(alike.length, 'key')} to ${region}`)
+    .join(', ')
+}
+
+/** Writes `Copy 40 keys to us-east-1, and share 2 keys`. */
+function describeSums(keys: readonly SyncedKey[], copy: string, share: string): string {
+  const copies = keys.filter(({ shareWith }) => shareWith === null)
+  const sums = [
+    copies.length > 0 && `${copy} ${countByRegion(copies)}`,
+    copies.length < keys.length && `${share} ${counted(keys.length - copies.length, 'key')}`,
+  ]
+  return capitalized(sums.filter(Boolean).join(', and '))
+}
+
+function routeOf({ from, to, shareWith }: SyncedKey): string {
+  return shareWith === null ? `from ${from} to ${to}` : `with ${shareWith} on ${to}`
+}
+
+function cellsOfKey({ label, keyClass, reference, owner, sharedUsers }: SyncedKey): string[] {
+  return [
+    foreignText(label) || '-',
+    keyClass,
+    reference,
+    owner ?? '-',
+    sharedUsers.join(', ') || '-',
+  ]
+}

@@ -1,0 +1,84 @@
+// What a plan says differently for each kind of change: its title, its action and its question.
+
+import { summarizeUsers } from '../../core/model/hsm-user.js'
+import {
+  capitalized,
+  counted,
+  formatDay,
+  formatDuration,
+  formatList,
+} from '../../core/text/format.js'
+import { USUAL_HSM_MS } from '../../dr/failover/cold-start.js'
+import type { StartPlan } from '../../dr/failover/start-plan.js'
+import type { ChangeKindName, PlanSummary } from '../../rotation/model/change.js'
+import { CHANGE_NAMES } from './status.js'
+
+const VERBS: Record<ChangeKindName, string> = {
+  rotate: 'rotate',
+  admins: 'rotate',
+  rollback: 'roll back',
+  repair: 'repair',
+  failover: 'fail over',
+  failback: 'fail back',
+}
+
+/** Says in one line what a family's plan would do. */
+export function planHeadline(plan: PlanSummary): string {
+  const { kind, blocker, family } = plan
+  if (blocker) return `Can't ${verbOf(plan)} ${family} yet`
+  const ofUsers = ` of ${summarizeUsers(plan.users)}`
+  const action = `${actionOf(plan, ofUsers)} (${family})`
+  return kind === 'failover' || kind === 'failback'
+    ? `${jointHeadline([plan])}: ${action}`
+    : capitalized(action)
+}
+
+/** Returns the title above several plans of one command. Only a failover can have nothing but starts. */
+export function jointHeadline(plans: readonly PlanSummary[]): string {
+  const [first] = plans
+  if (first === undefined || first.kind === 'failover') return 'Fail over'
+  const returning = formatList([...new Set(plans.flatMap((plan) => plan.returning))])
+  if (first.kind === 'failback') return `Fail back${returning && ` to ${returning}`}`
+  return `${first.kind === 'rotate' ? 'Rotate' : 'Resume'} ${plans.length} families`
+}
+
+/**
+ * Says what a plan would do to the passwords, as a phrase in lower case.
+ * @param ofUsers such as ` of app_crypto`. A table's cell has no room for that.
+ */
+export function actionOf(
+  { kind, stages, finishes, restartsAll, password }: PlanSummary,
+  ofUsers = '',
+): string {
+  if (kind === 'rotate' || kind === 'admins') return `rotate the password${ofUsers}`
+  if (kind === 'rollback') return `go back to the previous password${ofUsers}`
+  if (kind === 'failover' && stages.length === 0) return 'take over, and change no password'
+  if (stages.length === 0) return 'check the password'
+  if (finishes && kind !== 'failback') return `finish the ${CHANGE_NAMES[finishes]}${ofUsers}`
+  if (restartsAll) return `rehearse the hooks${ofUsers}`
+  return `set the ${typeof password === 'object' ? password.name : 'current'} password${ofUsers}`
+}
+
+/** Says what `--start` would do for a cluster, as a phrase in lower case. */
+export function startAction({ creates, restores, backupAt }: StartPlan): string {
+  if (creates === 0) return 'set the current password'
+  const backup = restores && backupAt ? ` from the backup of ${formatDay(backupAt)}` : ''
+  return `create ${counted(creates, 'HSM')}${backup} (about ${formatDuration(creates * USUAL_HSM_MS)})`
+}
+
+/** Returns the one question that follows plans, or null if each of them has a blocker. */
+export function questionAbout(
+  plans: readonly PlanSummary[],
+  starts: readonly StartPlan[] = [],
+): string | null {
+  const possible = plans.filter(({ blocker }) => blocker === null)
+  if (possible.length + starts.length === 0) return null
+  const verb = possible[0] ? verbOf(possible[0]) : VERBS.failover
+  const takesOver = possible.some((plan) => plan.takesOver.length > 0)
+  return takesOver ? `Take over from the other run, and ${verb}?` : `${capitalized(verb)}?`
+}
+
+function verbOf({ kind, finishes, restartsAll }: PlanSummary): string {
+  if (restartsAll) return 'rehearse'
+  return kind === 'repair' && finishes ? 'resume' : VERBS[kind]
+}

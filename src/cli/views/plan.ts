@@ -1,0 +1,244 @@
+// The plan that the operator sees before confirming a change, and that `--dry-run` prints. It's the one
+// place that says what a command will stop or replace.
+
+import { parseArn } from '../../aws/arn.js'
+import { groupBy } from '../../core/collections.js'
+import { Message } from '../../core/errors/errors.js'
+import { summarizeUsers, userName } from '../../core/model/hsm-user.js'
+import { formatDuration, formatList, shortenList } from '../../core/text/format.js'
+import type { StartPlan } from '../../dr/failover/start-plan.js'
+import type { PlanSummary, StageRegion } from '../../rotation/model/change.js'
+import type { Block, Fact, Row } from '../render/blocks.js'
+import {
+  Facts,
+  Headline,
+  type Marked,
+  paragraphs,
+  problem,
+  Table,
+  warnings,
+} from '../render/blocks.js'
+import { joinText, paint, timeText } from '../render/style.js'
+import { listProblems } from './findings.js'
+import { shortName } from './history.js'
+import {
+  actionOf,
+  jointHeadline,
+  planHeadline,
+  questionAbout,
+  startAction,
+} from './plan-wording.js'
+
+/** A plan makes no login, so it can't know whether a person has changed the password. */
+const REPLACES_BY_HAND = 'any password set by hand, with downtime where a login fails'
+
+/** What a plan says about a Region's applications. */
+const DOWNTIMES = {
+  none: 'none',
+  restart: 'restart only',
+  'by-hook': 'stop, then restart',
+  'maybe-by-hook': 'stop if needed',
+  'by-hand': paint('warning', 'you must stop applications'),
+  'maybe-by-hand': paint('warning', 'stop only applications that lack this password'),
+}
+
+/** Renders one family's plan, with a row for each Region. With `verbose`, it names every HSM. */
+export function renderPlan(plan: PlanSummary, verbose = false): Block[] {
+  const rows = plan.stages.flatMap((stage, index) =>
+    stage.map((change) => {
+      const { region, clusters, commands } = change
+      const hsmIds = clusters.flatMap((cluster) => cluster.hsmIds)
+      const hsms = verbose ? hsmIds.join(' ') : hsmIds.length
+      return [
+        String(index + 1),
+        region,
+        String(hsms || 'cold'),
+        commands.join(', ') || '-',
+        DOWNTIMES[downtimeOf(change, plan)],
+      ]
+    }),
+  )
+  return paragraphs(
+    [new Headline(null, planHeadline(plan)), ...describeRisk(plan)],
+    new Table(['Stage', 'Region', 'HSMs', 'Command', 'Downtime'], rows),
+    new Facts(
+      ...(plan.maySet ? passwordFacts(plan) : []),
+      verbose && ['State', plan.storedIn],
+      ...sharedFacts([plan]),
+    ),
+    warningsOn(plan),
+  )
+}
+
+/** Renders the plans of one command. Several share one table, unless `verbose` asks for each in full. */
+export function renderPlans(
+  plans: readonly PlanSummary[],
+  starts: readonly StartPlan[] = [],
+  verbose = false,
+): Block[] {
+  if (!verbose && plans.length + starts.length > 1) return renderJointPlan(plans, starts)
+  return paragraphs(
+    ...plans.map((plan) => renderPlan(plan, verbose)),
+    starts.length > 0 && renderJointPlan([], starts),
+  )
+}
+
+function renderJointPlan(plans: readonly PlanSummary[], starts: readonly StartPlan[]): Block[] {
+  // If nothing can be done, the last screen says why.
+  if (questionAbout(plans, starts) === null) return []
+  const rows = [
+    ...plans.flatMap(jointRows),
+    ...starts.map((start) => [start.family, start.cluster.region, startAction(start)]),
+  ]
+  return paragraphs(
+    [new Headline(null, jointHeadline(plans)), ...listProblems(plans, describeRisk)],
+    new Table(['Family', 'Region', 'What', 'Downtime'], rows),
+    new Facts(...sharedFacts(plans, starts)),
+    listProblems([...plans, ...starts], (one) =>
+      'cluster' in one ? warningsOnStart(one) : warningsOn(one),
+    ),
+  )
+}
+
+/** A family has one row, unless the downtime differs between its Regions. */
+function jointRows(plan: PlanSummary): Row[] {
+  const { family, stages, returning, blocker } = plan
+  if (blocker) return [[family, '-', paint('failed', `nothing: ${blocker.text.headline}`)]]
+  if (stages.length === 0) return [[family, returning.join(', ') || '-', actionOf(plan), 'none']]
+  const action = plan.kind === 'rotate' ? `rotate ${summarizeUsers(plan.users)}` : actionOf(plan)
+  const downtimes = groupBy(stages.flat(), (change) => downtimeOf(change, plan))
+  return [...downtimes].map(([downtime, alike], at) => {
+    const names = stages.map((stage) =>
+      stage
+        .filter((change) => alike.includes(change))
+        .map(({ region, clusters }) => (clusters.length > 0 ? region : `${region} (cold)`)),
+    )
+    const order = names.flatMap((stage) => formatList(stage) || []).join(', then ')
+    return [at === 0 ? family : '', order, at === 0 ? action : '', DOWNTIMES[downtime]]
+  })
+}
+
+function describeRisk({ risk }: PlanSummary): Marked[] {
+  if (risk === null) return []
+  const text = risk.hasTraffic
+    ? `This stops ${formatList(risk.stops)}, where your traffic has failed over to.`
+    : `This stops ${formatList(risk.stops)} while ${formatList(risk.down)} may be down.`
+  return [problem('warning', `${text} For a while, you may have no Region that works.`)]
+}
+
+function downtimeOf(
+  change: StageRegion,
+  { hooks, password, restartsAll }: PlanSummary,
+): keyof typeof DOWNTIMES {
+  const { clusters, stops, awaitsHook, publishes, isDegraded } = change
+  const canStop = hooks.includes('before-change')
+  // A repair reads `--current-password` only after the plan, so it can't know which Regions have it already.
+  const isUnsure = password === 'current' && !restartsAll
+  if (stops && canStop) return isUnsure ? 'maybe-by-hook' : 'by-hook'
+  if (awaitsHook) return 'restart'
+  if (stops && clusters.length > 0) return isUnsure ? 'maybe-by-hand' : 'by-hand'
+  if (isDegraded && canStop) return 'maybe-by-hook'
+  const restarts = restartsAll || publishes.length > 0
+  return restarts && hooks.includes('after-change') ? 'restart' : 'none'
+}
+
+function passwordFacts(plan: PlanSummary): (Fact | false)[] {
+  const { users, password, stages, storedIn, bakeTimeMs, pauseBefore } = plan
+  const secrets = shortenList([...new Set(stages.flat().flatMap(({ publishes }) => publishes))])
+  const place = secrets ? `published to the secret ${secrets}` : `stored in ${storedIn}`
+  return [
+    users.length > 2 && ['Users', users.map(userName).join(', ')],
+    typeof password === 'object' && [
+      'Password',
+      joinText([`the ${password.name} one, from`, timeText(password.createdAt)]),
+    ],
+    password === 'generated' ? ['New password', `generated, and ${place}`] : ['Secret', secrets],
+    bakeTimeMs > 0 &&
+      stages.length > 0 && ['Bake time', `${formatDuration(bakeTimeMs)} after each stage`],
+    pauseBefore !== null && ['Pause', `before ${pauseBefore}`],
+  ]
+}
+
+function sharedFacts(
+  plans: readonly PlanSummary[],
+  starts: readonly StartPlan[] = [],
+): (Fact | false)[] {
+  // A failover skips even the Regions that work.
+  const leftOut = plans
+    .flatMap(({ kind, regions }) => (kind === 'failover' ? [] : regions))
+    .flatMap(({ region, state }) =>
+      state === 'skipped' || state === 'lost' ? `${region} (${state})` : [],
+    )
+  const accounts = plans.flatMap(({ regions }) => regions.flatMap(({ account }) => account ?? []))
+  const callers = plans.flatMap(({ by }) => (parseArn(by) ? `as ${shortName(by)}` : []))
+  return [
+    plans.some((plan) => plan.setsKnownPassword) && ['Replaces', REPLACES_BY_HAND],
+    ['Left out', [...new Set(leftOut)].join(', ')],
+    plans.some(({ copiesKeys }) => copiesKeys) && [
+      'Keys',
+      'lockstep lists any that are missing, and asks before it copies them',
+    ],
+    accountFact(
+      [...plans, ...starts].some(({ simulated }) => simulated),
+      [...accounts, ...callers],
+    ),
+  ]
+}
+
+/** Says where a plan would act, so that a person notices a wrong profile, or that it's only a rehearsal. */
+export function accountFact(simulated: boolean, names: readonly string[]): Fact {
+  return [
+    'Account',
+    joinText([
+      ...(simulated ? [paint('warning', 'SIMULATOR')] : []),
+      [...new Set(names)].join(', '),
+    ]),
+  ]
+}
+
+function warningsOn(plan: PlanSummary): Marked[] {
+  const { regions, blocker, notes, wait, takesOver, killedRuns, hooks } = plan
+  // The plan's own blocker follows as the command's error.
+  const blockers = regions.flatMap((one) =>
+    one.blocker && one.blocker.message !== blocker?.message ? one.blocker : [],
+  )
+  if (blocker) return blockers.map(({ text }) => problem('failed', text.headline))
+  return warnings(
+    ...notes,
+    wait,
+    ...takesOver.map((holder) => `This takes over from ${holder}, which may still be running`),
+    (takesOver.length > 0 || (killedRuns.length > 0 && plan.stages.length > 0)) &&
+      hooks.includes('before-change') &&
+      "If the earlier run's before-change is still running, end it first",
+    describeManualStop(plan),
+    !plan.hasApplications && "Don't log in as either admin until this has ended",
+  )
+}
+
+/** Without `before-change`, a person must stop the applications of every stage that this run will reach. */
+function describeManualStop(plan: PlanSummary): Message | null {
+  const { stages, pauseBefore, kind } = plan
+  const pause = stages.findIndex((stage) => stage.some(({ region }) => region === pauseBefore))
+  const toStop = stages
+    .slice(0, pause < 0 ? undefined : pause)
+    .map((stage) => stage.flatMap((one) => (downtimeOf(one, plan) === 'by-hand' ? one.region : [])))
+    .filter((stage) => stage.length > 0)
+  if (toStop.length === 0) return null
+  const [, second] = toStop
+  return new Message(
+    `Stop the applications in ${formatList(toStop.flat())} first, since no hook does`,
+    kind === 'rotate' &&
+      pause < 0 &&
+      second !== undefined &&
+      `For one Region at a time, rotate one family with --pause-before ${second[0]}.`,
+  )
+}
+
+function warningsOnStart({ cluster, creates, restores, backupAt }: StartPlan): Marked[] {
+  return warnings(
+    restores && backupAt === null && 'lockstep found no backup, so AWS will probably refuse',
+    creates > 0 && 'AWS charges for new HSMs by the hour, until you delete them',
+    restores && "Newer keys will be missing, and the admin has the backup's password",
+    `Keep applications in ${cluster.region} stopped until it works`,
+  )
+}

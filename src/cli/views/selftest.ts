@@ -1,0 +1,139 @@
+// The screens of `selftest`.
+
+import { groupBy } from '../../core/collections.js'
+import { Message } from '../../core/errors/errors.js'
+import { type Step, stepLines } from '../../core/errors/step.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import { counted, formatList, shortenList } from '../../core/text/format.js'
+import { COMMAND_GROUPS, UnexpectedResult } from '../../selftest/assumption.js'
+import type { ManualStep } from '../../selftest/hsm-testbed.js'
+import { assumptionsOf, type SelftestPlan } from '../../selftest/plan.js'
+import { SECRET_PREFIX } from '../../selftest/secret-testbed.js'
+import type { SelftestResult, TestResult } from '../../selftest/verdict.js'
+import {
+  type Block,
+  Facts,
+  Headline,
+  Marked,
+  paragraphs,
+  problem,
+  Table,
+  warnings,
+} from '../render/blocks.js'
+import { paint } from '../render/style.js'
+import { renderSteps } from './step.js'
+
+const OUTCOME_TONES = { passed: 'ok', failed: 'failed', inconclusive: 'unknown' } as const
+const SAFETY_TONES = { safe: 'ok', 'not safe': 'failed', 'not proven': 'unknown' } as const
+
+const AFTER_SIMULATOR = {
+  instruction:
+    'Repeat this on a disposable cluster, since a simulator proves nothing about real HSMs.',
+}
+
+/** Says what the tests will create and delete, and where. */
+export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): Block[] {
+  const { hsmTests, secretTests } = plan
+  const clusters = plan.clusters.map(
+    (one) => formatCluster(one) + (one.nameTag ? ` (${one.nameTag})` : ''),
+  )
+  const regions = plan.regions.map(({ region }) => region)
+  const manualSteps = isUnattended ? [] : hsmTests.flatMap(({ manualStep }) => manualStep ?? [])
+  return paragraphs(
+    new Headline(
+      null,
+      `Run ${counted(hsmTests.length + secretTests.length, 'test')} of lockstep's assumptions`,
+    ),
+    new Facts(
+      ['Identity', (plan.simulated ? 'SIMULATOR, ' : '') + plan.caller],
+      hsmTests.length > 0 && [
+        'HSMs',
+        `create and delete users, admins and keys named ${plan.prefix}* on ${formatList(clusters)}`,
+      ],
+      secretTests.length > 0 && [
+        'Secrets',
+        `create and delete ${SECRET_PREFIX}* in ${formatList(regions)}`,
+      ],
+      manualSteps.length > 0 && ['Your part', `${formatList(manualSteps)}, when a test asks you`],
+    ),
+    hsmTests.length > 0 &&
+      warnings(
+        'Use only clusters that you can throw away',
+        ...plan.families.map((name) => `lockstep.yaml has these clusters in the family ${name}`),
+      ),
+  )
+}
+
+/** Says what a person has to do for a test. Nobody should change a real firewall for the simulator. */
+export function renderManualStep(step: ManualStep, { simulated }: SelftestPlan): Block[] {
+  if (!simulated || !step.fault) return stepLines(step)
+  return ['In another terminal, run this:', `  lockstep-sim fault --dir sim ${step.fault}`]
+}
+
+/** Returns the line for a test that has ended. The last screen sums up the skipped ones. */
+export function renderTest({ outcome, claim }: TestResult): Block[] {
+  return outcome === 'skipped' ? [] : [new Marked(OUTCOME_TONES[outcome], claim)]
+}
+
+/** Renders which commands are safe, and why the others aren't. */
+export function renderSelftest(
+  result: SelftestResult,
+  plan: SelftestPlan,
+  out: string | undefined,
+): Block[] {
+  const { tests, verdicts, cleanUpErrors } = result
+  const rows = verdicts.map(({ group, safety }) => [
+    COMMAND_GROUPS[group],
+    paint(SAFETY_TONES[safety], safety),
+  ])
+  const skipped = groupBy(
+    tests.filter((test) => test.outcome === 'skipped'),
+    ({ reason }) => reason,
+  )
+  return paragraphs(
+    headlineOf(result, plan.simulated ? ' on the simulator' : ''),
+    new Table(['Commands', 'Verdict'], rows),
+    [
+      ...tests.flatMap(explain),
+      ...[...skipped].map(([reason, alike]) =>
+        problem('unknown', `Skipped ${shortenList(alike.map(({ id }) => id))}, because ${reason}.`),
+      ),
+      ...cleanUpErrors.map(({ text }) => problem('failed', text)),
+    ],
+    tests.length < assumptionsOf(plan.utility).length && '--only left out the other tests.',
+    cleanUpErrors.length === 0 && 'No test users, keys or secrets are left.',
+    renderSteps(
+      ...cleanUpErrors.map(({ remedy }) => remedy),
+      ...(plan.simulated ? [AFTER_SIMULATOR] : [...result.chores, reportStep(result, out)]),
+    ),
+  )
+}
+
+function headlineOf({ tests, canceled, cleanUpErrors }: SelftestResult, where: string): Headline {
+  const byOutcome = groupBy(tests, ({ outcome }) => outcome)
+  const all = counted(tests.length, 'test')
+  const failed = byOutcome.get('failed')?.length
+  if (failed) return new Headline('failed', `${failed} of ${all} failed${where}`)
+  const passed = byOutcome.get('passed')?.length ?? 0
+  const text = `${canceled ? 'Canceled after ' : ''}${passed} of ${all} passed${where}`
+  if (cleanUpErrors.length > 0) return new Headline('warning', `${text}, but you have to clean up`)
+  return new Headline(passed === tests.length ? 'ok' : 'unknown', text)
+}
+
+function explain(test: TestResult): Block[] {
+  if (!('error' in test)) return []
+  const { id, outcome, otherwise, error } = test
+  if (outcome === 'inconclusive')
+    return [problem('unknown', error.text.withPrefix(`${id} couldn't finish: `), error.remedy)]
+  const reason = error instanceof UnexpectedResult ? new Message(otherwise) : error.text
+  return [problem('failed', reason.withPrefix(`${id}: `))]
+}
+
+function reportStep({ tests }: SelftestResult, out: string | undefined): Step | null {
+  if (out !== undefined)
+    return {
+      instruction: `Read ${out}, and attach it to a "Selftest report" issue in lockstep's repository.`,
+    }
+  if (!tests.some(({ outcome }) => outcome === 'failed')) return null
+  return { instruction: "To get a report for lockstep's maintainers, add --out selftest.txt." }
+}

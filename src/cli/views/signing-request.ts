@@ -1,0 +1,30 @@
+import { formatMinute } from '../../core/text/format.js'
+import { foreignText } from '../../core/text/printable.js'
+import { codeOf, type SigningRequest } from '../../hsm/approvals/folder.js'
+import type { Block } from '../render/blocks.js'
+import { joinText, paint } from '../render/style.js'
+
+/** Anyone who can write the approver's folder can write a purpose, so it mustn't fill the screen. */
+const MAX_PURPOSE_LENGTH = 1000
+
+const EFFECTS = {
+  quorum: 'Your signature allows any one change to users, such as a new admin.',
+  mfa: 'Your signature allows a login. If you use this key for a quorum too, it may instead allow any one change.',
+}
+
+/** Renders what an approver must know before signing a request. */
+export function renderRequest(request: SigningRequest): Block[] {
+  return [
+    '',
+    foreignText(request.purpose, MAX_PURPOSE_LENGTH),
+    `The HSMs don't enforce that purpose. ${EFFECTS[request.kind]}`,
+    joinText(
+      [
+        'Sign only if the operator has the code ',
+        paint('heading', codeOf(request)),
+        `. It expires at ${formatMinute(request.expiresAt)}.`,
+      ],
+      '',
+    ),
+  ]
+}

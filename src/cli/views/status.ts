@@ -1,0 +1,234 @@
+// The screen of `status`, and the parts that the end of a change shares with it.
+
+import type { FamilyCheck } from '../../check/check-family.js'
+import { distinctBy } from '../../core/collections.js'
+import { type ErrorCode, Message, Quotation } from '../../core/errors/errors.js'
+import { formatList } from '../../core/text/format.js'
+import { foreignText } from '../../core/text/printable.js'
+import { isRefusing } from '../../family/regions/condition.js'
+import type {
+  GenerationStatus,
+  OutageStatus,
+  RegionStatus,
+  Status,
+} from '../../family/regions/status.js'
+import { WORST_FIRST } from '../../family/regions/status.js'
+import type { ChangingKind } from '../../family/state/document.js'
+import type { StatusWithStep } from '../../status/status-report.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, Marked, paragraphs, problem, Table, warnings } from '../render/blocks.js'
+import type { Text, Verdict } from '../render/style.js'
+import { joinText, paint, sortByTone, timeText } from '../render/style.js'
+import { listProblems } from './findings.js'
+import { shortName } from './history.js'
+import { lastStep, renderSteps } from './step.js'
+
+/** What screens call each kind of change that can be unfinished. */
+export const CHANGE_NAMES: Record<ChangingKind, string> = {
+  rotate: 'rotation',
+  rollback: 'rollback',
+  repair: 'repair',
+}
+
+/** The error codes of a pause that a person has asked for. */
+export const DELIBERATE_PAUSES: readonly string[] = [
+  'INTERRUPTED',
+  'PAUSE_REQUESTED',
+] satisfies ErrorCode[]
+
+/** Renders the Regions of all families in one table. `verbose` adds their clusters, and names a killed run. */
+export function renderStatus(families: readonly StatusWithStep[], verbose = false): Block[] {
+  const only = families.length === 1 ? families[0] : undefined
+  const isAnyStopped = families.some(({ regions }) => regions.some(({ stopped }) => stopped))
+  const rows = families.flatMap((status) =>
+    status.regions.map((region, at) => [
+      only || at > 0 ? '' : status.family,
+      region.region,
+      verbose ? region.clusters.map(({ clusterId }) => clusterId).join(' ') : '',
+      ...cellsOfRegion(region, status, isAnyStopped),
+    ]),
+  )
+  const [verdict, ...others] = verdictsOn(byUrgency(families).reverse())
+  return paragraphs(
+    new Headline(verdict.tone, verdict.text),
+    new Table(
+      ['Family', 'Region', 'Cluster', 'HSMs', 'Password', 'Verified', 'Applications'],
+      rows,
+    ),
+    only?.passwordSince && only.state === 'current' && !only.outage
+      ? describePasswordAge({
+          createdAt: only.passwordSince,
+          dueAt: wasRolledBack(only) ? null : only.dueAt,
+        })
+      : false,
+    [
+      ...others.map(({ tone, text }) => problem(tone, text)),
+      ...listProblems(families, (status) => problemsOfStatus(status, verbose)),
+    ],
+    renderSteps(lastStep(byUrgency(families))),
+  )
+}
+
+/** Returns the verdict, and then what else needs attention. Only a Region that may be down comes before a failover. */
+function verdictsOn(families: readonly Status[]): [Verdict, ...Verdict[]] {
+  const all = families.flatMap((status) => findTrouble(status) ?? [])
+  const failedOver = families.filter(({ outage }) => outage)
+  if (failedOver.length > 0) {
+    const hold = failedOver.some(({ dueAt }) => dueAt) ? '. Scheduled rotations are on hold.' : ''
+    all.unshift({ tone: 'warning', text: `${subjectOf(failedOver)} failed over${hold}` })
+  }
+  const [worst, ...others] = sortByTone(distinctBy(all, ({ text }) => text))
+  return [worst ?? { tone: 'ok', text: `${subjectOf(families)} up to date` }, ...others]
+}
+
+function subjectOf(families: readonly Status[]): string {
+  return families.length === 1 ? `${families[0]?.family} is` : `${families.length} families are`
+}
+
+/** Sorts families so that the one whose step is the most urgent comes last. */
+export function byUrgency(families: readonly StatusWithStep[]): StatusWithStep[] {
+  const order = ['current', ...WORST_FIRST.toReversed()]
+  // A failback can wait, but not a Region that may have just been lost.
+  const rankOf = ({ state, outage }: Status) =>
+    order.indexOf(state) + (outage || state === 'unknown' ? order.length : 0)
+  return families.toSorted((a, b) => rankOf(a) - rankOf(b))
+}
+
+/** Returns the most serious thing that the states show, other than a failover. */
+export function findTrouble(status: Status): Verdict | null {
+  const { family, state, regions, desired, unfinished } = status
+  function where(matches: (region: RegionStatus) => unknown): string {
+    return formatList(regions.filter(matches).map(({ region }) => region))
+  }
+  const warning = (text: string): Verdict => ({ tone: 'warning', text })
+
+  const worst = where((region) => region.state === state)
+  const stopped = where((region) => region.stopped)
+  const change = `The ${CHANGE_NAMES[unfinished ?? 'repair']} of ${family} ${describeRun(regions)}`
+  if (stopped) return { tone: 'failed', text: `${change}, and ${stopped} may be down` }
+  if (state === 'unknown') return { tone: 'unknown', text: `Can't read the status in ${worst}` }
+  const refusing = where(({ condition }) => isRefusing(condition))
+  if (refusing) return { tone: 'failed', text: `A login of ${family} was refused in ${refusing}` }
+  if (unfinished) return warning(change)
+  if (state === 'behind') return warning(`${family} is out of sync in ${worst}`)
+  const withBadSecret = where(({ secretErrors }) => secretErrors.length > 0)
+  if (withBadSecret) return warning(`A secret of ${family} needs attention in ${withBadSecret}`)
+  if (desired === null) return warning(`lockstep hasn't rotated ${family} yet`)
+  const skipped = where((region) => region.state === 'skipped')
+  if (skipped) return warning(`${family} is up to date in ${worst}, but you skipped ${skipped}`)
+  const clusters = regions.flatMap((region) => region.clusters)
+  if (clusters.some(({ joined }) => joined.length > 0))
+    return warning(`${family} has new HSMs that lockstep hasn't verified`)
+  if (clusters.every(({ hsms }) => hsms.length === 0)) return warning(`${family} has no HSMs`)
+  if (wasRolledBack(status))
+    return warning(`${family} was rolled back. Scheduled rotations wait until you rotate by hand.`)
+  return status.isOverdue ? warning(`The rotation of ${family} is overdue`) : null
+}
+
+function wasRolledBack({ history }: Status): boolean {
+  return history.find(({ generation }) => generation)?.kind === 'rollback'
+}
+
+function describeRun(regions: readonly RegionStatus[]): string {
+  if (regions.some(({ inUse }) => inUse)) return 'is running or was killed'
+  return regions.some(({ killed }) => killed) ? 'was killed' : 'is unfinished'
+}
+
+/** Renders when and why a family was failed over, if it is. */
+export function renderOutage(outage: OutageStatus | null): Marked[] {
+  if (outage === null) return []
+  const { at, by, lost, reason, answering } = outage
+  // Cut to the minute, so that the families of one failover share this line.
+  const when = timeText(`${at.slice(0, 16)}Z`)
+  const text = joinText([`${formatList(lost)}: declared lost `, when, ` by ${shortName(by)}`], '')
+  const details = answering.length > 0 ? [`AWS answers again in ${formatList(answering)}.`] : []
+  return [
+    new Marked('warning', text, [
+      ...(reason ? [new Quotation(`Reason: ${reason}`)] : []),
+      ...details,
+    ]),
+  ]
+}
+
+/** Says when the password was made, and when the next one is due. */
+export function describePasswordAge({
+  createdAt,
+  dueAt,
+}: NonNullable<FamilyCheck['password']>): Text {
+  const due = dueAt === null ? [] : [', and the next rotation is due ', timeText(dueAt)]
+  return joinText(['The password is from ', timeText(createdAt), ...due, '.'], '')
+}
+
+/** @param isAnyStopped whether the column about applications takes the place of the times */
+function cellsOfRegion(region: RegionStatus, status: Status, isAnyStopped: boolean): Text[] {
+  const { state, clusters, stopped } = region
+  const isRead = !['lost', 'skipped', 'unknown'].includes(state)
+  const running = clusters.filter(({ hsms }) => hsms.length > 0)
+  const [verifiedAt] = running.map(({ verified }) => verified?.at ?? '').sort()
+  const unstopped = isAnyStopped && running.length > 0 ? 'not stopped' : '-'
+  return [
+    isRead ? String(running.flatMap(({ hsms }) => hsms).length || 'cold') : '-',
+    passwordCell(region, status),
+    verifiedAt && !isAnyStopped ? timeText(verifiedAt) : '-',
+    stopped ? paint('failed', 'may be stopped') : unstopped,
+  ]
+}
+
+/** Says which password a Region's clusters last accepted, or why that isn't known. */
+export function passwordCell({ state, clusters, condition }: RegionStatus, status: Status): Text {
+  if (state === 'lost' || state === 'skipped') return paint('warning', `Region ${state}`)
+  if (state === 'unknown') return paint('unknown', condition === 'unreachable' ? condition : state)
+  const cells = clusters
+    .filter(({ hsms }) => hsms.length > 0)
+    .map(({ verified, refused }) => {
+      if (isRefusing(condition) && refused.length > 0) return paint('failed', 'refused')
+      if (verified === null)
+        return state === 'pending' ? 'not changed' : paint('unknown', 'unknown')
+      const name = nameOf(verified.generation, status)
+      return state === 'behind' ? paint('warning', name) : name
+    })
+  return cells.length > 0 ? joinText(distinctBy(cells, String), ', ') : '-'
+}
+
+/** Returns what the table doesn't show. */
+export function problemsOfStatus(status: Status, verbose = false): Marked[] {
+  const { regions, outage } = status
+  const errors = regions.flatMap(({ error, secretErrors }) => error ?? secretErrors)
+  const approvers = regions.flatMap(({ clusters }) =>
+    clusters.flatMap(({ verified }) => verified?.approvedBy ?? []),
+  )
+  const approval = `${foreignText(formatList([...new Set(approvers)]))} approved the last change`
+  return [
+    ...errors.map(({ text }) => problem('failed', text)),
+    ...renderOutage(outage),
+    ...regions.flatMap((region) => warningsOn(region, status, verbose)),
+    ...(approvers.length > 0 ? [problem('ok', approval)] : []),
+  ]
+}
+
+function warningsOn(
+  one: RegionStatus,
+  { unfinished, desired }: Status,
+  verbose: boolean,
+): Marked[] {
+  const { region, published, pausedBy, inUse, killed, clusters } = one
+  const hasFailed = pausedBy !== null && !DELIBERATE_PAUSES.includes(pausedBy)
+  const joined = clusters.flatMap((cluster) => cluster.joined)
+  return warnings(
+    inUse && new Message('In use by this run:', new Quotation(inUse.holder)),
+    killed &&
+      (verbose || !unfinished) &&
+      new Message('This run was killed:', new Quotation(killed.holder)),
+    hasFailed && !inUse && `The change paused in ${region} with the error ${pausedBy}`,
+    published === 'other' &&
+      desired &&
+      `The secret in ${region} has a password that lockstep didn't set`,
+    joined.length > 0 && `AWS added ${formatList(joined)} in ${region}`,
+  )
+}
+
+/** Names a generation for people, by comparing it with the one that the family should have. */
+function nameOf({ id, createdAt }: GenerationStatus, { desired }: Status): string {
+  if (desired === null || id === desired.id) return desired?.name ?? 'current'
+  return createdAt <= desired.createdAt ? 'previous' : 'new'
+}

@@ -1,0 +1,128 @@
+// The plans and results of `users sync` and `users set-password`.
+
+import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
+import type { UserPlan, UserResult } from '../../users/change-user.js'
+import { writtenTargets } from '../../users/change-user.js'
+import type { Block, Fact } from '../render/blocks.js'
+import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.js'
+import type { Text } from '../render/style.js'
+import { paint } from '../render/style.js'
+import { accountFact } from './plan.js'
+import { describeUser, nameHsm, targetTitle } from './users.js'
+
+const NO_ROLLBACK = "The password that is overwritten is lost, and you can't roll back"
+const NOT_KNOWN = paint('unknown', 'password not known')
+const MAY_DIFFER = paint('unknown', 'password not known, and its HSMs may now have different ones')
+const PASSED_OVER = paint('warning', 'left out: the user is missing')
+
+/** Renders what a sync will do to each target. */
+export function renderSyncPlan(plan: UserPlan): Block[] {
+  const { user, from, serverIds } = plan
+  const actions = {
+    create: 'create',
+    overwrite: paint(
+      'warning',
+      from && isCluster(from) ? 'create if missing; may overwrite' : 'overwrite',
+    ),
+    keep: 'has the user already',
+  }
+  const remark = describeUser(user)
+  const id = user.userId === null ? '' : ` (ID ${user.userId})`
+  return paragraphs(
+    new Headline(null, `Copy ${user.name}${id}, with its password, to ${countWritten(plan)}`),
+    targetTable(plan, 'What', ({ action }) => actions[action]),
+    renderFacts(
+      plan,
+      ['From', from ? `${nameHsm(from.id, serverIds[from.id])} in ${from.region}` : ''],
+      ['At the source', remark === 'ok' ? '' : remark],
+    ),
+  )
+}
+
+/**
+ * Renders the result of a sync. For an existing user it says only "success reported", because the user
+ * is listed the same whether or not its password was copied.
+ */
+export function renderSyncResult({ plan, sent, error }: UserResult): Block[] {
+  return paragraphs(
+    error === null
+      ? new Headline(
+          'ok',
+          `${plan.command} reported success for ${plan.user.name} on ${countWritten(plan)}`,
+        )
+      : new Headline('failed', `${plan.user.name} wasn't copied everywhere`),
+    error !== null &&
+      targetTable(plan, 'Result', ({ target, action }) => {
+        if (sent[target.id] === undefined) return 'not sent'
+        if (sent[target.id] === 'unknown') return NOT_KNOWN
+        return action === 'create' ? 'created' : 'success reported'
+      }),
+  )
+}
+
+/** Renders where `users set-password` will write. */
+export function renderPasswordPlan(plan: UserPlan): Block[] {
+  return paragraphs(
+    new Headline(null, `Set the password of ${plan.user.name} on ${countWritten(plan)}`),
+    targetTable(plan, 'What', ({ action }) =>
+      action === 'keep' ? PASSED_OVER : 'overwrite the password',
+    ),
+    renderFacts(plan),
+  )
+}
+
+/** Renders the result of `users set-password`, with a row for each target unless all went well. */
+export function renderPasswordResult({ plan, sent, error }: UserResult): Block[] {
+  const texts = {
+    unknown: NOT_KNOWN,
+    confirmed: paint('unknown', 'success reported, but not verified'),
+    verified: 'set, and login succeeded',
+    accepted: 'the user is logged in, but the password already works',
+  }
+  const password = `the password of ${plan.user.name}`
+  return paragraphs(
+    error === null
+      ? new Headline('ok', `Set and verified ${password} on ${countWritten(plan)}`)
+      : new Headline('failed', `Stopped before ${password} was verified everywhere`),
+    plan.to.some(({ target }) => sent[target.id] !== 'verified') &&
+      targetTable(plan, 'Result', ({ target, action }) => {
+        const result = sent[target.id]
+        if (result === 'unknown' && hasSeveralHsms(target)) return MAY_DIFFER
+        if (result) return texts[result]
+        return action === 'keep' ? PASSED_OVER : 'not sent'
+      }),
+  )
+}
+
+function renderFacts(plan: UserPlan, ...first: Fact[]): Block[] {
+  const { command, to, serverIds, clientConfig, account, simulated, notes } = plan
+  const hasServerIds = Object.values(serverIds).some((serverId) => serverId !== null)
+  const overwrites = to.some(({ action }) => action === 'overwrite')
+  return paragraphs(
+    new Facts(
+      ...first,
+      ['Command', command],
+      hasServerIds && ['Server IDs', `as in ${clientConfig}`],
+      !plan.hasSettings && ['Not checked', 'whether lockstep rotates this user (no lockstep.yaml)'],
+      accountFact(simulated, [account ?? 'not known']),
+    ),
+    warnings(overwrites && NO_ROLLBACK, ...notes),
+  )
+}
+
+function countWritten(plan: UserPlan): string {
+  return countTargets(writtenTargets(plan).map(({ id }) => id))
+}
+
+function targetTable(
+  { to, serverIds }: UserPlan,
+  title: string,
+  describe: (one: UserPlan['to'][number]) => Text,
+): Table {
+  const rows = to.map((one) => [
+    one.target.region,
+    nameHsm(one.target.id, serverIds[one.target.id]),
+    describe(one),
+  ])
+  return new Table(['Region', targetTitle(to.map(({ target }) => target)), title], rows)
+}

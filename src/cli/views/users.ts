@@ -1,0 +1,215 @@
+// The screens of `users list` and `users verify`.
+
+import { distinctBy, groupBy } from '../../core/collections.js'
+import type { LockstepError } from '../../core/errors/errors.js'
+import type { HsmUser } from '../../core/model/hsm-user.js'
+import {
+  canonicalUser,
+  findUser,
+  formatUser,
+  summarizeUsers,
+  userName,
+} from '../../core/model/hsm-user.js'
+import { counted, shortenList } from '../../core/text/format.js'
+import type { Target } from '../../hsm/api/target.js'
+import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
+import { isLocked, LOCKING_FAILURES, rowsByUser } from '../../hsm/users/listed-users.js'
+import type { UserReport } from '../../users/list-users.js'
+import type { LoginOutcome, Verification } from '../../users/verify-user.js'
+import { isWrong } from '../../users/verify-user.js'
+import type { Block } from '../render/blocks.js'
+import { Headline, paragraphs, problem, Table, warnings } from '../render/blocks.js'
+import type { Text, Tone } from '../render/style.js'
+import { joinText, paint } from '../render/style.js'
+import { withoutRepeats } from './findings.js'
+import { renderSteps } from './step.js'
+
+/** The most users for which a listing names the HSMs that disagree. */
+const MAX_DETAILS = 10
+
+const OUTCOMES: Record<LoginOutcome, Text> = {
+  accepted: 'accepted',
+  refused: paint('failed', 'refused'),
+  locked: paint('failed', 'not tried: locked'),
+  missing: paint('failed', 'not tried: missing'),
+  'no-answer': paint('unknown', 'no answer'),
+}
+
+type Listings = UserReport['listings']
+
+/** Renders a row for each user and a column for each cluster. HSMs that disagree are named below. */
+export function renderUsers(report: UserReport): Block[] {
+  const { listings, errors, steps } = report
+  const clusters = [...groupBy(listings, ({ clusterId }) => clusterId).values()]
+  const sharesRegions = new Set(listings.map(({ region }) => region)).size < clusters.length
+  const titles = clusters.map(([{ region, clusterId }]) => (sharesRegions ? clusterId : region))
+  const cells = clusters.map(describeCluster)
+  const users = rowsByUser(listings)
+  const rows = users.map((alike) => {
+    const [user] = alike
+    const ids = [...new Set(alike.flatMap(({ userId }) => userId ?? []))]
+    return [
+      user.name,
+      user.type,
+      ids.length > 1 ? paint('warning', 'differs') : ids.join(),
+      ...cells.map((cluster) => cluster.get(canonicalUser(user)) ?? describeUser(undefined)),
+    ]
+  })
+  const differing = new Set(report.differing)
+  const details = users
+    .filter(([user]) => differing.has(formatUser(user)))
+    .slice(0, MAX_DETAILS)
+    .flatMap(([user]) => [
+      ...describeVariants(listings, user, (row) => (row?.userId ? `ID ${row.userId}` : null)),
+      ...clusters.flatMap((cluster) =>
+        describeVariants(cluster, user, (row) => String(describeUser(row))),
+      ),
+    ])
+  return paragraphs(
+    verdictOnUsers(report, rows.length),
+    new Table(['User', 'Type', 'ID', ...titles], rows),
+    [...renderErrors(errors), ...details],
+    steps.length > 0
+      ? renderSteps(...steps.flatMap((one) => one.steps))
+      : 'A list shows no passwords. To compare those, run "users verify".',
+  )
+}
+
+/** Renders a row for each target that `users verify` has tried, and the next step. */
+export function renderVerification({
+  user,
+  logins,
+  refusals,
+  errors,
+  next,
+}: Verification): Block[] {
+  const accepting = logins.filter(({ outcome }) => outcome === 'accepted')
+  const targets = logins.map(({ target }) => target)
+  const total = countTargets(targets.map(({ id }) => id))
+  let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
+  if (logins.some(isWrong)) tone = 'failed'
+  const rows = logins.map(({ target, serverId, outcome, failedLogins }) => [
+    target.region,
+    nameHsm(target.id, serverId),
+    OUTCOMES[outcome],
+    failedLogins ? `${failedLogins} of about ${LOCKING_FAILURES}` : '',
+  ])
+  const name = userName(user)
+  const count = `${accepting.length} of ${total} accepted the password`
+  const isSplit = tone === 'failed' && accepting.length > 0
+  const wholeCluster =
+    'CloudHSM CLI logs in to a whole cluster, so one of its HSMs may still differ'
+  return paragraphs(
+    new Headline(tone, isSplit ? `${name} is out of sync: ${count}` : `${count} of ${name}`),
+    [
+      new Table(['Region', targetTitle(targets), 'Your password', 'Failed logins'], rows),
+      ...distinctBy(
+        refusals.flatMap(({ text }) => text.details),
+        String,
+      ),
+    ],
+    [...renderErrors(errors), ...warnings(targets.some(hasSeveralHsms) && wholeCluster)],
+    renderSteps(next),
+  )
+}
+
+/** Returns the title of a column of targets. */
+export function targetTitle(targets: readonly Target[]): string {
+  return targets.some(isCluster) ? 'Cluster' : 'HSM'
+}
+
+function renderErrors(errors: readonly LockstepError[]): Block[] {
+  return withoutRepeats(errors.map(({ text, remedy }) => problem('failed', text, remedy)))
+}
+
+function verdictOnUsers(
+  { listings, differing, errors, steps }: UserReport,
+  count: number,
+): Headline {
+  const users = counted(count, 'user')
+  if (steps.length > 0)
+    return new Headline(
+      'failed',
+      `${steps.length} of ${users} ${steps.length === 1 ? 'is' : 'are'} out of sync: missing or locked`,
+    )
+  if (differing.length > 0)
+    return new Headline('warning', `The HSMs list ${summarizeUsers(differing)} differently`)
+  const text = `Found the same ${users} on ${counted(hsmNames(listings).length, 'HSM')}`
+  return errors.length > 0
+    ? new Headline('unknown', `${text}, but couldn't list the others`)
+    : new Headline('ok', text)
+}
+
+/** Returns the table cell of each user of a cluster, keyed by `canonicalUser`. */
+function describeCluster(cluster: Listings): Map<string, Text> {
+  const cells = new Map<string, Text>()
+  for (const rows of rowsByUser(cluster)) {
+    const text = describeUser(rows[0])
+    const agree =
+      rows.length === cluster.length &&
+      rows.every((row) => String(describeUser(row)) === String(text))
+    cells.set(canonicalUser(rows[0]), agree ? text : describeDifference(rows, cluster.length))
+  }
+  return cells
+}
+
+/** Says in a cell what is worst about a user on whom a cluster's HSMs disagree. */
+function describeDifference(rows: readonly HsmUser[], hsms: number): Text {
+  const locked = rows.filter(isLocked).length
+  if (rows.length < hsms) return paint('failed', `missing on ${hsms - rows.length} of ${hsms}`)
+  if (locked > 0) return paint('failed', `probably locked on ${locked} of ${hsms}`)
+  return paint(
+    'warning',
+    rows.some((row) => row.loginFailureCount) ? 'failed logins' : 'HSMs differ',
+  )
+}
+
+/**
+ * If HSMs disagree about a user, says how each of them lists it, unless that is "ok".
+ * @param describe returns null for an HSM that doesn't count
+ */
+function describeVariants(
+  listings: Listings,
+  user: HsmUser,
+  describe: (row: HsmUser | undefined) => string | null,
+): Block[] {
+  const variants = [...groupBy(listings, ({ users }) => describe(findUser(users, user)))].filter(
+    ([text]) => text !== null,
+  )
+  return variants
+    .filter(([text]) => variants.length > 1 && text !== 'ok')
+    .map(([text, alike]) =>
+      problem('warning', `${user.name}: ${text} on ${shortenList(hsmNames(alike))}`),
+    )
+}
+
+/**
+ * Describes a user for a table cell. CloudHSM CLI merges a cluster's HSMs into one row, so its rows
+ * can say that an attribute is inconsistent, but not on which HSMs.
+ */
+export function describeUser(row: HsmUser | undefined): Text {
+  if (row === undefined) return paint('failed', 'missing')
+  const words: Text[] = row.inconsistent.map((attribute) =>
+    paint(
+      'failed',
+      attribute === 'cluster-coverage' ? 'missing on some HSMs' : `inconsistent: ${attribute}`,
+    ),
+  )
+  // CMU shows only the number of failed logins, from which lockstep infers a lock.
+  if (isLocked(row) && !row.inconsistent.includes('locked'))
+    words.push(paint('failed', row.locked ? 'locked' : 'probably locked'))
+  else if (row.loginFailureCount)
+    words.push(paint('warning', counted(row.loginFailureCount, 'failed login')))
+  if (row.mfa) words.push('MFA')
+  if (row.mofnPubKey) words.push('quorum key')
+  return words.length > 0 ? joinText(words, ', ') : 'ok'
+}
+
+function hsmNames(listings: Listings): string[] {
+  return listings.flatMap(({ hsmIds, serverId }) => hsmIds.map((id) => nameHsm(id, serverId)))
+}
+
+/** Adds an HSM's server ID to its name, if it has one. */
+export function nameHsm(hsmId: string, serverId: number | null = null): string {
+  return serverId === null ? hsmId : `${hsmId} (server ${serverId})`
+}

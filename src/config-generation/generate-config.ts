@@ -1,0 +1,249 @@
+// Generates a merged client config, which lists the HSMs of all of a family's clones, and the
+// warnings that go with it.
+import { resolve } from 'node:path'
+import { ExternalCommand } from '../core/errors/command.js'
+import type { Step } from '../core/errors/step.js'
+import type { ClusterId } from '../core/ids.js'
+import { requireActive } from '../core/model/active.js'
+import {
+  activeHsms,
+  type Cluster,
+  formatCluster,
+  type HsmEndpoint,
+  hasAddress,
+  otherClustersAt,
+  requireDistinctAddresses,
+} from '../core/model/cluster.js'
+import type { Skip } from '../core/model/skip.js'
+import type { UtilityName } from '../core/model/utility.js'
+import { shellWord } from '../core/text/format.js'
+import { chooseAddresses, hostnameOf, isHostname } from '../hsm/client-config/addresses.js'
+import {
+  type CliDocument,
+  newCliConfig,
+  updatedCliConfig,
+} from '../hsm/client-config/cloudhsm-cli.js'
+import { type CmuDocument, mergedCmuConfig } from '../hsm/client-config/cmu.js'
+import { findEntry, type KnownClusters, type RoutedCluster } from '../hsm/client-config/entries.js'
+import type { ClientConfig, HostConfig } from '../hsm/client-config/host-config.js'
+import {
+  configPath,
+  type Installation,
+  LOCATIONS,
+  PORTS,
+  programPath,
+} from '../hsm/client-config/installation.js'
+
+interface GenerateOptions {
+  readonly utility: UtilityName
+  /** The existing client config from which certificates, keys and server IDs are taken. */
+  readonly base: HostConfig
+  /** Whether to also keep the rest of `base`, such as its unrelated clusters. */
+  readonly isUpdate: boolean
+  /** All clusters that AWS has listed, including those of other families. */
+  readonly listed: readonly Cluster[]
+  /** The family's clusters to leave out, because they have no HSMs or are skipped. */
+  readonly omitted: readonly ClusterId[]
+  /** The HSMs to leave out. At least one HSM of each cluster must remain. */
+  readonly skip: Skip
+}
+
+/** An HSM as a merged config lists it. */
+interface Server extends HsmEndpoint, Pick<Cluster, 'clusterId' | 'region'> {
+  /** The position in CMU's file, counted from 0. Null for CloudHSM CLI. */
+  readonly serverId: number | null
+}
+
+/** A generated client config, the HSMs that it lists, and warnings of a sentence or two each. */
+export interface GeneratedConfig {
+  readonly config: ClientConfig
+  readonly servers: readonly Server[]
+  readonly warnings: readonly string[]
+}
+
+type RoutedClone = RoutedCluster & Pick<Cluster, 'region'>
+
+const MERGERS = { cmu: mergeForCmu, 'cloudhsm-cli': mergeForCli } satisfies Record<
+  UtilityName,
+  unknown
+>
+
+/**
+ * Returns the merged client config that lists every HSM of these clones.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE`
+ */
+export async function generateConfig(
+  clones: readonly Cluster[],
+  options: GenerateOptions,
+): Promise<GeneratedConfig> {
+  const { utility, base, listed, omitted, skip } = options
+  for (const cluster of clones) requireActive(cluster, skip)
+  const clusters = clones.map((cluster) => ({
+    ...cluster,
+    hsms: cluster.hsms.filter(({ hsmId }) => !skip.hsms.includes(hsmId)),
+  }))
+  requireDistinctAddresses(clusters)
+
+  const known = { family: [...clusters.map(({ clusterId }) => clusterId), ...omitted], listed }
+  const members = await Promise.all(
+    clusters.map(async (cluster) => {
+      const entry = findEntry(base.entries, cluster, known)
+      const hsms = await chooseAddresses(activeHsms(cluster), {
+        port: PORTS[utility],
+        hostnames: entry.hostnames,
+        listed,
+      })
+      return { ...cluster, hsms, entry }
+    }),
+  )
+  const { config, servers, warnings } = MERGERS[utility](members, known, options)
+  return {
+    config,
+    servers,
+    warnings: [
+      ...inheritanceWarnings(base, members),
+      ...servers.flatMap((server) => sharingWarnings(server, listed)),
+      ...warnings,
+    ],
+  }
+}
+
+/**
+ * Returns the steps that show how to try a generated config with its utility.
+ * @param utilityPath the family's `utility-path` setting
+ */
+export function stepsToTry(
+  { config, servers }: Omit<GeneratedConfig, 'warnings'>,
+  path: string,
+  { utilityPath, clientConfig }: Installation,
+): Step[] {
+  const program = shellWord(programPath(config.utility, utilityPath))
+  switch (config.utility) {
+    case 'cmu':
+      return [
+        { instruction: 'Try it with CMU:', command: ExternalCommand.of(program, shellWord(path)) },
+        {
+          instruction: 'Use its server IDs in "users sync":',
+          command: ExternalCommand.of(`export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`),
+        },
+      ]
+    case 'cloudhsm-cli': {
+      // Leave out `--config` for the host's own file, because some versions of CloudHSM CLI read
+      // only that file, and have no such option.
+      const own = [
+        LOCATIONS[config.utility].config,
+        resolve(configPath(config.utility, clientConfig)),
+      ]
+      const option = !own.includes(resolve(path)) && `--config ${shellWord(path)}`
+      const cluster = `--cluster-id ${servers[0]?.clusterId}`
+      const command = ExternalCommand.of(program, 'interactive', option, cluster)
+      return [{ instruction: 'Try it with CloudHSM CLI:', command }]
+    }
+  }
+}
+
+function mergeForCmu(
+  members: readonly RoutedClone[],
+  known: KnownClusters,
+  { base, isUpdate }: GenerateOptions,
+): GeneratedConfig {
+  const old = base.content?.utility === 'cmu' ? base.content.document : undefined
+  const document = mergedCmuConfig(members, known, base.entries, isUpdate ? old : undefined)
+  const hostnames = document.servers.map(({ hostname }) => hostname)
+  const servers = serversOf(members)
+    .map((hsm) => ({ ...hsm, serverId: hostnames.findIndex((name) => hasAddress(hsm, name)) }))
+    .sort((a, b) => a.serverId - b.serverId)
+  return {
+    config: { utility: 'cmu', document },
+    servers,
+    warnings: cmuWarnings(document, servers, base.path, old),
+  }
+}
+
+function mergeForCli(
+  members: readonly RoutedClone[],
+  known: KnownClusters,
+  options: GenerateOptions,
+): GeneratedConfig {
+  const { base, isUpdate } = options
+  const old = base.content?.utility === 'cloudhsm-cli' ? base.content.document : undefined
+  const document =
+    isUpdate && old ? updatedCliConfig(members, known, old) : newCliConfig(members, old)
+  return {
+    config: { utility: 'cloudhsm-cli', document },
+    servers: serversOf(members),
+    warnings: cliWarnings(document, options),
+  }
+}
+
+function serversOf(members: readonly RoutedClone[]): Server[] {
+  return members.flatMap(({ hsms, clusterId, region }) =>
+    hsms.map((hsm) => ({ serverId: null, ...hsm, clusterId, region })),
+  )
+}
+
+/**
+ * Warns if `base` lists servers, but none of this family, so that the certificates are a guess.
+ * Checking the first cluster is enough, since any clone's entry would have matched it.
+ */
+function inheritanceWarnings(base: HostConfig, [member]: readonly RoutedCluster[]): string[] {
+  const hasServers = base.entries.some(({ hostnames }) => hostnames.length > 0)
+  if (!hasServers || !member || ['own', 'clone'].includes(member.entry.from)) return []
+  return [
+    `${base.path} listed none of these HSMs. Check that the new config has the right CA certificate (${member.entry.caFile}) and mutual TLS key for them.`,
+  ]
+}
+
+/**
+ * Warns if another cluster has an HSM at the same address. Sessions trust that an address in the
+ * client config leads to the cluster for which it's listed.
+ */
+function sharingWarnings(server: Server, listed: readonly Cluster[]): string[] {
+  const address = hostnameOf(server)
+  return otherClustersAt(address, server.clusterId, listed).map(
+    (other) =>
+      `${formatCluster(other)} also has an HSM at ${address}. Check that this host routes that address to ${server.clusterId}.`,
+  )
+}
+
+function cmuWarnings(
+  document: CmuDocument,
+  own: readonly Server[],
+  basePath: string,
+  old: CmuDocument | undefined,
+): string[] {
+  const warnings: string[] = []
+  for (const [serverId, { hostname }] of document.servers.entries()) {
+    const hsm = own.find((server) => server.serverId === serverId)
+    if (hsm === undefined) {
+      warnings.push(
+        `Server ${serverId} is ${hostname}, which isn't in these clusters. In global mode, CMU changes users on that server too.`,
+      )
+    }
+    const was = old?.servers[serverId]?.hostname ?? hostname
+    const isSame = hsm ? hasAddress(hsm, was) : was === hostname
+    if (isSame || !isHostname(was)) continue
+    warnings.push(
+      `Server ${serverId} was ${was} in ${basePath}, and is ${hostname} in the new config. Check scripts that use this server ID.`,
+    )
+  }
+  return warnings
+}
+
+function cliWarnings({ clusters }: CliDocument, { base, isUpdate }: GenerateOptions): string[] {
+  const warnings: string[] = []
+  for (const { cluster } of clusters) {
+    for (const { hostname } of cluster.servers.filter(({ enable }) => enable === false)) {
+      warnings.push(
+        `${hostname} has "enable": false, so changes made with this file may miss that HSM.`,
+      )
+    }
+  }
+  if (isUpdate && base.entries.length === 1 && clusters.length > 1) {
+    const id = clusters[0]?.cluster.cluster_id ?? 'ID'
+    warnings.push(
+      `With several clusters in the file, every call of CloudHSM CLI needs --cluster-id. Add --cluster-id ${id} to the scripts that use it.`,
+    )
+  }
+  return warnings
+}

@@ -1,0 +1,133 @@
+import { constants, existsSync } from 'node:fs'
+import { copyFile } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { createPatch, FILE_HEADERS_ONLY } from 'diff'
+import { ExternalCommand } from '../core/errors/command.js'
+import { type Message, throwIfInterrupted } from '../core/errors/errors.js'
+import { describeSingleHsm } from '../core/model/active.js'
+import { formatCluster } from '../core/model/cluster.js'
+import { Skip } from '../core/model/skip.js'
+import type { UtilityName } from '../core/model/utility.js'
+import { fileError, readText, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
+import { shellWord } from '../core/text/format.js'
+import { printable } from '../core/text/printable.js'
+import { chooseClusters, type NamedClusters } from '../discovery/choose-clusters.js'
+import type { OpenFamily } from '../family/context/family.js'
+import {
+  type HostConfig,
+  parseHostConfig,
+  readHostConfig,
+  requireUtility,
+} from '../hsm/client-config/host-config.js'
+import { chooseUtility, type Installation } from '../hsm/client-config/installation.js'
+import { type GeneratedConfig, generateConfig } from './generate-config.js'
+
+/** The flags of `config generate`. */
+export interface ConfigRequest {
+  /** The file to write. If undefined, no file is written. */
+  readonly out?: string | undefined
+  /**
+   * The config to update. Defaults to the existing `out` file. Without either, a new config is
+   * generated.
+   */
+  readonly base?: string | undefined
+  readonly utility?: UtilityName | undefined
+  readonly skip?: Skip | undefined
+  /** Compare with the `out` file, but don't write it. */
+  readonly check?: boolean | undefined
+}
+
+/** The merged client config, and what happened to the `out` file. */
+export interface ConfigResult extends Omit<GeneratedConfig, 'warnings'> {
+  readonly warnings: readonly (string | Message)[]
+  /**
+   * The path of the client config that supplied the certificates. Null if AWS's defaults were used.
+   */
+  readonly base: string | null
+  /** Whether the file was missing or empty before. */
+  readonly isNew: boolean
+  /** A unified diff of the file. Empty without `out`, or if nothing but the layout differs. */
+  readonly diff: string
+  /** Whether the file was written. Always false with `check`. */
+  readonly changed: boolean
+  /** The path of the replaced file's backup. Null if no file was replaced. */
+  readonly backup: string | null
+}
+
+/**
+ * Generates the merged client config for a family or for named clusters, and writes it to `out`. A
+ * new config takes its certificates and server IDs from the host's config. An existing file keeps
+ * its own certificates and server IDs, as well as its owner, mode and indentation.
+ * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`, and those of `chooseClusters`
+ */
+export async function writeConfig(
+  from: OpenFamily | NamedClusters,
+  request: ConfigRequest,
+): Promise<ConfigResult> {
+  const { out, check } = request
+  const oldText = out !== undefined && existsSync(out) ? await readText(out) : ''
+  const existing = out !== undefined && oldText !== '' ? parseHostConfig(out, oldText) : null
+  const generated = await generate(from, request, existing)
+  const result = { ...generated, isNew: existing === null, diff: '', changed: false, backup: null }
+  if (out === undefined || isDeepStrictEqual(existing?.content, generated.config)) return result
+
+  const indent = /^[ \t]+(?=\S)/m.exec(oldText)?.[0] ?? 4
+  const newText = `${JSON.stringify(generated.config.document, null, indent)}\n`
+  const diff = createPatch(printable(out), oldText, newText, undefined, undefined, {
+    context: 3,
+    headerOptions: FILE_HEADERS_ONLY,
+  })
+  if (check) return { ...result, diff }
+
+  throwIfInterrupted(from.operator.signal)
+  const backup = existing && (await backUp(out))
+  await writeFileAtomically(out, newText)
+  return { ...result, diff, changed: true, backup }
+}
+
+async function generate(
+  from: OpenFamily | NamedClusters,
+  { base: basePath, utility: flag, skip = Skip.NOTHING }: ConfigRequest,
+  existing: HostConfig | null,
+): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {
+  const named = basePath ? parseHostConfig(basePath, await readText(basePath)) : existing
+  const { clusters, cold, omitted, listed } = await chooseClusters(from, skip)
+
+  const installation: Installation = 'settings' in from ? from.settings : {}
+  const usual = installation.utility ?? chooseUtility(installation, clusters)
+  const choice = flag ?? (existing ?? named)?.content?.utility ?? usual
+  const utility = chooseUtility({ utility: choice }, clusters)
+  // The family's `client-config` is for the family's usual utility, so ignore it for the other
+  // utility.
+  const base = named ?? (await readHostConfig(utility, utility === usual ? installation : {}))
+  requireUtility(base, utility)
+
+  const options = { utility, base, isUpdate: named !== null, listed, omitted, skip }
+  const generated = await generateConfig(clusters, options)
+  const warnings = [
+    ...cold.map((cluster) => `${formatCluster(cluster)} has no HSMs, so it isn't in the config.`),
+    ...clusters.flatMap((cluster) => describeSingleHsm(cluster) ?? []),
+    ...skip.names.map(
+      (name) => `${name} is skipped, so changes made with this config may miss it.`,
+    ),
+    ...generated.warnings,
+  ]
+  return { ...generated, warnings, base: base.content && base.path }
+}
+
+/**
+ * Copies a file to the first unused `.bak` name, and returns that name. A later update therefore
+ * never overwrites the backup of the original.
+ */
+async function backUp(path: string): Promise<string> {
+  await requireReplaceable(path)
+  let backup = `${path}.bak`
+  for (let number = 2; existsSync(backup); number += 1) backup = `${path}.${number}.bak`
+  await copyFile(path, backup, constants.COPYFILE_EXCL).catch((error) => {
+    throw fileError(error, 'back up', path).withRemedy({
+      instruction: `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
+      command: ExternalCommand.of(`sudo cp --backup=numbered merged.cfg ${shellWord(path)}`),
+    })
+  })
+  return backup
+}

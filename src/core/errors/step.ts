@@ -1,0 +1,69 @@
+// A step says what a person should do next. Every error's remedy is one, and so is the next step with
+// which a screen ends.
+
+import type { RegionName } from '../ids.js'
+import type { AnyCommand, CommandWithoutPlan, ExternalCommand, LockstepCommand } from './command.js'
+import { commandsAsText } from './command.js'
+import type { RepeatedFlags } from './global-flags.js'
+
+/**
+ * A short instruction, usually with a command. It doesn't predict what that command would stop or
+ * replace, because the command's own plan says that, and asks. Only if the command asks nothing must
+ * the instruction name its cost.
+ */
+export interface Step<Command extends AnyCommand = AnyCommand> {
+  /** Whole sentences. If a command follows, the last one ends with a colon. */
+  readonly instruction: string
+  readonly command?: Command | undefined
+  /** What to do instead, if the choice depends on something that only a person knows. */
+  readonly alternative?: Step<Command> | undefined
+}
+
+/** A change of the family that cures a finding. `nextStep` chooses the exact command for it. */
+export type Need =
+  | { readonly needs: 'repair' | 'rotation' | 'admin-rotation' | 'failback' }
+  /** The inactive alternating user needs a new password, which a rotation gives it. */
+  | { readonly needs: 'inactive-password' }
+  /** `from` is a Region that has the keys. Without it, any may have them. */
+  | { readonly needs: 'keys'; readonly from?: RegionName }
+
+/**
+ * The way out of a finding: something that a person does, or a change that the family needs. A
+ * finding can't name a change's command itself, since another change may have to come first.
+ */
+export type Remedy = OwnRemedy | Need
+
+/** Something that a person does about a finding: a sentence, or a step that changes no HSM. */
+export type OwnRemedy = string | Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>
+
+/** Joins two steps. The second continues the first, or is its alternative if that has a command. */
+export function joinSteps(first: Step | null, second: Step | null): Step | null {
+  if (first === null || second === null) return first ?? second
+  if (first.command === undefined)
+    return { ...second, instruction: `${first.instruction} ${second.instruction}` }
+  return { ...first, alternative: first.alternative ?? { ...second, alternative: undefined } }
+}
+
+/** Completes a remedy with the step that comes after it, unless it has a command of its own. */
+export function followedBy(remedy: Step | null, then: Step): Step {
+  return remedy?.command ? remedy : (joinSteps(remedy, then) ?? then)
+}
+
+/** A step as a file stores it, with its commands as text. */
+interface PrintedStep {
+  instruction: string
+  command?: string
+  alternative?: Omit<PrintedStep, 'alternative'>
+}
+
+/** Returns what `--json` would print for a step. */
+export function printedStep(step: Step | null, repeated: RepeatedFlags): PrintedStep | null {
+  return JSON.parse(JSON.stringify(step, commandsAsText(repeated)))
+}
+
+/** Returns the lines of a step. Its alternative comes last, after "Or:". */
+export function stepLines(step: Step | null, lead = ''): (string | AnyCommand)[] {
+  if (step === null) return []
+  const { instruction, command, alternative = null } = step
+  return [lead + instruction, ...(command ? [command] : []), ...stepLines(alternative, 'Or: ')]
+}

@@ -1,0 +1,76 @@
+import { setMaxListeners } from 'node:events'
+import type { Operator } from './io.js'
+
+/**
+ * Holds an interruption back while work runs that must not be left half done, such as starting
+ * applications again. At all other times, `signal` follows the signal that it was made from.
+ */
+class Shield {
+  #controller = newController()
+  /** How many calls of `during` are running. */
+  #holders = 0
+
+  constructor(private readonly source: AbortSignal) {
+    setMaxListeners(0, source)
+    source.addEventListener('abort', () => this.#passOn())
+    this.#passOn()
+  }
+
+  /**
+   * Read this anew for each use. A signal can't be reset, so `during` replaces one that has aborted,
+   * and whatever has kept the old signal stays interrupted.
+   */
+  get signal(): AbortSignal {
+    return this.#controller.signal
+  }
+
+  /** Runs `work` with a `signal` that doesn't abort until the work has ended. */
+  async during<T>(work: () => Promise<T>): Promise<T> {
+    if (this.signal.aborted) this.#controller = newController()
+    this.#holders += 1
+    try {
+      return await work()
+    } finally {
+      this.#holders -= 1
+      this.#passOn()
+    }
+  }
+
+  #passOn(): void {
+    if (this.source.aborted && this.#holders === 0) this.#controller.abort(this.source.reason)
+  }
+}
+
+/** An operator whose `signal` is behind a shield. */
+export interface ShieldedOperator extends Operator {
+  readonly shield: Shield
+  /** Whether the run was interrupted, even if the shield is holding that back. */
+  readonly wasInterrupted: boolean
+}
+
+/** Puts a shield before an operator's signal, and passes everything else on. */
+export function withShield(operator: Operator): ShieldedOperator {
+  const shield = new Shield(operator.signal)
+  return {
+    shield,
+    get signal() {
+      return shield.signal
+    },
+    get wasInterrupted() {
+      return operator.signal.aborted
+    },
+    report: (event) => operator.report(event),
+    askSecret: (question, options) => operator.askSecret(question, options),
+    askYesNo: async (question) => (await operator.askYesNo?.(question)) ?? false,
+    showHookOutput: (text) => operator.showHookOutput?.(text),
+    flush: async () => operator.flush?.(),
+    rerun: (added) => operator.rerun?.(added),
+  }
+}
+
+function newController(): AbortController {
+  const controller = new AbortController()
+  // Every HSM session listens to this signal, so lift Node's limit on listeners.
+  setMaxListeners(0, controller.signal)
+  return controller
+}

@@ -1,0 +1,177 @@
+import type { FlagValues, LockstepCommand } from '../errors/command.js'
+import { formatFlags } from '../errors/command.js'
+import { type ErrorCode, hasCode, type Message, orError } from '../errors/errors.js'
+import type { Step } from '../errors/step.js'
+import type { ClusterId, HsmId, RegionName } from '../ids.js'
+import type { Secret } from '../text/secret.js'
+
+/**
+ * The person or job that runs lockstep. Code outside the user interface reports progress, asks for
+ * secrets and learns of an interruption through this interface.
+ */
+export interface Operator {
+  /**
+   * Aborts when the run is interrupted. Waits then end, and a change pauses once its applications
+   * run again.
+   */
+  readonly signal: AbortSignal
+  /** Receives an event. It must neither throw nor block. */
+  report(event: RunEvent): void
+  /**
+   * Asks for a password, a passphrase or an MFA code without showing it.
+   * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+   */
+  askSecret(question: string, options?: SecretQuestion): Promise<Secret>
+  /**
+   * Asks a question that `--yes` doesn't answer. If this method is missing, the answer is no.
+   * @throws {LockstepError} `USAGE` without a terminal, `INTERRUPTED` at Ctrl-C
+   */
+  askYesNo?(question: string): Promise<boolean>
+  /**
+   * Shows what `before-change` or `after-change` prints, as it arrives. If this method is missing, that
+   * output is dropped.
+   */
+  showHookOutput?(text: Uint8Array | string): void
+  /** Waits until the events so far are on the screen, before a hook may write to it. It never waits for a person. */
+  flush?(): Promise<void>
+  /**
+   * Returns this run's own command with these flags added, and without `--yes` and `--retry`. A flag
+   * whose value is false is removed.
+   * @returns null if the command doesn't accept the flags or has just had its `--retry`, or
+   *   undefined if the command must not be shown
+   */
+  rerun?(added?: FlagValues): LockstepCommand | null | undefined
+}
+
+/** Options for `Operator.askSecret`. */
+export interface SecretQuestion {
+  readonly twice?: boolean
+  /**
+   * Throws a `LockstepError` to reject an answer and ask again. By default, only an empty answer is
+   * rejected.
+   */
+  readonly validate?: ((answer: Secret) => void) | undefined
+}
+
+/**
+ * Returns the step that repeats this run with some flags added, or null if the command doesn't accept
+ * them. If the command must not be shown, the step names only those flags.
+ * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
+ */
+export function rerunStep(operator: Operator, purpose: string, added?: FlagValues): Step | null {
+  const command = operator.rerun?.(added)
+  if (command) return { instruction: `${purpose}:`, command }
+  if (command === null || added === undefined) return null
+  return { instruction: `${purpose}: add ${formatFlags(added).join(' ')}.` }
+}
+
+/** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */
+export async function personAgrees(operator: Operator, question: string): Promise<boolean> {
+  const answer = operator.askYesNo && (await orError(operator.askYesNo(question)))
+  if (hasCode(answer, 'INTERRUPTED')) throw answer
+  return answer === true
+}
+
+/**
+ * The phases of a password change, in order. `prepare` runs once. Each stage then runs those of the
+ * other phases that it needs.
+ */
+export type Phase =
+  | 'prepare'
+  | 'before-change'
+  | 'set'
+  | 'publish'
+  | 'after-change'
+  | 'login-again'
+  | 'bake'
+
+/** A phase that starts or ends. A hook runs once for each Region, so its phase has a `region`. */
+export interface PhaseScope {
+  readonly phase: Phase
+  readonly region?: RegionName
+}
+
+/** One user, such as `CU:app_crypto`, on the HSMs that one command reaches. */
+export interface UserOnHsms {
+  readonly user: string
+  readonly region: RegionName
+  readonly clusterId: ClusterId
+  readonly hsmIds: readonly HsmId[]
+}
+
+/** The utility has answered a command for one key, which is number `position` of `total`. */
+export interface KeyEvent {
+  readonly type: 'key'
+  readonly command: 'key replicate' | 'key share'
+  /** The cluster that gets the key, or on which it's shared. */
+  readonly region: RegionName
+  readonly clusterId: ClusterId
+  /** The key's label, class and reference. */
+  readonly key: string
+  readonly succeeded: boolean
+  /** Counted from 1. */
+  readonly position: number
+  readonly total: number
+}
+
+/**
+ * An event that a run reports to its `Operator`. Events can be written as JSON, have no
+ * passwords, and their times are ISO 8601 in UTC.
+ */
+export type RunEvent =
+  /** `stage` counts from 1, and `later` has the Regions of the stages after it. */
+  | {
+      readonly type: 'stage-started'
+      readonly stage: number
+      readonly regions: readonly RegionName[]
+      /** Those of `regions` that weren't stopped or refusing before, so that any downtime begins here. */
+      readonly runningBefore: readonly RegionName[]
+      readonly later: readonly (readonly RegionName[])[]
+    }
+  /** The stage has failed with this error. The phases that follow bring the old password back. */
+  | { readonly type: 'undo-started'; readonly code: ErrorCode; readonly message: Message }
+  /** Not reported for a stage that fails, unless the stage was undone. */
+  | { readonly type: 'stage-ended'; readonly undone: boolean }
+  /** The change has ended or paused, and has given up its leases. */
+  | { readonly type: 'change-ended' }
+  | ({ readonly type: 'phase-started' | 'phase-ended' } & PhaseScope)
+  | ({ readonly type: 'phase-failed'; readonly isCanceled: boolean } & PhaseScope)
+  /** The utility's command, such as `syncUser 6 1`, is being sent. */
+  | ({ readonly type: 'write'; readonly command: string } & UserOnHsms)
+  /**
+   * A login with the password being set has succeeded. The type is `accepted` if the write had
+   * failed, and the HSMs turned out to have the password anyway.
+   */
+  | ({ readonly type: 'verified' | 'accepted' } & UserOnHsms)
+  /** Every login that an HSM answers ends with this event or the next, including an admin's. */
+  | ({ readonly type: 'logged-in' } & UserOnHsms)
+  /** `words` is the utility's own message, which needn't be about the password. */
+  | ({ readonly type: 'refused'; readonly words: string } & UserOnHsms)
+  | { readonly type: 'published'; readonly region: RegionName; readonly secret: string }
+  | KeyEvent
+  /** AWS has begun to create an HSM in a cold cluster. */
+  | {
+      readonly type: 'hsm-created'
+      readonly region: RegionName
+      readonly clusterId: ClusterId
+      readonly hsmId: HsmId
+      readonly zone: string
+    }
+  /**
+   * `what` completes "Waiting for …", and is the same in the matching `wait-ended`. `usualMs` is set
+   * if the wait usually ends long before `until`.
+   */
+  | {
+      readonly type: 'wait-started'
+      readonly what: string
+      readonly until: string
+      readonly usualMs?: number
+    }
+  | { readonly type: 'wait-ended'; readonly what: string }
+  /** Signatures are needed. `message` says whose and for what, and the `commands` give them. */
+  | {
+      readonly type: 'signatures-needed'
+      readonly message: Message
+      readonly commands: readonly LockstepCommand[]
+    }
+  | { readonly type: 'warning'; readonly message: string | Message; readonly remedy?: Step }

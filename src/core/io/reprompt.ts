@@ -1,0 +1,30 @@
+import { LockstepError } from '../errors/errors.js'
+import type { Operator } from './io.js'
+
+/** Thrown if an HSM refuses a password that a person typed, before anything has been changed. */
+export class MistypedPassword extends LockstepError {}
+
+/**
+ * Runs `work`, and runs it again if it throws `MistypedPassword`. Five failed logins lock a user,
+ * so the admin's password and the user's password each get only one more try.
+ * @param work receives the last typo, or null at first, and must ask for that password again
+ */
+export async function withSecondTry<T>(
+  operator: Operator,
+  work: (typo: MistypedPassword | null) => Promise<T>,
+): Promise<T> {
+  const typos: MistypedPassword[] = []
+  for (;;) {
+    try {
+      return await work(typos.at(-1) ?? null)
+    } catch (error) {
+      if (!(error instanceof MistypedPassword) || typos.some(({ code }) => code === error.code))
+        throw error
+      typos.push(error)
+      const message = error.text.withDetails(
+        'Type the password again, carefully: about five failed logins lock a user.',
+      )
+      operator.report({ type: 'warning', message })
+    }
+  }
+}

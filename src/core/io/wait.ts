@@ -1,0 +1,38 @@
+import { throwIfInterrupted } from '../errors/errors.js'
+import { type Clock, isoTime } from './clock.js'
+import type { Operator } from './io.js'
+
+interface Wait {
+  /** The words that complete "Waiting for …". */
+  readonly what: string
+  readonly limitMs: number
+  /** Set if the wait usually ends long before its limit. */
+  readonly usualMs?: number
+  readonly pollMs?: number
+  /** Called every `pollMs`. If it returns true, the wait ends early. */
+  isOver?(): Promise<boolean>
+}
+
+/**
+ * Waits for up to `limitMs`, and tells the operator for what and until when.
+ * @returns true if `isOver` ended the wait, and false if the time ran out
+ * @throws {LockstepError} `INTERRUPTED`
+ */
+export async function waitFor(
+  { clock, operator }: { readonly clock: Clock; readonly operator: Operator },
+  { what, limitMs, usualMs, pollMs = limitMs, isOver }: Wait,
+): Promise<boolean> {
+  if (limitMs <= 0) return false
+  const end = clock.now() + limitMs
+  operator.report({ type: 'wait-started', what, until: isoTime(end), ...(usualMs && { usualMs }) })
+  try {
+    while (clock.now() < end) {
+      await clock.wait(Math.min(end - clock.now(), pollMs), operator.signal)
+      throwIfInterrupted(operator.signal)
+      if (await isOver?.()) return true
+    }
+    return false
+  } finally {
+    operator.report({ type: 'wait-ended', what })
+  }
+}

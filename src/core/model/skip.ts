@@ -1,0 +1,63 @@
+import { LockstepError } from '../errors/errors.js'
+import { type HsmId, isHsmId, isRegionName, type RegionName } from '../ids.js'
+
+/** What a run leaves alone: the Regions and HSMs of `--skip`, and the Regions that are lost. */
+export class Skip {
+  static readonly NOTHING = new Skip([], [])
+
+  /**
+   * Parses one value of `--skip`.
+   * @throws {LockstepError} `USAGE`. The message doesn't quote the text, which may be a misplaced
+   * password.
+   */
+  static parse(text: string): Skip {
+    if (isRegionName(text)) return new Skip([text], [])
+    if (isHsmId(text)) return new Skip([], [text])
+    throw new LockstepError('USAGE', "expected a Region, such as eu-west-1, or an HSM's ID")
+  }
+
+  /** Combines the values of a repeated `--skip`. */
+  static combine(parts: readonly Skip[] = []): Skip {
+    return new Skip(
+      parts.flatMap(({ named }) => named),
+      parts.flatMap(({ hsms }) => hsms),
+      parts.flatMap(({ lost }) => lost),
+    )
+  }
+
+  /** All Regions that are left alone, for either reason. */
+  readonly regions: readonly RegionName[]
+
+  /**
+   * @param named the Regions that the command was told to leave alone
+   * @param lost the Regions that the family has failed over from
+   */
+  constructor(
+    readonly named: readonly RegionName[],
+    readonly hsms: readonly HsmId[],
+    readonly lost: readonly RegionName[] = [],
+  ) {
+    this.regions = [...new Set([...lost, ...named])]
+  }
+
+  /** The Regions and then the HSMs, for the `--skip` of a printed command. Lost Regions need none. */
+  get names(): string[] {
+    return [...this.withoutRegions(this.lost).regions, ...this.hsms]
+  }
+
+  /** Returns a copy that also leaves these Regions alone. */
+  withRegions(regions: readonly RegionName[]): Skip {
+    return new Skip([...this.named, ...regions], this.hsms, this.lost)
+  }
+
+  /** Returns a copy in which exactly these Regions are lost. */
+  withLost(lost: readonly RegionName[]): Skip {
+    return new Skip(this.named, this.hsms, lost)
+  }
+
+  /** Returns a copy that no longer leaves these Regions alone. */
+  withoutRegions(regions: readonly RegionName[]): Skip {
+    const isKept = (region: RegionName) => !regions.includes(region)
+    return new Skip(this.named.filter(isKept), this.hsms, this.lost.filter(isKept))
+  }
+}

@@ -1,0 +1,30 @@
+import { tryOrNull } from '../errors/errors.js'
+
+/**
+ * A limit on nesting, because JSON that is thousands of levels deep overflows the stack of any code
+ * that compares or serializes it.
+ */
+const MAX_JSON_DEPTH = 64
+
+/**
+ * Parses JSON, and returns null if it's invalid or nested too deeply. The parser's own error is
+ * dropped, because it would quote the text, which may contain a password.
+ */
+export function parseJson(text: string): unknown {
+  const json: unknown = tryOrNull(() => JSON.parse(text))
+  return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
+}
+
+/** Returns the `format` of a stored document if it's higher than `known`, and otherwise null. */
+export function formatAbove(known: number, json: unknown): number | null {
+  const { format } = Object(json) as { format?: unknown }
+  return typeof format === 'number' && format > known ? format : null
+}
+
+function isWithinDepth(json: unknown, depth: number): boolean {
+  return (
+    typeof json !== 'object' ||
+    json === null ||
+    (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
+  )
+}

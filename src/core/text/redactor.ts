@@ -1,0 +1,139 @@
+import { cached } from '../collections.js'
+
+/** What stands in place of a password. */
+export const MASK = '[secret]'
+
+/** The shortest password that an HSM accepts. */
+const SHORTEST = 7
+/** The longest PIN. A longer secret is a document, whose passwords are remembered one by one. */
+const LONGEST = 64
+
+/**
+ * Matches a password that could also be one of lockstep's own words or names, such as `password` or
+ * `eu-west-1`. Masking it in lockstep's sentences would show every reader what it is.
+ */
+const ORDINARY = /^[A-Z]?[a-z\d _./-]+$/
+
+/** Every password that this process has read or generated, in all its encodings. */
+const known = new Set<string>()
+/** The lengths of the `known` texts by their first characters, so that one pass finds them all. */
+const lengthsByStart = new Map<string, Set<number>>()
+
+/** Makes `maskAndCut` find this password from now on. Every `Secret` calls this. */
+export function rememberPassword(password: string): void {
+  if (password.length < SHORTEST || password.length > LONGEST || known.has(password)) return
+  for (const form of encodingsOf(password)) {
+    known.add(form)
+    cached(lengthsByStart, form.slice(0, SHORTEST), () => new Set<number>()).add(form.length)
+  }
+}
+
+/**
+ * Replaces every password that this process knows with `[secret]`, and cuts the text after `length`
+ * characters. It does both at once, because a password that has been cut can't be found any more.
+ *
+ * A mask in the words of others can still let a reader guess an ordinary password, and whoever
+ * writes a secret can choose a password that hides a word. Commands and the names on a screen don't
+ * pass through here, so an ID, a Region or an ARN that equals a password is shown.
+ * @param author who wrote the text. In lockstep's own sentences, `ORDINARY` passwords stay.
+ */
+export function maskAndCut(text: string, length: number, author: 'lockstep' | 'others'): string {
+  const shown = text.slice(0, length)
+  const found: Span[] = []
+  for (let from = 0; from < shown.length; from += 1) {
+    let to = from
+    for (const size of lengthsByStart.get(text.slice(from, from + SHORTEST)) ?? []) {
+      const piece = text.slice(from, from + size)
+      if (known.has(piece) && (author === 'others' || !ORDINARY.test(piece)))
+        to = Math.max(to, from + piece.length)
+    }
+    if (to > from) found.push({ from, to })
+  }
+  return withSpansMasked(shown, found) + (text.length > length ? '...' : '')
+}
+
+/**
+ * Any run of this many characters from a secret is redacted too, because a program may truncate its
+ * echo of the secret, or wrap it across lines.
+ */
+const PIECE = 8
+
+/**
+ * Removes passwords from the output of a program that lockstep has given them to. Unlike
+ * `maskAndCut`, it also finds their pieces.
+ */
+export class Redactor {
+  readonly #pieces = new Set<string>()
+
+  /**
+   * Registers a secret to redact.
+   * @param shown output from before the secret was typed. Pieces of the secret that occur there
+   * aren't redacted, because hiding part of a prompt would reveal that the password contains it.
+   */
+  add(secret: string, shown = ''): void {
+    if (secret !== '') this.#pieces.add(secret)
+    for (let at = 0; at + PIECE <= secret.length; at += 1) {
+      const piece = secret.slice(at, at + PIECE)
+      if (!shown.includes(piece)) this.#pieces.add(piece)
+    }
+  }
+
+  redact(text: string): string {
+    const found: Span[] = []
+    for (const piece of this.#pieces) {
+      for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
+        found.push({ from: at, to: at + piece.length })
+      }
+    }
+    return withSpansMasked(text, found)
+  }
+}
+
+/**
+ * Returns the forms in which output may contain a password: plain, escaped for JSON or a URL, and
+ * as part of a longer base64 text.
+ */
+export function encodingsOf(password: string): string[] {
+  // Base64 encodes three bytes at a time, so there is one form for each of three alignments. The
+  // characters at both ends also depend on the neighboring bytes, and are cut off.
+  const inBase64 = ['', ' ', '  '].map((before) => {
+    const bytes = Buffer.from(before + password)
+    const start = Math.ceil((before.length * 4) / 3)
+    return bytes.toString('base64').slice(start, Math.floor((bytes.length * 4) / 3))
+  })
+  return [
+    password,
+    inJson(password),
+    // A secret's text is JSON, and the request that carries it is JSON again.
+    inJson(inJson(password)),
+    inUri(password),
+    inUri(password).replaceAll('%27', "'"),
+    ...inBase64,
+  ]
+}
+
+/** Percent-encodes a password for a URI, such as that of PKCS #11. */
+export function inUri(password: string): string {
+  // The detour through bytes replaces a lone surrogate, at which the encoding would throw.
+  return encodeURIComponent(Buffer.from(password).toString()).replaceAll("'", '%27')
+}
+
+function inJson(text: string): string {
+  return JSON.stringify(text).slice(1, -1)
+}
+
+interface Span {
+  readonly from: number
+  readonly to: number
+}
+
+/** Replaces parts of a text with `[secret]`. Parts that overlap become a single one. */
+function withSpansMasked(text: string, spans: readonly Span[]): string {
+  let result = ''
+  let end = 0
+  for (const { from, to } of spans.toSorted((a, b) => a.from - b.from)) {
+    if (from >= end) result += text.slice(end, from) + MASK
+    end = Math.max(end, to)
+  }
+  return result + text.slice(end)
+}

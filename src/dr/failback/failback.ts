@@ -1,0 +1,197 @@
+// The `dr failback` command. It runs one change, whose kind is in kind.ts. That
+// change calls rejoin.ts for the keys and the end of the outage, at the two points in
+// rotation/apply/returning-regions.ts. after-failback.ts completes the next step.
+
+import { noteCost } from '../../check/check-region.js'
+import { distinctBy } from '../../core/collections.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { isoTime } from '../../core/io/clock.js'
+import type { Skip } from '../../core/model/skip.js'
+import type { Families } from '../../family/context/families.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { CONDITIONS } from '../../family/regions/condition.js'
+import { readRegions } from '../../family/regions/read-family.js'
+import { damageError, lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
+import { describeFamily, interruptedIn, type Status } from '../../family/regions/status.js'
+import { endingOf, type Failure, unchanged } from '../../family/results/command-result.js'
+import { type Finding, Findings, withNextStep } from '../../family/results/findings.js'
+import type { SyncedKey } from '../../key-sync/sync-keys.js'
+import { applyInTurn, confirmJointly, planJointly } from '../../rotation/batch-plan.js'
+import type { RepairOptions } from '../../rotation/kinds/repair.js'
+import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
+import { inputsOf } from '../../rotation/model/remedies.js'
+import { type PlannedChange, planChange } from '../../rotation/run-change.js'
+import { noteUnseenCopy, type Recovery } from '../recovery.js'
+import { stepAfterFailback } from './after-failback.js'
+import { failbackKind } from './kind.js'
+import { type FailbackKeyOptions, FamilyWayBack } from './rejoin.js'
+
+/** What `dr failback` was asked to do. */
+export interface FailbackRequest extends ChangeRequest, RepairOptions, FailbackKeyOptions {}
+
+/** The result of a failback. It's `up-to-date` for a family that wasn't failed over. */
+export interface Failback extends Recovery {
+  /** Whether the family is no longer failed over. Even then, a Region may still be behind. */
+  readonly isOver: boolean
+  /** The Regions that this run has brought back. Empty if it has paused. */
+  readonly returned: readonly RegionName[]
+  /** Every key that was missing, once for each cluster that lacked it, with what has become of it. */
+  readonly keys: readonly SyncedKey[]
+}
+
+/** What is known about a family that is failed over, before its failback. */
+interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
+  readonly plan: PlannedChange
+  readonly wayBack: FamilyWayBack
+}
+
+/**
+ * Brings the lost Regions back: gives them the password and the keys, starts their applications if it
+ * had to stop them, and ends the outage. It leaves a working Region alone that has the traffic.
+ *
+ * A dry run can't list the missing keys, because that needs logins. So with `--yes`, keys that were
+ * deleted during the outage come back before anyone has seen the list.
+ */
+export async function failBack(
+  families: Families,
+  request: FailbackRequest,
+): Promise<(Failback | Failure)[]> {
+  const plans = new Map<OpenFamily, FailbackPlan | null>()
+  const joint = await planJointly(families, async (family, skip) => {
+    plans.set(family, await planFailback(family, skip, request))
+    return plans.get(family)?.plan ?? null
+  })
+  const isConfirmed = await confirmJointly(joint, request)
+  const ends = await families.changeEach(async (family) => {
+    const change = await applyInTurn(joint, family, isConfirmed)
+    const planned = plans.get(family)
+    return planned && change ? conclude(planned, change) : notFailedOver(family)
+  })
+  return ends.map(endingOf)
+}
+
+/** Returns null if the family isn't failed over. */
+async function planFailback(
+  family: OpenFamily,
+  skip: Skip,
+  request: FailbackRequest,
+): Promise<FailbackPlan | null> {
+  const allRegions = await readRegions(family, skip)
+  const regions = readableRegions(allRegions)
+  const outage = outageOf(regions)
+  if (outage === null) {
+    // A Region that couldn't be read may be the only one that knows of an outage.
+    const { error } = describeFamily(family, allRegions).regions.find((one) => one.error) ?? {}
+    if (error) throw error
+    if (skip.regions.length === 0) return null
+    const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`
+    throw new LockstepError('USAGE', message, 'Fail back without --skip.')
+  }
+  const lost = lostRegions(family.settings, regions)
+  const returning = lost.filter((name) => !skip.regions.includes(name))
+  if (lost.length > 0 && returning.length === 0)
+    throw new LockstepError(
+      'USAGE',
+      `you have skipped every Region that ${family.settings.name} has lost`,
+    )
+
+  const flags = { skip: skip.names, except: request.except, 'no-keys': request.keys === false }
+  // The usual remedy is a repair, which would leave a lost Region out.
+  const [damage] = regions.flatMap(({ state }) => damageError(family, state) ?? [])
+  if (damage && !request.takeOver) {
+    const command = family.command('dr failback', { ...flags, 'take-over': true })
+    const instruction = "Rebuild it from the other Regions' states:"
+    throw new LockstepError(damage.code, damage.text, { instruction, command })
+  }
+  const wayBack = new FamilyWayBack(outage, returning, request)
+  const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, wayBack, flags })
+  const plan = await planChange(family, kind, { ...request, skip }, allRegions)
+  return { plan, wayBack, lost: outage.lost, interrupted: interruptedIn(regions) }
+}
+
+function notFailedOver({ settings }: OpenFamily): Failback {
+  return {
+    ...unchanged(settings.name, 'up-to-date'),
+    reason: "it isn't failed over",
+    isOver: true,
+    lost: [],
+    returned: [],
+    interrupted: null,
+    change: null,
+    regions: [],
+    keys: [],
+  }
+}
+
+function conclude(
+  { plan, wayBack, lost, interrupted }: FailbackPlan,
+  change: ChangeResult,
+): Failback {
+  const { family, outcome, error, changed, status, delivery } = change
+  const hasEnded = changed && error === null
+  const endedAt = isoTime(plan.family.clock.now())
+  const regions = status.regions
+    .filter(({ state }) => changed && state !== 'skipped')
+    .map(({ region, state, condition, clusters }) => ({
+      region,
+      works: CONDITIONS[condition].works,
+      hsms: state === 'unknown' ? null : clusters.flatMap(({ hsms }) => hsms).length,
+      keys: wayBack.syncs.at(-1)?.counts[region] ?? null,
+      workedAt: hasEnded && condition === 'works' ? endedAt : null,
+      backupAt: null,
+    }))
+  const keys = wayBack.syncs.toReversed().flatMap((sync) => sync.keys)
+  const next = changed ? stepAfterFailback(inputsOf(plan), change) : change.next
+  const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, wayBack, status) : [])]
+  return {
+    family,
+    outcome,
+    error,
+    changed,
+    isOver: status.outage === null && status.state !== 'unknown',
+    lost,
+    returned: hasEnded ? wayBack.returning : [],
+    interrupted,
+    change,
+    regions,
+    keys: distinctBy(keys, (key) => [key.from, key.to, key.reference, key.shareWith].join()),
+    findings: withNextStep(findings, next),
+    next,
+    delivery,
+  }
+}
+
+/** Says what is left for the Regions with the traffic, and what the verdict doesn't rest on. */
+function findingsAfter(
+  { family, regions }: PlannedChange,
+  { syncs }: FamilyWayBack,
+  status: Status,
+): Finding[] {
+  const findings = new Findings(null)
+  for (const { region, state } of status.regions) {
+    if (state === 'behind')
+      findings.add('error', 'BEHIND', `${region} needs a repair`, { needs: 'repair' })
+    if (state === 'pending' || state === 'changing')
+      findings.note('UNFINISHED_CHANGE', `A password change is unfinished in ${region}`)
+    if (state === 'skipped')
+      findings.add(
+        'error',
+        'FAILED_OVER',
+        `you skipped ${region}, which counts as lost, and whose keys weren't compared`,
+        { needs: 'failback' },
+      )
+  }
+  if (syncs.length === 0)
+    findings.note(
+      'NOT_CHECKED',
+      "Keys weren't compared, so any that were made during the outage may be missing",
+    )
+  noteCost(
+    family.settings,
+    regions.flatMap(({ region }) => region.clusters),
+    findings,
+  )
+  noteUnseenCopy(family.settings, findings)
+  return findings.all
+}

@@ -1,0 +1,83 @@
+// The change that `dr failback` makes: a repair of the Regions that have returned, and of those that
+// are cold or down. Any other Region may have all the traffic, and is left alone even if it's behind.
+
+import type { FlagsOf } from '../../core/errors/command.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import { CONDITIONS } from '../../family/regions/condition.js'
+import { outageOf } from '../../family/regions/region.js'
+import { isUpToDate } from '../../family/regions/status.js'
+import type { Outage } from '../../family/state/document.js'
+import { desiredGeneration } from '../../family/state/history.js'
+import { isSameOutage } from '../../family/state/outages.js'
+import { type RepairOptions, repairKind } from '../../rotation/kinds/repair.js'
+import {
+  type Choice,
+  conditionInChange,
+  type ListedRegion,
+  type Situation,
+  storedHistory,
+} from '../../rotation/model/change-context.js'
+import type { ChangeKind, WayBack } from '../../rotation/model/change-kind.js'
+import { failOverIfLost, familyStep } from '../../rotation/model/remedies.js'
+import { hasNoLogin, hasStages } from '../../rotation/plan/stages.js'
+
+interface FailbackOptions extends RepairOptions {
+  /** The outage that `wayBack` ends. */
+  readonly outage: Outage
+  readonly wayBack: WayBack
+  /** The flags with which a step repeats this failback. */
+  readonly flags: FlagsOf<'dr failback'>
+}
+
+/** Returns the kind of change that ends one outage. */
+export function failbackKind(options: FailbackOptions): ChangeKind {
+  const { outage, wayBack, flags } = options
+  const plain = repairKind(options)
+  return {
+    ...plain,
+    name: 'failback',
+    skipsLost: false,
+    retriesStoredOnce: true,
+    requireReady(situation, given) {
+      // With `--all`, a family is read again when its turn comes.
+      if (!isSameOutage(outage, outageOf(situation.regions.map(({ region }) => region))))
+        throw new LockstepError(
+          'IN_USE',
+          'another run has just failed over or back',
+          familyStep(situation),
+        )
+      plain.requireReady(situation, given)
+    },
+    leavesAlone: (situation, listed, choice) => isLeftAlone(situation, listed, choice, options),
+    remedyForUnusableRegion(situation, unusable) {
+      const { name, mayBeLost } = unusable
+      if (!mayBeLost || !wayBack.returning.includes(name))
+        return failOverIfLost(situation, unusable)
+      const others = situation.regions.filter(({ region }) => region.name !== name)
+      return familyStep({ ...situation, regions: others })
+    },
+    // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
+    toRepeat: { kind: 'failback', flags },
+    wayBack,
+  }
+}
+
+/** A Region that has returned, or is cold, is left alone only if it needs nothing. */
+function isLeftAlone(
+  situation: Situation,
+  listed: ListedRegion,
+  choice: Choice,
+  { wayBack, currentPasswords = [] }: FailbackOptions,
+): boolean {
+  const { family } = situation
+  const { region, clusters } = listed
+  // If a family was never rotated, its secrets' password needs no adoption, unless a person asks for one.
+  const history = currentPasswords.length > 0 ? choice.history : storedHistory(situation)
+  if (hasNoLogin(situation, listed)) return false
+  const { needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
+  if (clusters.length === 0 || wayBack.returning.includes(region.name))
+    return isUpToDate(family, region, history) && !needsRepair
+  // Without stages, all Regions may get their password from one place, so they must have the same.
+  const desired = desiredGeneration(history)?.id ?? null
+  return hasStages(family.settings) || region.state.document.lastPublished === desired
+}

@@ -1,0 +1,130 @@
+// `dr failover --start`: gives a cold cluster its HSMs.
+
+import { awsError } from '../../aws/errors.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import { type HsmId, isHsmId } from '../../core/ids.js'
+import { waitFor } from '../../core/io/wait.js'
+import { DESIRED_HSMS, inactiveError, inactiveHsms } from '../../core/model/active.js'
+import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { Skip } from '../../core/model/skip.js'
+import { formatDuration } from '../../core/text/format.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import type { Member } from '../../family/settings/settings.js'
+
+const MINUTE_MS = 60_000
+/** In two public measurements, an HSM took 313 and 342 seconds. */
+export const USUAL_HSM_MS = 6 * MINUTE_MS
+const LONGEST_MS = 30 * MINUTE_MS
+const POLL_MS = 2_000
+
+/** How long a killed run's `CreateHsm` may take to show: 10 s for a request, and 5 s for the list. */
+const LATE_REQUEST_MS = 15_000
+
+/** How the start of a cluster has ended. */
+export interface ClusterStart {
+  /** The cluster as AWS has last listed it, or null if it never did. */
+  cluster: Cluster | null
+  /** Whether a `CreateHsm` was sent. It may have taken effect even if it has failed. */
+  hasSent: boolean
+  /** Set if AWS has refused an HSM, if one wasn't ACTIVE in time, or after a signal. */
+  error: LockstepError | null
+}
+
+/**
+ * Creates HSMs in a cold cluster, one after the other, until it has two. It counts
+ * the HSMs that AWS lists, so a second run goes on where the first has stopped.
+ */
+export async function startCluster(family: OpenFamily, member: Member): Promise<ClusterStart> {
+  const start: ClusterStart = { cluster: null, hasSent: false, error: null }
+  start.error = (await orError(createHsms(family, member, start))) ?? null
+  return start
+}
+
+async function createHsms(family: OpenFamily, member: Member, start: ClusterStart): Promise<void> {
+  const { clock, operator } = family
+  const startedAt = clock.now()
+  let cluster = await awaitHsms(family, member, start)
+  // An earlier run has created the first HSM, and may have been killed as it asked for the second.
+  if (cluster.hsms.length === 1) {
+    const what = 'AWS to list any HSM that an earlier run has asked for'
+    await waitFor(family, { what, limitMs: startedAt + LATE_REQUEST_MS - clock.now() })
+    cluster = await awaitHsms(family, member, start)
+  }
+  // The count never goes down, so a list that lacks an HSM can't lead to a third.
+  let count = cluster.hsms.length
+  while (count < DESIRED_HSMS) {
+    throwIfInterrupted(operator.signal)
+    const zone = freeZone(cluster)
+    start.hasSent = true
+    const hsmId = await family.uninterrupted(() => createHsm(family, member, zone))
+    cluster = await awaitHsms(family, member, start, hsmId)
+    count = Math.max(count + 1, cluster.hsms.length)
+  }
+  const [broken] = inactiveHsms(cluster, Skip.NOTHING)
+  if (broken && activeHsms(cluster).length < DESIRED_HSMS) throw inactiveError(cluster, broken)
+}
+
+/** Returns a zone in which the cluster has no HSM yet, if it has such a zone. */
+function freeZone({ zones = [], hsms, ...cluster }: Cluster): string {
+  const free = zones.find((zone) => !hsms.some((hsm) => hsm.availabilityZone === zone)) ?? zones[0]
+  if (free !== undefined) return free
+  throw new LockstepError('CLUSTER_UNUSABLE', `AWS lists no subnet for ${formatCluster(cluster)}`)
+}
+
+/** `CreateHsm` has no idempotency token, so each repetition would make another HSM. */
+async function createHsm(family: OpenFamily, member: Member, zone: string): Promise<HsmId> {
+  const { region, clusterId } = member
+  const { CreateHsmCommand } = await import('@aws-sdk/client-cloudhsm-v2')
+  try {
+    const client = await family.aws.cloudHsm(member, { retries: false })
+    const command = new CreateHsmCommand({ ClusterId: clusterId, AvailabilityZone: zone })
+    const hsmId = (await client.send(command)).Hsm?.HsmId ?? ''
+    if (!isHsmId(hsmId)) throw new Error('The response has no valid HsmId.')
+    family.operator.report({ type: 'hsm-created', region, clusterId, hsmId, zone })
+    return hsmId
+  } catch (error) {
+    const failure = awsError(error, `CreateHsm for ${clusterId}`, member)
+    if (failure.code !== 'AWS_DENIED' || !member.roleArn?.endsWith('/lockstep-rotate'))
+      throw failure
+    // The Terraform module keeps this permission from that role, because the jobs assume it too.
+    throw failure.withRemedy('To create HSMs, add --role-name lockstep-recovery.')
+  }
+}
+
+/**
+ * Waits until AWS is creating nothing in a cluster. A change of users would miss an HSM that is still
+ * joining, and AWS's own template creates only one HSM at a time.
+ * @param created an HSM to wait for, although AWS may not list it at first
+ */
+async function awaitHsms(
+  family: OpenFamily,
+  member: Member,
+  start: ClusterStart,
+  created?: HsmId,
+): Promise<Cluster> {
+  async function look(): Promise<boolean> {
+    const clusters = await family.listClusters(member.region)
+    start.cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId) as Cluster
+    return isSettled(start.cluster, created)
+  }
+
+  const hasEnded =
+    (created === undefined && (await look())) ||
+    (await waitFor(family, {
+      what: `${created ?? 'AWS to finish its work'} in ${member.region}`,
+      limitMs: LONGEST_MS,
+      usualMs: USUAL_HSM_MS,
+      pollMs: POLL_MS,
+      // An error doesn't end the wait, since the HSM starts whether or not this host can ask.
+      isOver: async () => (await orError(look())) === true,
+    }))
+  if (hasEnded) return start.cluster as Cluster
+  const headline = `the new HSM in ${formatCluster(member)} isn't ACTIVE after ${formatDuration(LONGEST_MS)}`
+  throw new LockstepError('CLUSTER_UNUSABLE', new Message(headline, 'AWS may still finish it.'))
+}
+
+function isSettled({ state, hsms }: Cluster, created: HsmId | undefined): boolean {
+  const isListed = created === undefined || hsms.some(({ hsmId }) => hsmId === created)
+  const states = [state, ...hsms.map((hsm) => hsm.state)]
+  return isListed && !states.some((one) => one.endsWith('_IN_PROGRESS'))
+}

@@ -1,0 +1,92 @@
+// The `dr failover` command: records the outage, checks the Regions that aren't lost, repairs them if
+// needed, and starts cold ones if a person asks for that.
+
+import { cached } from '../../core/collections.js'
+import { LockstepError, waitForAll, withoutErrors } from '../../core/errors/errors.js'
+import type { Skip } from '../../core/model/skip.js'
+import type { Families } from '../../family/context/families.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { readFamily } from '../../family/regions/read-family.js'
+import { endingOf, Failure } from '../../family/results/command-result.js'
+import { planJointly } from '../../rotation/batch-plan.js'
+import { type ClusterStart, startCluster } from './cold-start.js'
+import { concludeFailover, type Failover, findRegionToStart } from './failover-result.js'
+import { type FailoverRequest, FamilyFailover } from './family-failover.js'
+import { requireStartable } from './start-plan.js'
+
+/**
+ * Finds out which Regions work without the lost ones, and repairs those that are stopped or refuse
+ * their password. Usually it changes no HSM, and needs no admin. If a repair or a start fails, its
+ * error is returned rather than thrown, so that the caller still learns which Regions work.
+ * @param families must have been opened with the lost Regions among those to skip
+ * @throws {LockstepError} `USAGE` or `INTERRUPTED`, before any HSM has changed
+ */
+export async function failOver(
+  families: Families,
+  request: FailoverRequest,
+): Promise<(Failover | Failure)[]> {
+  requireStartable(families, request.start ?? [])
+  // Check all families first, so that repairing one can't delay the news that another works.
+  const checked = await families.readEach(async (family, skip) =>
+    FamilyFailover.check(family, await withLostRegions(family, skip, request), request),
+  )
+  const runs = withoutErrors(checked.map(({ result }) => result))
+  const isAnyLost = request.lost.length > 0 || runs.some(({ skip }) => skip.lost.length > 0)
+  if (!isAnyLost && runs.length === checked.length) throw nothingLostError()
+  function runOf(family: OpenFamily): FamilyFailover | undefined {
+    return runs.find((run) => run.family === family)
+  }
+
+  const joint = await planJointly(families, async (family) => runOf(family)?.planRepair() ?? null)
+  const starts = runs.flatMap((run) => run.starts)
+  const isConfirmed =
+    joint.summaries.length + starts.length > 0 &&
+    (await request.confirm(joint.summaries, starts)) &&
+    !request.dryRun
+  await families.changeEach(async (family) => runOf(family)?.repair(joint, isConfirmed))
+  if (isConfirmed) {
+    // All clusters start at once, and each only once, however many families share it.
+    const begun = new Map<string, Promise<ClusterStart>>()
+    for (const run of runs)
+      run.beginStart((cluster) =>
+        cached(begun, cluster.clusterId, () => startCluster(run.family, cluster)),
+      )
+    await families.changeEach(async (family) => runOf(family)?.finishStart())
+  }
+
+  // Listing the backups can take long, so it comes after the logins and the repairs.
+  await waitForAll(runs.map((run) => run.end()))
+  const toStart = [...new Set(runs.flatMap((run) => findRegionToStart(run) ?? []))]
+  return checked
+    .map(endingOf)
+    .map((run) => (run instanceof Failure ? run : concludeFailover(run, toStart)))
+}
+
+/** Adds a family's lost Regions to its `skip`: those of `--lost`, or else those that it remembers. */
+async function withLostRegions(
+  family: OpenFamily,
+  skip: Skip,
+  request: FailoverRequest,
+): Promise<Skip> {
+  family.usesForeignStates = true
+  if (family.admins) family.admins.usesForeignStates = true
+  const named = family.settings.regions.filter((region) => request.lost.includes(region))
+  const lost = named.length > 0 ? named : (await readFamily(family, skip)).skip.lost
+  if (lost.length === 0 && request.lost.length === 0 && !request.all) throw nothingLostError()
+  const toStart = lost.find((region) => request.start?.includes(region))
+  if (toStart)
+    throw new LockstepError(
+      'USAGE',
+      `${family.settings.name} is failed over from ${toStart}`,
+      `To start ${toStart}, name the Regions that are lost now with --lost.`,
+    )
+  return skip.withRegions(lost).withLost(lost)
+}
+
+function nothingLostError(): LockstepError {
+  return new LockstepError(
+    'USAGE',
+    'lockstep knows of no lost Region',
+    'Name it with --lost REGION.',
+  )
+}

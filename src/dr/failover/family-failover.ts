@@ -1,0 +1,284 @@
+// The steps of one family's failover. `failOver` runs each step for all families before the next.
+
+import { checkBackups, type RestorePoint } from '../../check/backups.js'
+import { checkedCondition, regionsOf } from '../../check/region-health.js'
+import { cached } from '../../core/collections.js'
+import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { isoTime } from '../../core/io/clock.js'
+import { inactiveHsms } from '../../core/model/active.js'
+import { activeHsms } from '../../core/model/cluster.js'
+import { Skip } from '../../core/model/skip.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import type { KeyListing } from '../../family/keys/compare-keys.js'
+import { interruptedIn } from '../../family/regions/status.js'
+import type { Ending, Failure } from '../../family/results/command-result.js'
+import { endingOf } from '../../family/results/command-result.js'
+import type { Member } from '../../family/settings/settings.js'
+import { includedRegions } from '../../family/settings/skip.js'
+import { type ChangingKind, storedReason } from '../../family/state/document.js'
+import { lacksUser } from '../../hsm/users/listed-users.js'
+import type { JointPlan } from '../../rotation/batch-plan.js'
+import { applyInTurn } from '../../rotation/batch-plan.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from '../../rotation/model/change.js'
+import type { PlannedChange } from '../../rotation/run-change.js'
+import { askAndApply, planChange } from '../../rotation/run-change.js'
+import type { ClusterStart } from './cold-start.js'
+import { failoverKind } from './kind.js'
+import {
+  checkRemainingRegion,
+  describeNotFailedBack,
+  needsRepair,
+  type RemainingRegion,
+  recordOutage,
+  summarizeRegion,
+  type TimedHealth,
+} from './remaining-region.js'
+import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js'
+
+/** What `dr failover` was asked to do. `retry` and `takeOver` matter only for a repair. */
+export interface FailoverRequest extends ChangeRequest {
+  /**
+   * The Regions that the operator declares lost. lockstep never calls them. A family that has none of
+   * them keeps those of its last failover.
+   */
+  readonly lost: readonly RegionName[]
+  /** The cold Regions to start. */
+  readonly start?: readonly RegionName[]
+  /** Whether `--all` was given, so that only families without another Region start a cold one. */
+  readonly all?: boolean
+  /** The answer also holds for setting the password on each cluster of `starts`. */
+  confirm(plans: readonly PlanSummary[], starts?: readonly StartPlan[]): Promise<boolean>
+  /**
+   * Called for each Region as soon as it has been checked, before anything is repaired. If the run
+   * starts a cold Region, which takes long, it's called again for each Region that works after that.
+   */
+  onRegion?(region: RemainingRegion, family: string): void
+}
+
+/**
+ * One family's failover, with all that it has seen and done. Only `check` throws. The other steps keep
+ * their errors for `concludeFailover`.
+ */
+export class FamilyFailover {
+  readonly interrupted: ChangingKind | null
+  /** The Regions that `--start` applies to in this family. */
+  readonly toStart: readonly RegionName[]
+  readonly starts: StartPlan[] = []
+  /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
+  readonly repairs: (ChangeResult | Failure)[] = []
+  /** How each of `starts` has ended. Empty before `end`, and if they weren't confirmed. */
+  started: readonly ClusterStart[] = []
+  /** Empty before `end`. */
+  regions: readonly RemainingRegion[] = []
+  #starting: Promise<ClusterStart[]> = Promise.resolve([])
+  /** Each Region's backups are listed once, since starting a cluster makes a new one. */
+  readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
+
+  /**
+   * Records the outage in every remaining Region and checks it, and then plans the start of the cold
+   * ones that were asked for.
+   * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
+   */
+  static async check(
+    family: OpenFamily,
+    skip: Skip,
+    request: FailoverRequest,
+  ): Promise<FamilyFailover> {
+    const { lost } = skip
+    const outage = { lost, at: isoTime(family.clock.now()), reason: storedReason(request.reason) }
+    const isRecorded = lost.length > 0 && !request.dryRun
+    // With `--retry`, the repair makes the one more try.
+    const retry = isRecorded && !request.retry ? 'stored-once' : false
+    const checked = await waitForAll(
+      includedRegions(family.settings, skip).map(async (name) => {
+        const found = isRecorded ? await recordOutage(family, name, outage) : {}
+        const health = await checkRemainingRegion(family, name, { ...found, retry, skip })
+        throwIfInterrupted(family.operator.signal)
+        request.onRegion?.(summarizeRegion(health), family.settings.name)
+        return health
+      }),
+    )
+    // This can't wait for the last screen, since a repair may start applications there.
+    for (const message of describeNotFailedBack(checked))
+      family.operator.report({ type: 'warning', message })
+    const run = new FamilyFailover(family, skip, request, checked)
+    for (const health of checked.filter(({ name }) => run.toStart.includes(name)))
+      run.starts.push(...(await planStart(health, await run.#backupsOf(health))))
+    return run
+  }
+
+  private constructor(
+    readonly family: OpenFamily,
+    readonly skip: Skip,
+    readonly request: FailoverRequest,
+    /** The last check of each remaining Region. */
+    public checked: readonly TimedHealth[],
+  ) {
+    this.interrupted = interruptedIn(regionsOf(checked).values())
+    this.toStart = chooseRegionsToStart(checked, request)
+  }
+
+  /** Plans the change that the Regions need before any is started. Null if they need none. */
+  async planRepair(): Promise<PlannedChange | null> {
+    // Don't repair a family that has lost no Region: it may be in the middle of a healthy rotation.
+    if (this.skip.lost.length === 0) return null
+    const broken = this.checked.filter(
+      (health) => needsRepair(health) && !this.#isHalfStarted(health),
+    )
+    if (broken.length === 0) return null
+    return planChange(this.family, failoverKind(), { ...this.request, skip: this.#allBut(broken) })
+  }
+
+  /** Applies the plan of `planRepair`, and checks again. */
+  async repair(joint: JointPlan, isConfirmed: boolean): Promise<void> {
+    const result = await orError(applyInTurn(joint, this.family, isConfirmed))
+    if (result === null) return
+    const { changed, error } = this.#addRepair(result)
+    if (!changed && error === null) return
+    // Don't check a Region again if it neither worked nor needed a repair. If it didn't answer, the
+    // run would only wait for the same timeouts again.
+    await this.#checkAgain(
+      this.checked.filter((one) => (works(one) || needsRepair(one)) && !this.#isHalfStarted(one)),
+      this.skip,
+      createdUsers(joint.byFamily.get(this.family)),
+    )
+  }
+
+  /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
+  beginStart(start: (cluster: Member) => Promise<ClusterStart>): void {
+    this.#starting = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
+  }
+
+  /** Waits for the new HSMs, and sets the password on those that are ACTIVE by then. */
+  async finishStart(): Promise<void> {
+    const { family, request } = this
+    const ends = await this.#starting
+    const mayStopWorking = this.checked.some(
+      (one) => works(one) && this.#isStarting(one) && one.clusters?.length !== 1,
+    )
+    // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
+    if (ends.some(({ hasSent }) => hasSent))
+      this.checked = this.checked.map((one) =>
+        works(one) && this.#isStarting(one) ? { ...one, contact: undefined, workedAt: null } : one,
+      )
+    if (ends.length === 0 || family.operator.signal.aborted) return
+    const running = ends.flatMap(({ cluster }) =>
+      cluster && activeHsms(cluster).length > 0 ? cluster : [],
+    )
+    const late = running.flatMap((cluster) => inactiveHsms(cluster, this.skip))
+    const withoutLate = new Skip(
+      [],
+      late.map(({ hsmId }) => hsmId),
+    )
+    const starting = this.checked.filter((health) => this.#isStarting(health))
+    const ready = starting.filter(({ name }) => running.some(({ region }) => region === name))
+    const created: KeyListing[] = []
+    if (ready.length > 0) {
+      const kind = failoverKind(ready.map(({ name }) => name))
+      const skip = Skip.combine([this.#allBut(ready), withoutLate])
+      const plan = planChange(family, kind, { ...request, skip })
+      this.#addRepair(await orError(plan.then((one) => applyAfterStart(one, mayStopWorking))))
+      created.push(...createdUsers(await orError(plan)))
+    }
+    await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]), created)
+  }
+
+  /** Lists the Regions' backups, and sums up each Region. */
+  async end(): Promise<void> {
+    this.started = await this.#starting
+    const restored = this.starts.filter(({ restores }) => restores && this.started.length > 0)
+    const regions = this.checked.map(async (health) => {
+      const isRestored = restored.some(({ cluster }) => cluster.region === health.name)
+      return summarizeRegion(health, await this.#backupsOf(health), isRestored)
+    })
+    this.regions = await waitForAll(regions)
+  }
+
+  #addRepair(result: ChangeResult | LockstepError): Ending {
+    const ending = endingOf({ family: this.family.settings.name, result })
+    this.repairs.push(ending)
+    return ending
+  }
+
+  async #checkAgain(
+    outdated: readonly TimedHealth[],
+    skip: Skip,
+    created: readonly KeyListing[],
+  ): Promise<void> {
+    const { family, request } = this
+    const { signal } = family.operator
+    const latest = this.checked.map(async (before) => {
+      if (signal.aborted || !outdated.includes(before)) return before
+      const after = await checkRemainingRegion(family, before.name, { skip, created })
+      if (signal.aborted) return before
+      if (request.start?.length && works(after) && !works(before))
+        request.onRegion?.(summarizeRegion(after), family.settings.name)
+      return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
+    })
+    this.checked = await waitForAll(latest)
+  }
+
+  /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
+  #allBut(needy: readonly TimedHealth[]): Skip {
+    // A repair merges its Regions' histories, so a state of other clusters waits for a run of its own.
+    const own = needy.filter(({ name }) => !this.family.foreignStates.has(name))
+    const repaired = own.length > 0 ? own : needy
+    const others = this.checked.filter((health) => !repaired.includes(health))
+    return this.skip.withRegions(others.map(({ name }) => name))
+  }
+
+  #isStarting({ name }: TimedHealth): boolean {
+    return this.starts.some(({ cluster }) => cluster.region === name)
+  }
+
+  /** A cluster that an earlier run has begun to start is repaired once it has all its HSMs. */
+  #isHalfStarted({ clusters }: TimedHealth): boolean {
+    const withHsms = clusters?.filter(({ hsms }) => hsms.length > 0) ?? []
+    return this.starts.some(({ cluster }) =>
+      withHsms.some((one) => one.clusterId === cluster.clusterId),
+    )
+  }
+
+  #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
+    return cached(this.#backups, health.name, () => checkBackups(health))
+  }
+}
+
+/**
+ * Returns an empty listing for each crypto user that a plan creates on a whole cluster. CMU can't
+ * list keys, so this is its only sign that a started cluster has none. A later command finds the
+ * user there, and notices nothing.
+ */
+function createdUsers(plan: PlannedChange | LockstepError | undefined): KeyListing[] {
+  if (plan === undefined || plan instanceof LockstepError) return []
+  return plan.regions.flatMap(({ clusters, listings, expected }) =>
+    clusters.flatMap((cluster) => {
+      const own = listings.filter((listing) => listing.cluster === cluster)
+      return expected
+        .filter(
+          ({ user }) => user.type === 'CU' && own.every(({ users }) => lacksUser(users, user)),
+        )
+        .map(({ user }) => ({ user, cluster, isInactive: false, keys: [] }))
+    }),
+  )
+}
+
+function works(health: TimedHealth): boolean {
+  return checkedCondition(health) === 'works'
+}
+
+/**
+ * The plan of a start has said that it sets the password. A person is asked again if that takes more:
+ * creating a user, which a note says, taking over from a run, or stopping a Region whose other cluster
+ * works.
+ *
+ * A failover gets here even if another run has taken over while it waited for its HSMs. With
+ * `--yes`, it then takes over in turn, so only one failover should run at a time.
+ */
+function applyAfterStart(plan: PlannedChange, mayStopWorking: boolean): Promise<ChangeResult> {
+  const { notes, takesOver } = plan.summary
+  return askAndApply(plan, {
+    isConfirmed: notes.length + takesOver.length === 0 && !mayStopWorking,
+  })
+}

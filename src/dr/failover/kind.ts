@@ -1,0 +1,109 @@
+// The change that `dr failover` makes, if it needs one: it gets the Regions running again that are
+// stopped or refuse their password, each with a password from its own state. It decides nothing.
+
+import type { Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import { rerunStep } from '../../core/io/io.js'
+import { CONDITIONS } from '../../family/regions/condition.js'
+import { credentialsSetByHand, type Region } from '../../family/regions/region.js'
+import { credentialsOf, fillsAllSlots } from '../../family/secrets/credentials.js'
+import type { Generation } from '../../family/state/document.js'
+import {
+  desiredGeneration,
+  fallbackGeneration,
+  generationById,
+  isKnown,
+} from '../../family/state/history.js'
+import { USUAL_KIND } from '../../rotation/kinds/base.js'
+import type { ListedRegion } from '../../rotation/model/change-context.js'
+import {
+  type Choice,
+  conditionInChange,
+  type Situation,
+  storedHistory,
+} from '../../rotation/model/change-context.js'
+import type { ChangeKind } from '../../rotation/model/change-kind.js'
+import type { UnusableRegion } from '../../rotation/model/remedies.js'
+
+/** @param started the Regions that `--start` has given HSMs, which are set even if a login works */
+export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
+  return {
+    ...USUAL_KIND,
+    name: 'failover',
+    password: 'published',
+    // Its Regions are down already, so none has to wait for another.
+    isStaged: false,
+    bakes: false,
+    applicationsStop: 'where-broken',
+    onlyRestoresService: true,
+    setsInactiveUser: true,
+    skipsLost: false,
+    takesLeases: true,
+    // It stores passwords only in the Regions where it sets them, so the state would stay empty.
+    replacesDamagedState: false,
+    choose: (situation) => choose(situation, started),
+    // `--retry` may show that a Region works after all.
+    leavesAlone: (situation, listed) => !needsFailover(situation, listed, started),
+    remedyForUnusableRegion,
+  }
+}
+
+function choose(situation: Situation, started: readonly RegionName[]): Choice {
+  const byRegion = new Map<RegionName, Generation>()
+  const needy = situation.regions.filter((one) => needsFailover(situation, one, started))
+  for (const { region } of needy) {
+    const generation = generationFor(situation, region)
+    if (generation) byRegion.set(region.name, generation)
+  }
+  return { history: storedHistory(situation), byRegion, adopted: undefined }
+}
+
+/**
+ * Tells whether a Region has just started, is stopped, or refuses its applications' password. A
+ * Region whose secret has a password that lockstep didn't set is left alone.
+ */
+function needsFailover(
+  situation: Situation,
+  listed: ListedRegion,
+  started: readonly RegionName[],
+): boolean {
+  const { settings } = situation.family
+  const { region } = listed
+  if (credentialsSetByHand(settings, region, region.state.document).length > 0) return false
+  // A state of other clusters doesn't say which password these applications have. Only a secret can.
+  const isForeign = situation.family.foreignStates.has(region.name)
+  const isVouchedFor = region.secrets.some(
+    ({ credential }) => credential && isKnown(region.state.document, credential),
+  )
+  if (isForeign && !isVouchedFor) return false
+  if (started.includes(region.name)) return true
+  return CONDITIONS[conditionInChange(situation, listed)].needsRepair
+}
+
+/**
+ * Returns the generation to set in a Region, or undefined if there is none or it lacks a user's
+ * password. It comes from the Region's own state, so that write access to an application's secret
+ * isn't enough to choose the HSMs' password.
+ */
+function generationFor({ family, inFlight }: Situation, region: Region): Generation | undefined {
+  const { settings } = family
+  const state = region.state.document
+  const { changing } = state
+  // Finish an interrupted change if its commands may still arrive, because going back would mean
+  // waiting for them. That needs a secret, or applications might never get the new password.
+  const finishes =
+    changing?.stopped &&
+    settings.secret !== undefined &&
+    inFlight.get(region.name)?.generation === changing.generation
+  const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
+  const generation = own ?? desiredGeneration(state)
+  return fillsAllSlots(settings, credentialsOf(settings, generation)) ? generation : undefined
+}
+
+/** A failover stops no Region that works, so it's always safe to skip one. */
+function remedyForUnusableRegion(
+  { family }: Situation,
+  { name, hasOthers }: UnusableRegion,
+): Step | null {
+  return hasOthers ? rerunStep(family.operator, `Go on without ${name}`, { skip: name }) : null
+}

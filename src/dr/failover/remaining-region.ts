@@ -1,0 +1,142 @@
+// What a failover finds out about one Region that is neither lost nor skipped.
+
+import { describeCaller } from '../../aws/aws.js'
+import type { RestorePoint } from '../../check/backups.js'
+import { checkRegion, type RegionCheckRequest } from '../../check/check-region.js'
+import { checkedCondition, type RegionHealth, regionsOf } from '../../check/region-health.js'
+import {
+  hasCode,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import { isoTime } from '../../core/io/clock.js'
+import type { Skip } from '../../core/model/skip.js'
+import { ForeignText } from '../../core/text/printable.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { countKeys } from '../../family/keys/compare-keys.js'
+import { deliverPasswordStep } from '../../family/next-step/delivery.js'
+import type { Condition } from '../../family/regions/condition.js'
+import { CONDITIONS } from '../../family/regions/condition.js'
+import { fetchState } from '../../family/regions/region.js'
+import { startedClusters } from '../../family/regions/targets.js'
+import { type Finding, worstFirst } from '../../family/results/findings.js'
+import type { Outage } from '../../family/state/document.js'
+import { isPending } from '../../family/state/history.js'
+import { beginOutage, outagesSinceFailback } from '../../family/state/outages.js'
+import type { RecoveredRegion } from '../recovery.js'
+import { createClusterSteps } from './start-plan.js'
+
+/** A Region's result in a failover. */
+export interface RemainingRegion extends RecoveredRegion {
+  readonly condition: Condition
+  readonly findings: readonly Finding[]
+  /** If the Region has only backups, the steps with AWS's commands that create its cluster. */
+  readonly create: readonly Step[]
+}
+
+/** A Region's health, with the time at which this run first saw the Region work, if it does. */
+export interface TimedHealth extends RegionHealth {
+  readonly workedAt: string | null
+}
+
+/** Logs in to a Region with its applications' password, unless a change has stopped them. */
+export async function checkRemainingRegion(
+  family: OpenFamily,
+  name: RegionName,
+  request: Partial<RegionCheckRequest>,
+): Promise<TimedHealth> {
+  const { settings } = family
+  const listed = request.listed ?? (await orError(family.listClusters(name)))
+  // Listing keys takes time, so it's done only where a user may have none.
+  const isStarted = startedClusters(settings, withoutErrors([listed]).flat()).length > 0
+  const health = await checkRegion(family, name, {
+    ...request,
+    listed,
+    ...(!isStarted && { keys: settings.alternate }),
+    isFailover: true,
+  })
+  if (checkedCondition(health) !== 'works') return { ...health, workedAt: null }
+  notePending(health)
+  return { ...health, workedAt: isoTime(family.clock.now()) }
+}
+
+/**
+ * Opens the outage in one Region, which holds the jobs, and ends another run's lease there.
+ * @returns the Region's clusters and any error of the write, for the Region's check
+ */
+export async function recordOutage(
+  family: OpenFamily,
+  name: RegionName,
+  { lost, at, reason }: Pick<Skip, 'lost'> & Pick<Outage, 'at' | 'reason'>,
+): Promise<RegionCheckRequest> {
+  const [listed, state, caller] = await Promise.all([
+    orError(family.listClusters(name)),
+    orError(fetchState(family, name)),
+    describeCaller(family.aws, family.scopeOf(name)),
+  ])
+  if (state instanceof LockstepError) return { listed, stateError: state }
+  // The check reports both. Without the family's cluster, this may be the state of another account.
+  if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return { listed }
+  throwIfInterrupted(family.operator.signal)
+  const written = state.updateWithoutLease((draft) => {
+    beginOutage(draft, lost, { at, reason, by: new ForeignText(caller) })
+    // A run that is changing this Region may have stopped it, so only a repair takes its place.
+    if (draft.changing === null) draft.lease = null
+  })
+  return { listed, stateError: (await orError(written)) ?? undefined }
+}
+
+/** Tells whether a Region is stopped, refuses its password, or could be stopped by another run. */
+export function needsRepair(health: RegionHealth): boolean {
+  // Even a Region that works needs its lease taken, so that the other run can't stop it later.
+  const isInUse = health.findings.has('IN_USE')
+  return isInUse || CONDITIONS[checkedCondition(health)].needsRepair
+}
+
+/** @param started whether `--start` has found the Region without an HSM that is ACTIVE */
+export function summarizeRegion(
+  health: TimedHealth,
+  backups: readonly RestorePoint[] = [],
+  started = false,
+): RemainingRegion {
+  const condition = checkedCondition(health)
+  return {
+    region: health.name,
+    condition,
+    works: CONDITIONS[condition].works,
+    workedAt: health.workedAt,
+    started,
+    hsms: health.hsmCount,
+    keys: countKeys(health.family.settings, health.keys, health.name),
+    backupAt: backups[0]?.backup.createdAt ?? null,
+    findings: worstFirst(health.findings.all),
+    create: backups.filter(({ cluster }) => cluster === undefined).flatMap(createClusterSteps),
+  }
+}
+
+/** Without a secret, a person must know that an unfinished change hasn't reached a Region that works. */
+function notePending({ family, name, region, findings }: RegionHealth): void {
+  if (region === null || !isPending(region.state.document) || family.settings.secret) return
+  findings.note(
+    'BEHIND',
+    `${name} still has the password from before the unfinished change`,
+    deliverPasswordStep(family, [name]),
+  )
+}
+
+/**
+ * Returns a sentence for each of these Regions that a failover has called lost since the last
+ * failback. With two Regions there is none, since only the one that is lost now knew of that.
+ */
+export function describeNotFailedBack(checked: readonly RegionHealth[]): string[] {
+  const lost = [...regionsOf(checked).values()]
+    .flatMap(({ state }) => outagesSinceFailback(state.document))
+    .flatMap((outage) => outage.lost)
+  return checked
+    .filter(({ name }) => lost.includes(name))
+    .map(({ name }) => `${name} wasn't failed back, so it may lack keys and the newest password`)
+}

@@ -1,0 +1,142 @@
+// Chooses the cold clusters that `dr failover --start` starts, and describes that for its plan.
+
+import { awsFlags } from '../../aws/aws.js'
+import type { RestorePoint } from '../../check/backups.js'
+import type { RegionHealth } from '../../check/region-health.js'
+import { checkedCondition } from '../../check/region-health.js'
+import { ExternalCommand } from '../../core/errors/command.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import { DESIRED_HSMS } from '../../core/model/active.js'
+import { activeHsms } from '../../core/model/cluster.js'
+import { shellWord } from '../../core/text/format.js'
+import type { Families } from '../../family/context/families.js'
+import { regionStatus } from '../../family/regions/status.js'
+import type { FamilySettings, Member } from '../../family/settings/settings.js'
+
+/** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
+export interface StartPlan {
+  readonly family: string
+  readonly cluster: Member
+  readonly simulated: boolean
+  /** How many HSMs it creates. Fewer than two if an earlier run has created some. */
+  readonly creates: number
+  /** Whether the cluster has no HSM that is ACTIVE yet, and so starts from a backup. */
+  readonly restores: boolean
+  /** When that backup was made. Null if AWS lists none. */
+  readonly backupAt: string | null
+}
+
+/** @throws {LockstepError} `USAGE` if a Region of `--start` is lost, skipped, or cold in no family */
+export function requireStartable(families: Families, start: readonly RegionName[]): void {
+  families.requireIncluded(start)
+  const warm = start.find(
+    (name) => !families.opened.some(({ settings }) => isListedAsCold(settings, name)),
+  )
+  if (warm !== undefined)
+    throw new LockstepError(
+      'USAGE',
+      `--start needs a cold Region, and ${warm} isn't one`,
+      'If its cluster has no HSMs, list that cluster under "cold" in lockstep.yaml.',
+    )
+}
+
+/**
+ * Returns those of a family's remaining Regions that `--start` applies to. HSMs cost money, so with
+ * `--all` that is at most one, and only if the family has no other Region left.
+ *
+ * If families share a cold cluster, only those for which it's started get their password set there.
+ * The others need another failover.
+ */
+export function chooseRegionsToStart(
+  remaining: readonly RegionHealth[],
+  { start = [], all }: { readonly start?: readonly RegionName[]; readonly all?: boolean },
+): RegionName[] {
+  const named = remaining.filter(
+    ({ family, name }) => start.includes(name) && isListedAsCold(family.settings, name),
+  )
+  if (!all) return named.map(({ name }) => name)
+  const chosen =
+    named.find(({ hsmCount }) => hsmCount) ??
+    named.find(({ clusters }) => clusters?.length) ??
+    named[0]
+  const isLast = remaining.every((health) => health === chosen || health.hsmCount === 0)
+  return chosen && isLast ? [chosen.name] : []
+}
+
+/** Plans a Region's cold clusters. It leaves out those that have started, and need nothing more. */
+export async function planStart(
+  health: RegionHealth,
+  backups: readonly RestorePoint[],
+): Promise<StartPlan[]> {
+  const { family, name } = health
+  const plans: StartPlan[] = []
+  for (const listed of health.clusters ?? []) {
+    const cluster = family.settings.members.find(({ clusterId }) => clusterId === listed.clusterId)
+    const active = activeHsms(listed).length
+    if (cluster?.role !== 'cold' || (active >= DESIRED_HSMS && isSetUp(health))) continue
+    plans.push({
+      family: family.settings.name,
+      cluster,
+      simulated: await family.aws.isSimulated(family.scopeOf(name)),
+      creates: Math.max(0, DESIRED_HSMS - listed.hsms.length),
+      restores: active === 0,
+      backupAt: backups.find((one) => one.cluster === listed)?.backup.createdAt ?? null,
+    })
+  }
+  return plans
+}
+
+/**
+ * Returns the steps with AWS's commands that create a cluster in a Region that has only copied backups.
+ * A person must run them, since only a person knows the subnets and the applications' addresses.
+ */
+export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
+  const { region, roleArn } = scope
+  // A backup from before June 2024 may name neither a type nor a mode.
+  const { backupId, hsmType = 'hsm1.medium', mode = 'FIPS' } = backup
+  // AWS has created no hsm1.medium cluster since April 2025, but hsm2m.medium restores its backups.
+  const type = hsmType.replace('hsm1.', 'hsm2m.')
+  const source = ['--source-backup-id', backupId, '--hsm-type', type, '--mode', mode]
+  const account = roleArn ? ` Use credentials for the account of ${roleArn}.` : ''
+  return [
+    {
+      instruction: `Create a cluster in ${region}, which has only backups.${account} Run this once, with your subnets in two zones:`,
+      command: ExternalCommand.of(
+        'aws cloudhsmv2 create-cluster',
+        awsFlags(scope),
+        ...source.map(shellWord),
+        "--subnet-ids SUBNET SUBNET --query 'Cluster.[ClusterId, SecurityGroup]'",
+      ),
+    },
+    {
+      instruction: 'Let this host and the applications into the security group that it prints:',
+      command: ExternalCommand.of(
+        'aws ec2 authorize-security-group-ingress',
+        awsFlags(scope),
+        '--group-id GROUP --protocol tcp --port 2223-2225 --cidr NETWORK',
+      ),
+    },
+    {
+      instruction: `In lockstep.yaml, replace ${region} under "cold" by ${region}/CLUSTER, with that ID. If it has the key "region", rename that to "cluster".`,
+    },
+  ]
+}
+
+/** Tells whether lockstep.yaml lists a Region under `cold`, with or without a cluster. */
+function isListedAsCold({ regions, members }: FamilySettings, name: RegionName): boolean {
+  const own = members.filter(({ region }) => region === name)
+  return regions.includes(name) && (own.length === 0 || own.some(({ role }) => role === 'cold'))
+}
+
+/** Tells whether logins work in a Region, and lockstep has set and verified its password on every HSM. */
+function isSetUp(health: RegionHealth): boolean {
+  const { family, region } = health
+  if (!['works', 'without-keys'].includes(checkedCondition(health)) || region === null) return false
+  const { document } = region.state
+  const { clusters } = regionStatus(family, region, document)
+  // Before lockstep has stored a password, it has none to set.
+  if (document.generations.length === 0) return true
+  return clusters.every(({ verified, joined }) => verified !== null && joined.length === 0)
+}

@@ -1,0 +1,118 @@
+import { scopeKey } from '../../aws/aws.js'
+import { cached } from '../../core/collections.js'
+import type { ClusterId } from '../../core/ids.js'
+import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
+import type { Credential } from '../../core/model/password.js'
+import { shortenList } from '../../core/text/format.js'
+import type { Secret } from '../../core/text/secret.js'
+import type { Target } from '../../hsm/api/target.js'
+import {
+  type AdminPasswordFlag,
+  type PasswordSource,
+  type ReadOptions,
+  readPassword,
+} from '../settings/password-source.js'
+import type { Member } from '../settings/settings.js'
+
+/**
+ * A cluster with its admin and the source of the admin's password. It needn't belong to a family.
+ */
+export type AdminCluster = Omit<Member, 'role'>
+
+/** An admin with a password. A typed one may be tried even if an earlier run saw it refused. */
+export interface AdminCredential extends Credential {
+  readonly isTyped: boolean
+}
+
+/** An admin's login that a target has refused, with the utility's own `words`. */
+export interface AdminRefusal extends AdminCredential {
+  readonly target: Target
+  readonly words: string
+}
+
+/**
+ * What the families of one command remember together about admins. Sharing it means that the
+ * command asks for each password only once, and that only one family tries a wrong password.
+ */
+export class AdminMemory {
+  /** The passwords read so far, by admin, source and clusters. */
+  readonly reads = new Map<string, Promise<Secret>>()
+  readonly accepted: (Credential & { readonly target: Target })[] = []
+  readonly refused: AdminRefusal[] = []
+}
+
+/**
+ * Reads the admins' passwords of one run. Clusters that share an admin and a source share one read
+ * or prompt.
+ */
+export class AdminPasswords {
+  readonly #keys = new Set<string>()
+
+  /**
+   * @param name what a prompt calls all of the clusters together, such as the family's name
+   * @param flags the values of `--admin-password`, which override the clusters' own sources
+   */
+  constructor(
+    private readonly name: string,
+    private readonly clusters: readonly AdminCluster[],
+    private readonly flags: readonly AdminPasswordFlag[],
+    private readonly readers: Pick<
+      ReadOptions,
+      'operator' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'
+    >,
+    readonly memory = new AdminMemory(),
+  ) {}
+
+  /** Tells whether the password of a cluster's admin comes from a prompt. */
+  isTyped(cluster: AdminCluster): boolean {
+    return this.#sourceOf(cluster).kind === 'prompt'
+  }
+
+  /**
+   * Tells whether `--admin-password CLUSTER=SOURCE` names this cluster. Such a password is tried
+   * before those in `admin-state`.
+   */
+  wasGiven(clusterId: ClusterId): boolean {
+    return this.flags.some((flag) => flag.clusterId === clusterId)
+  }
+
+  /** Returns the logins of an admin that a cluster has refused during this command. */
+  refusalsOn(clusterId: ClusterId, admin: HsmUserRef): AdminRefusal[] {
+    return this.memory.refused.filter(
+      ({ target, user }) => target.clusterId === clusterId && sameUser(user, admin),
+    )
+  }
+
+  /** Reads the password of a cluster's admin. It throws as `readPassword` does. */
+  read(cluster: AdminCluster): Promise<Secret> {
+    const source = this.#sourceOf(cluster)
+    // Sources are compared by identity, so a cluster that sets its own `admin-password: prompt`
+    // gets a separate prompt.
+    const sharing = this.clusters
+      .filter((other) => this.#sourceOf(other) === source)
+      .filter((other) => other.admin.name === cluster.admin.name)
+      .filter((other) => source.kind !== 'secretsmanager' || scopeKey(other) === scopeKey(cluster))
+      .map(({ clusterId }) => clusterId)
+    const scope = sharing.length === this.clusters.length ? this.name : shortenList(sharing)
+    const label = `the password of ${cluster.admin.name} (${scope})`
+    const key = JSON.stringify([cluster.admin.name, source, sharing])
+    this.#keys.add(key)
+    // `init` knows nothing of a secret that only `--admin-password` names.
+    const init = source === cluster.adminPassword ? this.readers.init : undefined
+    return cached(this.memory.reads, key, () =>
+      readPassword(source, { label, user: cluster.admin, ...this.readers, init, scope: cluster }),
+    )
+  }
+
+  /** Forgets the passwords that were read, so that a person can type one again after a typo. */
+  forget(): void {
+    for (const key of this.#keys) this.memory.reads.delete(key)
+  }
+
+  #sourceOf(cluster: AdminCluster): PasswordSource {
+    const flag =
+      this.flags.findLast(({ clusterId }) => clusterId === cluster.clusterId) ??
+      this.flags.findLast(({ clusterId }) => clusterId === null)
+    return flag?.source ?? cluster.adminPassword
+  }
+}

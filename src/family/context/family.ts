@@ -1,0 +1,431 @@
+import { dirname, join } from 'node:path'
+import { type Aws, type AwsScope, scopeKey } from '../../aws/aws.js'
+import { describeClusters } from '../../aws/cloudhsm.js'
+import { openAws } from '../../aws/open-aws.js'
+import { AwsSecret } from '../../aws/secret.js'
+import { cached } from '../../core/collections.js'
+import type { CommandName, FamilyCommandName, FlagsOf } from '../../core/errors/command.js'
+import { LockstepCommand } from '../../core/errors/command.js'
+import { hasCode, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
+import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import { asVariables, NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import type { ClusterId, RegionName } from '../../core/ids.js'
+import { type Clock, systemClock } from '../../core/io/clock.js'
+import { type ShieldedOperator, withShield } from '../../core/io/interrupt-guard.js'
+import type { Operator } from '../../core/io/io.js'
+import { type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { formatUser, type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
+import type { UtilityName } from '../../core/model/utility.js'
+import {
+  hasControllingTerminal,
+  runShell,
+  type ShellOptions,
+  type ShellResult,
+} from '../../core/os/shell.js'
+import { firstLine, formatDuration } from '../../core/text/format.js'
+import type { Secret } from '../../core/text/secret.js'
+import type { HsmClient } from '../../hsm/api/hsm-client.js'
+import type { Transcript } from '../../hsm/api/transcript.js'
+import { SignatureCollector } from '../../hsm/approvals/collector.js'
+import { withApprovals } from '../../hsm/approvals/session.js'
+import { chooseUtility } from '../../hsm/client-config/installation.js'
+import { openClient } from '../../hsm/open-client.js'
+import {
+  type AdminPasswordFlag,
+  type PasswordSource,
+  type ReadOptions,
+  readPassword,
+  readSource,
+  type WhichPassword,
+} from '../settings/password-source.js'
+import {
+  type FamilySettings,
+  type HookName,
+  type Member,
+  scopeOf,
+  settingsOfAdmins,
+  withSignIn,
+} from '../settings/settings.js'
+import type { StateBackend } from '../state/backend.js'
+import { FileBackend } from '../state/file-backend.js'
+import { FileKey, requireNewStateKey } from '../state/file-key.js'
+import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
+import { AdminMemory, AdminPasswords } from './admin-passwords.js'
+
+/** The change for which a hook runs. The hook learns of it from its `LOCKSTEP_` variables. */
+export interface HookScope {
+  readonly region: RegionName
+  readonly users: readonly HsmUserRef[]
+  readonly generation: string
+  /** Whether a scheduler has started the run, so that no person watches it even in a terminal. */
+  readonly isJob: boolean
+}
+
+/** Thrown for a hook that has run, and has failed or was ended. */
+export class HookFailure extends LockstepError {
+  constructor(
+    headline: string,
+    readonly tookMs: number,
+    readonly hasTimedOut: boolean,
+  ) {
+    const remedy = 'Its output may say why. Fix that first, since the hook will run again.'
+    super('HOOK_FAILED', headline, remedy)
+  }
+}
+
+/** A family's connections to the outside world, which tests replace. */
+interface Services {
+  readonly aws: Aws
+  readonly clock: Clock
+  readonly openClient: typeof openClient
+  readonly runShell: typeof runShell
+}
+
+/** The flags with which the commands of an incident stay in one record. */
+interface IncidentFlags {
+  readonly reason?: string | undefined
+  readonly out?: string | undefined
+  readonly all?: boolean | undefined
+}
+
+/** The commands that add to a record. In a step, they repeat a recorded run's `IncidentFlags`. */
+const RECORDED: readonly CommandName[] = ['dr failover', 'dr failback']
+
+/** Options that apply to one run only, and so aren't in lockstep.yaml. */
+export interface OpenOptions extends Partial<RepeatedFlags> {
+  /** Whether the command works on several families, and on all of the file. */
+  readonly isWholeFile?: boolean
+  /** What a command that keeps a record was given, and the next steps repeat. */
+  readonly recorded?: IncidentFlags | undefined
+  readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
+  readonly transcript?: Transcript | undefined
+  /** Shared by all families of one command. */
+  readonly adminMemory?: AdminMemory
+  readonly services?: Partial<Services> | undefined
+}
+
+/**
+ * Connects a family's settings to AWS, its state, the utility and its hooks, for one run.
+ * @throws {LockstepError} `USAGE` if `--admin-password` names a cluster that isn't in the family
+ */
+export function openFamily(
+  settings: FamilySettings,
+  operator: Operator,
+  options: OpenOptions = {},
+): OpenFamily {
+  const clusterIds: string[] = settings.members.map(({ clusterId }) => clusterId)
+  for (const { clusterId } of options.adminPasswords ?? []) {
+    if (clusterId === null || clusterIds.includes(clusterId)) continue
+    throw new LockstepError(
+      'USAGE',
+      `${clusterId} isn't a cluster of ${settings.name}`,
+      `In --admin-password, name one of these: ${clusterIds.join(', ')}`,
+    )
+  }
+  return new OpenFamily(withSignIn(settings, options), withShield(operator), {
+    adminMemory: new AdminMemory(),
+    ...options,
+  })
+}
+
+/**
+ * A family's settings together with the services that one run needs. Create it with `openFamily`,
+ * which does no I/O. The methods throw `LockstepError`.
+ */
+export class OpenFamily {
+  readonly aws: Aws
+  readonly clock: Clock
+  /**
+   * The family as `rotate admin` sees it: the same clusters, with the two admins as `users` and
+   * `admin-state` as `state`. Null if the family has no `admin-state`.
+   */
+  readonly admins: OpenFamily | null
+  readonly adminPasswords: AdminPasswords
+  /** The error of each Region whose state has turned out to belong to other clusters. */
+  readonly foreignStates = new Map<RegionName, LockstepError>()
+  /** Set by a failover, which only warns of such a state. */
+  usesForeignStates = false
+  readonly #states = new Map<RegionName, StateBackend>()
+  readonly #clients = new Map<UtilityName, Promise<HsmClient>>()
+  readonly #fileKeys = new Map<string, FileKey>()
+  readonly #signatures: SignatureCollector
+
+  constructor(
+    readonly settings: FamilySettings,
+    readonly operator: ShieldedOperator,
+    private readonly options: OpenOptions & { adminMemory: AdminMemory },
+    /** The clusters that AWS last listed, by `scopeKey`, including those outside the family. */
+    private readonly listings = new Map<string, readonly Cluster[]>(),
+  ) {
+    this.aws = options.services?.aws ?? openAws(operator)
+    this.clock = options.services?.clock ?? systemClock
+    const { name, members } = settings
+    const { adminPasswords: flags = [], adminMemory } = options
+    const readers = { ...this.#readers, init: this.command('init') }
+    this.adminPasswords = new AdminPasswords(name, members, flags, readers, adminMemory)
+    this.#signatures = new SignatureCollector(
+      settings.signers,
+      this.clock,
+      operator,
+      this.runCommand.bind(this),
+    )
+    this.admins = this.#openAdmins()
+  }
+
+  /**
+   * Runs work that a signal must not cut short. The signal takes effect afterward. The command's
+   * other families see it at once, except in their calls of AWS.
+   */
+  uninterrupted<T>(work: () => Promise<T>): Promise<T> {
+    return this.operator.shield.during(() => this.aws.uninterrupted(work))
+  }
+
+  /** Opens the file's other families that log in on this cluster as the same admin. */
+  sharingAdmin({ clusterId, admin }: Pick<Member, 'clusterId' | 'admin'>): OpenFamily[] {
+    const { neighbors = [] } = this.settings
+    return neighbors
+      .filter(({ members }) =>
+        members.some((member) => member.clusterId === clusterId && sameUser(member.admin, admin)),
+      )
+      .map((settings) => this.#openBeside(withSignIn(settings, this.options)))
+  }
+
+  /** Short for `scopeOf` with this family's settings. */
+  scopeOf(region: RegionName): AwsScope {
+    return scopeOf(this.settings, region)
+  }
+
+  /** Returns one of the family's secrets. If it's missing, its error names `init`. */
+  secretNamed(name: string, scope: AwsScope): AwsSecret {
+    return new AwsSecret(this.aws, scope, name, this.command('init'))
+  }
+
+  /** Returns the back end of a Region's state. Repeated calls return the same object. */
+  stateOf(region: RegionName): StateBackend {
+    const { kind, value } = this.settings.state
+    const scope = this.scopeOf(region)
+    return cached(this.#states, region, () =>
+      kind === 'file'
+        ? new FileBackend(region, () => this.#findFileKey(scope))
+        : new SecretsManagerBackend(this.secretNamed(value, scope), this.clock),
+    )
+  }
+
+  /**
+   * Fetches the family's clusters in a Region from AWS, in the order of `members`. Every call asks
+   * AWS again.
+   * @throws {LockstepError} `CLUSTER_NOT_FOUND`, also for a deleted cluster
+   */
+  async listClusters(region: RegionName): Promise<readonly Cluster[]> {
+    const members = this.settings.members.filter((member) => member.region === region)
+    const scopes = new Map(members.map((member) => [scopeKey(member), member]))
+    for (const [key, scope] of scopes) {
+      this.listings.set(key, await describeClusters(this.aws, scope))
+    }
+    return members.map((member) => {
+      const listed = this.listings.get(scopeKey(member))
+      const cluster = listed?.find(({ clusterId }) => clusterId === member.clusterId)
+      if (cluster !== undefined) return cluster
+      throw new LockstepError('CLUSTER_NOT_FOUND', `AWS doesn't list ${formatCluster(member)}`, {
+        instruction: 'Check the AWS account, and the cluster in lockstep.yaml:',
+        command: new LockstepCommand('clusters list', { region, profile: member.profile }),
+      })
+    })
+  }
+
+  /** Returns every cluster that `listClusters` last saw, including those outside the family. */
+  seenClusters(): readonly Cluster[] {
+    return [...this.listings.values()].flat()
+  }
+
+  /**
+   * Opens a client for the utility that fits these clusters. If the utility isn't installed, the
+   * error comes only when the first session starts.
+   */
+  async openClient(clusters: readonly Cluster[]): Promise<HsmClient> {
+    const utility = chooseUtility(this.settings, clusters)
+    // Reuse the client, since a new client would run the utility again to detect its version and
+    // options.
+    return cached(this.#clients, utility, () => this.#openClient(utility))
+  }
+
+  async #openClient(utility: UtilityName): Promise<HsmClient> {
+    const { members, utilityPath, clientConfig, responseTimeoutMs } = this.settings
+    const open = this.options.services?.openClient ?? openClient
+    const client = await open({
+      utility,
+      operator: this.operator,
+      listed: () => this.seenClusters(),
+      family: members.map(({ clusterId }) => clusterId),
+      utilityPath,
+      clientConfig,
+      responseTimeoutMs,
+      transcript: this.options.transcript,
+    })
+    return withApprovals(client, this.#signatures)
+  }
+
+  /**
+   * Reads a password, and checks that an HSM could have it. A secret that is given by name is
+   * looked up in `region`.
+   */
+  readPassword(source: PasswordSource, which: WhichPassword, region: RegionName): Promise<Secret> {
+    return readPassword(source, { ...which, ...this.#readers, scope: this.scopeOf(region) })
+  }
+
+  /**
+   * Runs a hook for one Region if the settings have it. The hook acts in that Region's account.
+   * If no person watches, it's ended after `hook-timeout`. A signal ends only `before-change`.
+   * @throws {LockstepError} a `HookFailure`, or one of the `AWS_` codes
+   */
+  async runHook(name: HookName, { region, users, generation, isJob }: HookScope): Promise<void> {
+    const command = this.settings.hooks[name]
+    if (command === undefined) return
+    const variables = {
+      ...(await this.aws.variablesForHook(this.scopeOf(region))),
+      LOCKSTEP_REGION: region,
+      AWS_REGION: region,
+      // Version 1 of the AWS CLI and boto3 read only this one.
+      AWS_DEFAULT_REGION: region,
+      LOCKSTEP_USERS: users.map(formatUser).join(' '),
+      LOCKSTEP_GENERATION: generation,
+    }
+    await this.operator.flush?.()
+    const { hookTimeoutMs } = this.settings
+    const mayAskPerson = !isJob && hasControllingTerminal()
+    const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)
+    const interrupt = name === 'before-change' ? this.operator.signal : null
+    const startedAt = this.clock.now()
+    const { error } = await this.runCommand(command, {
+      variables,
+      output: 'both',
+      onOutput: (text) => this.operator.showHookOutput?.(text),
+      signal: AbortSignal.any([timeout, interrupt].filter((signal) => signal !== null)),
+      // The children of `after-change` may be the applications that it has started.
+      endsChildren: name === 'before-change',
+      hasOwnGroup: !mayAskPerson && name === 'before-change',
+    })
+    if (error === null) return
+    const hasTimedOut = timeout?.aborted ?? false
+    const what = hasTimedOut
+      ? `exceeded its hook-timeout of ${formatDuration(hookTimeoutMs)}`
+      : error
+    throw new HookFailure(
+      `the hook ${name} ${what} in ${region}`,
+      this.clock.now() - startedAt,
+      hasTimedOut,
+    )
+  }
+
+  /**
+   * Lets Bash read the hooks without running them. Otherwise a typo in `after-change` would show
+   * only once applications are stopped.
+   * @throws {LockstepError} `SETTINGS_INVALID`
+   */
+  async requireValidHooks(): Promise<void> {
+    for (const [name, command] of Object.entries(this.settings.hooks)) {
+      if (command === undefined) continue
+      const { error, output } = await this.runCommand(command, {
+        onlyParse: true,
+        output: 'stderr',
+      })
+      if (error === null) continue
+      // Bash's further lines quote the hook, and its first line may quote a word of it. Either may
+      // be a password that lockstep hasn't read yet.
+      const words = firstLine(output.toString()).replace(/`.{7,}/, '...')
+      const reason = words === '' ? error : new Quotation(words)
+      throw new LockstepError(
+        'SETTINGS_INVALID',
+        new Message(`Bash can't read the hook ${name}`, reason),
+      )
+    }
+  }
+
+  /** Runs a command of lockstep.yaml in that file's folder, without `CLOUDHSM_PIN`. */
+  runCommand(command: string, options: ShellOptions): Promise<ShellResult> {
+    const { name, file } = this.settings
+    const variables: NodeJS.ProcessEnv = {
+      ...options.variables,
+      ...asVariables({ ...NO_REPEATED_FLAGS, ...this.options, file }),
+      LOCKSTEP_FAMILY: name,
+      CLOUDHSM_PIN: undefined,
+    }
+    const run = this.options.services?.runShell ?? runShell
+    return run(command, { ...options, variables, cwd: dirname(file) })
+  }
+
+  /**
+   * Builds a command for this family, such as `lockstep check payments --retry`. It repeats this run's
+   * record if the command can keep it.
+   */
+  command<Name extends FamilyCommandName>(
+    name: Name,
+    flags?: FlagsOf<Name>,
+  ): LockstepCommand<Name> {
+    const { recorded, isWholeFile } = this.options
+    const isRecorded = RECORDED.includes(name)
+    const { reason, out } = (isRecorded && recorded) || {}
+    // A Region is lost for every family, so the commands of an outage are usually for all of them.
+    const isForAll = isRecorded
+      ? recorded?.all || isWholeFile
+      : recorded?.all && name === 'rotate resume'
+    const allFlags = { all: isForAll, ...flags, reason, out }
+    return new LockstepCommand(
+      name,
+      allFlags as FlagsOf<Name>,
+      allFlags.all ? [] : [this.settings.name],
+    )
+  }
+
+  get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {
+    return { operator: this.operator, aws: this.aws, runShell: this.options.services?.runShell }
+  }
+
+  #openAdmins(): OpenFamily | null {
+    if (this.settings.stateName === 'admin-state') return this
+    const settings = settingsOfAdmins(this.settings)
+    return settings && this.#openBeside(settings)
+  }
+
+  /** Opens other settings with this family's options, AWS sign-in and lists of clusters. */
+  #openBeside(settings: FamilySettings): OpenFamily {
+    const services = { ...this.options.services, aws: this.aws }
+    return new OpenFamily(settings, this.operator, { ...this.options, services }, this.listings)
+  }
+
+  async #findFileKey(scope: AwsScope): Promise<FileKey> {
+    const { state, stateKey } = this.settings
+    // A rehearsal in the simulator may use the real lockstep.yaml. Its state goes into a subfolder,
+    // apart from the real state.
+    const subfolder = (await this.aws.isSimulated(scope)) ? 'simulated' : ''
+    const path = join(state.value, subfolder, 'key.age')
+    // All Regions share one key, so a person is asked only once. A key in Secrets Manager is the
+    // exception: each Region reads its own secret, so that it doesn't depend on another Region.
+    const sharedBy = stateKey.kind === 'secretsmanager' ? scope.region : path
+    const read = (isNew: boolean) => this.#readStateKey(scope, isNew)
+    const askAgain = stateKey.kind === 'prompt' ? this.operator : undefined
+    return cached(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
+  }
+
+  #readStateKey(scope: AwsScope, isNew: boolean): Promise<Secret> {
+    const { name, stateKey, stateName: key } = this.settings
+    const label = isNew
+      ? `a new passphrase to encrypt the ${key} of ${name} (keep it safe)`
+      : `the passphrase for the ${key} of ${name}`
+    const rules = isNew ? { isNew, validate: requireNewStateKey } : {}
+    return readSource(stateKey, { ...this.#readers, ...rules, label, scope }).catch((error) => {
+      if (!hasCode(error, 'USAGE')) throw error
+      throw new LockstepError(
+        'USAGE',
+        `can't ask for the ${key}'s passphrase without a terminal`,
+        'In lockstep.yaml, set state-key to env:NAME, file:PATH or command:CMD.',
+      )
+    })
+  }
+}
+
+/** Returns the admin who acts on a cluster unless `--admin` names another. */
+export function adminOf(family: OpenFamily | null, clusterId: ClusterId): HsmUserRef {
+  const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
+  return member?.admin ?? { type: 'CO', name: 'admin' }
+}

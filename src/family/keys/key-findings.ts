@@ -1,0 +1,94 @@
+// The findings about gaps in a family's keys, which `check` and `keys sync` both show.
+
+import { groupBy } from '../../core/collections.js'
+import { Listing, Message } from '../../core/errors/errors.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import { counted } from '../../core/text/format.js'
+import type { TokenKey } from '../../hsm/api/hsm-client.js'
+import { noKeysError } from '../logins/login.js'
+import type { Findings } from '../results/findings.js'
+import type { DifferentKey, KeyGap, MissingKey, UnsharedKey } from './compare-keys.js'
+import { formatKey } from './keys.js'
+
+/** The remedy for keys that lockstep won't copy. */
+export const COPY_BY_HAND =
+  'Compare the keys in CloudHSM CLI. As their owner, copy those that you need, and delete those that are meant to be gone.'
+
+/** The remedy for keys whose copy an HSM has refused. */
+export const CHECK_KEY_USERS = `If the HSM's message doesn't say why, check with "users list" that every HSM has the key's owner and shared users.`
+
+/** Adds one finding for each group of gaps that differ only in their key. */
+export function reportGaps(findings: Findings, gaps: readonly KeyGap[]): void {
+  for (const alike of groupBy(gaps, groupOf).values()) {
+    const [gap] = alike
+    const keys = alike.flatMap((one) => ('key' in one ? one.key : []))
+    if (gap.kind === 'missing') reportMissing(findings, gap, keys)
+    else if (gap.kind === 'unshared') reportUnshared(findings, gap, keys)
+    else if (gap.kind === 'partial') reportPartial(findings, gap, keys)
+    else if (gap.kind === 'keyless') findings.addError(noKeysError(gap.user.name, gap.to), 'error')
+    else reportDifferent(findings, gap, keys)
+  }
+}
+
+/** Returns the line of a message that names these keys. */
+export function keysDetail(keys: readonly TokenKey[]): Listing {
+  return new Listing('Keys', keys.map(formatKey))
+}
+
+/** Returns a text that is the same for gaps that one sentence can describe. */
+export function groupOf(gap: KeyGap): string {
+  const place = `${gap.kind} ${gap.to.clusterId}`
+  if (gap.kind === 'missing')
+    return `${place} ${gap.from.clusterId} ${gap.blocker} ${gap.isCertain} ${gap.repeatsLabel}`
+  if ('difference' in gap) return `${place} ${gap.difference}`
+  return gap.kind === 'unshared' ? `${place} ${gap.user.name} ${gap.sharedBy}` : place
+}
+
+function reportMissing(findings: Findings, gap: MissingKey, keys: readonly TokenKey[]): void {
+  const { from, to, blocker, isCertain } = gap
+  const message = new Message(
+    `${formatCluster(to)} ${isCertain ? 'lacks' : 'may lack'} ${counted(keys.length, 'key')} of ${formatCluster(from)}`,
+    keysDetail(keys),
+    blocker !== null && `lockstep won't copy them: ${blocker}.`,
+    blocker === null &&
+      gap.repeatsLabel &&
+      "Their labels wouldn't be unique there, so a sync with --yes holds them back.",
+  )
+  if (!isCertain) findings.add('unknown', 'KEYS_UNKNOWN', message, COPY_BY_HAND)
+  else if (blocker !== null) findings.add('error', 'KEYS_MISSING', message, COPY_BY_HAND)
+  else findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: from.region })
+}
+
+function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly TokenKey[]): void {
+  const { to, user, sharedBy } = gap
+  const message = new Message(
+    `${user.name} can't use ${counted(keys.length, 'key')} on ${formatCluster(to)}`,
+    keysDetail(keys),
+  )
+  if (sharedBy === 'rotation')
+    findings.note(
+      'KEYS_MISSING',
+      message.withDetails('The next switch of users shares those that the other user owns.'),
+    )
+  else if (sharedBy === 'sync')
+    findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: to.region })
+  else findings.add('error', 'KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
+}
+
+function reportDifferent(findings: Findings, gap: DifferentKey, keys: readonly TokenKey[]): void {
+  const headline = `the ${gap.kind} of ${counted(keys.length, 'key')} differ on ${formatCluster(gap.to)}`
+  const message = new Message(headline, keysDetail(keys), gap.difference)
+  const remedy = 'Make the keys the same everywhere, with "key set-attribute" in CloudHSM CLI.'
+  if (gap.kind === 'shares') findings.note('KEYS_DIFFER', message)
+  else findings.add('error', 'KEYS_DIFFER', message, remedy)
+}
+
+function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenKey[]): void {
+  const headline = `only some HSMs of ${formatCluster(to)} have ${counted(keys.length, 'key')}`
+  findings.add(
+    'error',
+    'KEYS_MISSING',
+    new Message(headline, keysDetail(keys)),
+    'AWS synchronizes the keys of a cluster, so check again later. If they stay missing, they may be shared on only some HSMs. Then share them in CloudHSM CLI, as their owner.',
+  )
+}

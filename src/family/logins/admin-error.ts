@@ -1,0 +1,132 @@
+// The error with which an admin's login ends if no password is left to try.
+
+import { LockstepError, Message, orError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import { rerunStep } from '../../core/io/io.js'
+import { MistypedPassword } from '../../core/io/reprompt.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import { findUser } from '../../core/model/hsm-user.js'
+import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/api/hsm-client.js'
+import { formatTarget, type Target } from '../../hsm/api/target.js'
+import { isLocked, lockedAdminError } from '../../hsm/users/listed-users.js'
+import type { AdminRefusal } from '../context/admin-passwords.js'
+import { stepForOutdatedAdmin, stepForRefusedAdmin } from '../next-step/user-steps.js'
+import { includesCredential } from '../secrets/credentials.js'
+import type { StoredState } from '../state/stored-state.js'
+import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
+import { describeFailedLogins, quoteFailures } from './login.js'
+
+const WRONG_PASSWORD = 'Check the password, since about five failed logins lock the admin.'
+
+/**
+ * Returns the error for a cluster on which no admin could log in.
+ * @param refusals those of this login, which are none if no password could be tried
+ */
+export async function refusedAdminError(
+  scope: AdminScope,
+  session: HsmSession,
+  cluster: AdminLoginCluster,
+  adminState: StoredState | null,
+  refusals: readonly AdminRefusal[],
+): Promise<LockstepError> {
+  const { operator, adminPasswords } = scope
+  const refusal = refusals.find(({ isTyped }) => isTyped) ?? refusals[0]
+  if (refusal === undefined) {
+    const earlier = adminPasswords.refusalsOn(cluster.clusterId, cluster.admin)
+    const typed = earlier.findLast(({ isTyped }) => isTyped)
+    if (typed) return typedAgainError(scope, typed)
+    return adminState ? noAdminError(scope, cluster, []) : storedPasswordError(scope, cluster)
+  }
+
+  // If another target has accepted the password, asking again would only cost another failed login.
+  const accepted = adminPasswords.memory.accepted.find(
+    (one) => one.target.id !== refusal.target.id && includesCredential([one], refusal),
+  )
+  const message = describeRefusal(refusal)
+  if (!adminState && (await isLockedNow(session, refusal)))
+    return lockedAdminError(refusal.target, refusal.user)
+  if (refusal.isTyped && !accepted) {
+    const again = rerunStep(operator, 'Type it again')
+    return new MistypedPassword('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
+  }
+  if (adminState) return noAdminError(scope, cluster, refusals)
+  if (!accepted) return storedPasswordError(scope, cluster, message)
+  const noTypo = `${formatTarget(accepted.target)} has accepted the same password, so it's no typo.`
+  const step = await outdatedAdminStep(scope, session, cluster.targets, refusal)
+  return new LockstepError('ADMIN_REFUSED', message.withDetails(noTypo), step)
+}
+
+/** Returns the error for a refused `admin-password` that nobody has typed. */
+export function storedPasswordError(
+  { operator, adminPasswords }: AdminScope,
+  cluster: AdminLoginCluster,
+  message: string | Message = describeAdminRefusal(cluster),
+): LockstepError {
+  const source = adminPasswords.wasGiven(cluster.clusterId)
+    ? `${cluster.clusterId}=prompt`
+    : 'prompt'
+  const corrected = 'If you have corrected it, try once more'
+  // The `users` commands have no --retry, but a typed password that works clears the refusal too.
+  return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD)
+    .withRemedy(rerunStep(operator, corrected, { retry: true }))
+    .withRemedy(rerunStep(operator, 'Type the password instead', { 'admin-password': source }))
+}
+
+/** Returns the message for a cluster that refused an earlier login of its admin. */
+export function describeAdminRefusal(cluster: AdminLoginCluster): string {
+  return `the last login of ${cluster.admin.name} failed on ${formatCluster(cluster)}`
+}
+
+function describeRefusal(refusal: AdminRefusal): Message {
+  return describeFailedLogins(formatTarget(refusal.target), refusal.user, [refusal])
+}
+
+/**
+ * A locked admin's login fails like one with a wrong password, so only a listing tells them apart.
+ * If an HSM allows more failed logins than we believe, the next run tries the admin again.
+ */
+async function isLockedNow(session: HsmSession, { target, user }: AdminRefusal): Promise<boolean> {
+  const listed = await orError(readListings(session, [target]))
+  return !(listed instanceof LockstepError) && isLocked(findUser(listed[0]?.users ?? [], user))
+}
+
+/** A person types the same password again if it's right, and the first target's is outdated. */
+function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepError {
+  const message = describeRefusal(refusal).withDetails(
+    'lockstep tries no password twice, and at most two that you type.',
+  )
+  const step = stepForRefusedAdmin(scope, refusal.user, refusal.target)
+  return new LockstepError('ADMIN_REFUSED', message, step)
+}
+
+/** With `admin-state`, only `rotate admin` may set an admin, so this asks for another password. */
+function noAdminError(
+  { operator }: AdminScope,
+  cluster: AdminLoginCluster,
+  refusals: readonly AdminRefusal[],
+): LockstepError {
+  return new LockstepError(
+    'ADMIN_REFUSED',
+    new Message(
+      `no admin can log in on ${formatCluster(cluster)} with a password that lockstep has`,
+      ...quoteFailures(refusals),
+    ),
+    `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
+  ).withRemedy(
+    rerunStep(operator, 'Type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
+  )
+}
+
+/** Returns the step that repairs an admin whose password is outdated on a target, if it's safe. */
+async function outdatedAdminStep(
+  scope: AdminScope,
+  session: HsmSession,
+  targets: readonly Target[],
+  { user, target, words }: AdminRefusal,
+): Promise<Step | null> {
+  if (!speaksOfPassword(words)) return null
+  // The cluster's remaining HSMs weren't tried, and may refuse too.
+  const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
+  const [first, ...others] = listed instanceof LockstepError ? [] : listed
+  return first ? stepForOutdatedAdmin(scope, user, [first, ...others]) : null
+}

@@ -1,0 +1,202 @@
+// The admin's login, for every command that needs one. About five failed logins lock an admin, so a
+// password that a cluster has refused is tried again only if a person says so.
+
+import { orError } from '../../core/errors/errors.js'
+import { hsmIdsOf } from '../../core/model/cluster.js'
+import type { Credential } from '../../core/model/password.js'
+import { type HsmSession, readListings } from '../../hsm/api/hsm-client.js'
+import type { Target } from '../../hsm/api/target.js'
+import { mayTryLogin } from '../../hsm/users/listed-users.js'
+import type { AdminCredential, AdminRefusal } from '../context/admin-passwords.js'
+import type { OpenFamily } from '../context/family.js'
+import { readValidState } from '../regions/region.js'
+import { includesCredential } from '../secrets/credentials.js'
+import { asksForPassphrase } from '../settings/settings.js'
+import {
+  addAdminRefusal,
+  addRefusal,
+  forgetAdminRefusal,
+  forgetRefusal,
+  wasAdminRefused,
+  wasRefused,
+} from '../state/refusals.js'
+import type { StoredState } from '../state/stored-state.js'
+import { refusedAdminError, storedPasswordError } from './admin-error.js'
+import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
+import { adminCredentials, readAdminState } from './admin-state.js'
+import { logIn, refusalScopeOf } from './login.js'
+
+/** A person may correct one typo. */
+const MAX_TYPED_PASSWORDS = 2
+
+/**
+ * Logs an admin in on these targets of a cluster, and returns the credential that they accepted.
+ * The admin stays logged in.
+ * @throws {LockstepError} `ADMIN_REFUSED`, as a `MistypedPassword` if a person should type it again
+ */
+export async function logInAdmin(
+  scope: AdminScope,
+  session: HsmSession,
+  cluster: AdminLoginCluster,
+  targets = cluster.targets,
+): Promise<Credential> {
+  const adminState = await readAdminState(scope, cluster)
+  // Only `admin-state` offers a choice of admins. Pass over one who is missing or locked on any HSM,
+  // since that login might still succeed, and changes would then reach only the other HSMs.
+  const listings = adminState ? await readListings(session, targets) : []
+
+  const refusals: AdminRefusal[] = []
+  for await (const credential of adminCredentials(scope, cluster, adminState)) {
+    if (!listings.every((listing) => mayTryLogin(listing, credential.user))) continue
+    if (!mayTry(scope, cluster, adminState, credential)) continue
+
+    const refusal = await logInOnEach(scope, session, targets, credential)
+    if (refusal === null) {
+      if (targets.length === cluster.targets.length)
+        await recordAcceptance(scope, cluster, adminState, credential)
+      return credential
+    }
+    refusals.push(refusal)
+    // A typo isn't recorded, because it must not block other runs.
+    if (!refusal.isTyped) await recordAdminRefusal(scope, cluster, adminState, refusal)
+    // The earlier targets have accepted this admin, and the next one couldn't log in there.
+    if (refusal.target !== targets[0]) await orError(session.logout())
+  }
+  throw await refusedAdminError(scope, session, { ...cluster, targets }, adminState, refusals)
+}
+
+/**
+ * Lets a plan stop early, before any password is read, if `logInAdmin` would have none to try.
+ * With `admin-state`, that can't be known yet, because a refusal there rules out only one password.
+ * @returns the Region's `admin-state`, as `readAdminState` does
+ * @throws {LockstepError} `ADMIN_REFUSED`
+ */
+export async function requireAdminAllowed(
+  scope: AdminScope,
+  cluster: AdminLoginCluster,
+): Promise<StoredState | null> {
+  const adminState = await readAdminState(scope, cluster)
+  if (adminState || scope.adminPasswords.isTyped(cluster) || mayTryStored(scope, cluster))
+    return adminState
+  throw storedPasswordError(scope, cluster)
+}
+
+/** Tells whether the family's state remembers that a cluster has refused `admin-password`. */
+export function isAdminRefused({ state, clusterId, targets, admin }: AdminLoginCluster): boolean {
+  if (state === null) return false
+  return wasAdminRefused(state.document, { clusterId, hsmIds: hsmIdsOf(targets) }, admin)
+}
+
+/** One HSM's refusal keeps a password from being tried on the cluster's other HSMs too. */
+function mayTry(
+  scope: AdminScope,
+  cluster: AdminLoginCluster,
+  adminState: StoredState | null,
+  credential: AdminCredential,
+): boolean {
+  const { clusterId, targets } = cluster
+  const earlier = scope.adminPasswords.refusalsOn(clusterId, credential.user)
+  // Not even `--retry` lets one command try a password twice, however many families it has.
+  if (includesCredential(earlier, credential)) return false
+  if (credential.isTyped)
+    return earlier.filter(({ isTyped }) => isTyped).length < MAX_TYPED_PASSWORDS
+  if (adminState === null) return mayTryStored(scope, cluster)
+  const where = { clusterId, hsmIds: hsmIdsOf(targets) }
+  return scope.retry || !wasRefused(adminState.document, where, credential)
+}
+
+/** Without `admin-state`, no state may have the refused password, so a refusal counts for any. */
+function mayTryStored({ adminPasswords, retry }: AdminScope, cluster: AdminLoginCluster): boolean {
+  if (adminPasswords.refusalsOn(cluster.clusterId, cluster.admin).length > 0) return false
+  return retry || !isAdminRefused(cluster)
+}
+
+/**
+ * Logs in on one target after the other, and stops at the first refusal, so that a wrong password
+ * costs only one failed login. The command remembers each answer.
+ * @returns null if all accepted
+ */
+async function logInOnEach(
+  { operator, adminPasswords: { memory } }: AdminScope,
+  session: HsmSession,
+  targets: readonly Target[],
+  credential: AdminCredential,
+): Promise<AdminRefusal | null> {
+  for (const target of targets) {
+    const failure = await logIn(operator, session, target, credential)
+    if (failure) {
+      const refusal = { ...credential, ...failure }
+      memory.refused.push(refusal)
+      return refusal
+    }
+    memory.accepted.push({ ...credential, target })
+  }
+  return null
+}
+
+/** Records a refusal where all families that share the admin will see it. */
+async function recordAdminRefusal(
+  { family }: AdminScope,
+  cluster: AdminLoginCluster,
+  adminState: StoredState | null,
+  refusal: AdminRefusal,
+): Promise<void> {
+  const where = refusalScopeOf(cluster.clusterId, [refusal.target])
+  if (adminState === null) {
+    await inEachState(family, cluster, async (state) => {
+      if (wasAdminRefused(state.document, where, cluster.admin)) return
+      await state.updateWithoutLease((draft) => addAdminRefusal(draft, where, cluster.admin))
+    })
+  } else if (!wasRefused(adminState.document, where, refusal)) {
+    await adminState.updateWithoutLease((draft) => addRefusal(draft, where, refusal))
+  }
+}
+
+/** Clears the refusals that a login on the whole cluster has disproved. */
+async function recordAcceptance(
+  { family }: AdminScope,
+  cluster: AdminLoginCluster,
+  adminState: StoredState | null,
+  credential: Credential,
+): Promise<void> {
+  const { clusterId } = cluster
+  if (adminState && wasRefused(adminState.document, { clusterId }, credential))
+    await adminState.updateWithoutLease((draft) => forgetRefusal(draft, clusterId, credential))
+  await clearAdminRefusal(family, cluster)
+}
+
+/** Lets all families try `admin-password` on a cluster again. Usually there is nothing to write. */
+export async function clearAdminRefusal(
+  family: OpenFamily | null,
+  cluster: AdminLoginCluster,
+): Promise<void> {
+  const { clusterId, admin } = cluster
+  if (!cluster.state || !wasAdminRefused(cluster.state.document, { clusterId }, admin)) return
+  await inEachState(family, cluster, async (state) => {
+    if (!wasAdminRefused(state.document, { clusterId }, admin)) return
+    await state.updateWithoutLease((draft) => forgetAdminRefusal(draft, clusterId, admin))
+  })
+}
+
+/**
+ * Updates the family's state, and those of the other families that share the admin. Otherwise each
+ * family would try a wrong password once, and those failed logins together could lock the admin.
+ *
+ * This doesn't help families that run at the same moment, or that are in another lockstep.yaml.
+ * Each of those still tries the password once.
+ */
+async function inEachState(
+  family: OpenFamily | null,
+  cluster: AdminLoginCluster,
+  update: (state: StoredState) => Promise<void>,
+): Promise<void> {
+  if (cluster.state) await update(cluster.state)
+  // Skip families whose state needs a passphrase, since nobody expects a prompt for another family.
+  // Ignore errors too, since this run may have no access to another family's state.
+  const others = (family?.sharingAdmin(cluster) ?? []).filter(
+    ({ settings }) => !asksForPassphrase(settings),
+  )
+  await Promise.all(
+    others.map((other) => orError(readValidState(other, cluster.region).then(update))),
+  )
+}

@@ -1,0 +1,51 @@
+// What an admin's login needs to know about its command and its cluster.
+
+import type { Operator } from '../../core/io/io.js'
+import { hsmIdsOf } from '../../core/model/cluster.js'
+import { Skip } from '../../core/model/skip.js'
+import type { Target } from '../../hsm/api/target.js'
+import { chooseUtility } from '../../hsm/client-config/installation.js'
+import type { AdminCluster, AdminPasswords } from '../context/admin-passwords.js'
+import type { OpenFamily } from '../context/family.js'
+import type { CommandScope } from '../next-step/user-steps.js'
+import type { StoredState } from '../state/stored-state.js'
+
+/** The command for which an admin logs in. */
+export interface AdminScope extends CommandScope {
+  readonly operator: Operator
+  readonly adminPasswords: AdminPasswords
+  /** The family's `admins`, or null if this login doesn't use `admin-state`. */
+  readonly admins: OpenFamily | null
+  /** Whether `--retry` allows one more try of a password that an earlier run saw refused. */
+  readonly retry: boolean
+}
+
+/** A cluster on which an admin logs in. It needn't belong to a family. */
+export interface AdminLoginCluster extends AdminCluster {
+  readonly targets: readonly Target[]
+  /** The state that the run works on, if any. For `rotate admin`, that is `admin-state`. */
+  readonly state: StoredState | null
+}
+
+/**
+ * Returns the scope of a family's run, for a login on one cluster. What the run leaves out, the
+ * commands that it suggests must skip: the Regions that it hasn't listed, and that cluster's other
+ * HSMs.
+ */
+export function adminScopeOf(
+  family: OpenFamily,
+  { clusterId, targets }: AdminLoginCluster,
+  retry = false,
+): AdminScope {
+  const { settings, operator, adminPasswords, admins } = family
+  const seen = family.seenClusters()
+  const regions = new Set(settings.members.map(({ region }) => region))
+  const own = seen.filter((cluster) => cluster.clusterId === clusterId)
+  const skip = new Skip(
+    [...regions].filter((region) => !seen.some((cluster) => cluster.region === region)),
+    hsmIdsOf(own).filter((hsmId) => !hsmIdsOf(targets).includes(hsmId)),
+  )
+  const utility = chooseUtility(settings, own)
+  const command = family.command.bind(family)
+  return { family, operator, adminPasswords, admins, retry, utility, skip, command }
+}

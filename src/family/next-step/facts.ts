@@ -1,0 +1,117 @@
+// What the choice of a family's next step goes by.
+
+import type { FlagsOf, LockstepCommand } from '../../core/errors/command.js'
+import type { Need, Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import type { Skip } from '../../core/model/skip.js'
+import type { OpenFamily } from '../context/family.js'
+import type { EvidenceByRegion } from '../regions/condition.js'
+import { CONDITIONS, isRefusing } from '../regions/condition.js'
+import {
+  historyOf,
+  lostRegions,
+  type Region,
+  type RegionsByName,
+  readableRegions,
+} from '../regions/region.js'
+import { describeFamily, regionsWhere, type Status } from '../regions/status.js'
+import type { History } from '../state/history.js'
+import { liveLease } from '../state/lease.js'
+
+/** What a command has found out beyond the family's states and secrets. */
+export interface RunFacts {
+  /** What its logins and listings have shown. */
+  readonly seen?: EvidenceByRegion
+  /** A user with a password that works, and that no generation has. */
+  readonly unknownPasswordOf?: HsmUserRef
+  /** The changes that the command's findings call for. */
+  readonly needs?: readonly Need[]
+  /** The remedy of an error that would make any change fail. */
+  readonly urgentRemedy?: Step | null
+  /** The remedy of a finding that no change cures, but that is in no change's way either. */
+  readonly otherRemedy?: Step | null
+  /** Whether a change has just run to its end, or has paused. */
+  readonly change?: 'ended' | 'paused'
+  /** The change that has paused, if `rotate resume` wouldn't finish it. */
+  readonly toRepeat?: RepeatedChange | null
+  /** Set if the screen is about something else, so that a rotation isn't worth a step. */
+  readonly omitsRotation?: boolean
+  readonly failover?: EndedFailover
+}
+
+/** A change that is finished by running it again. */
+export type RepeatedChange =
+  | { readonly kind: 'failback'; readonly flags: FlagsOf<'dr failback'> }
+  | { readonly kind: 'rehearsal' }
+
+/** How a failover has ended. */
+export interface EndedFailover {
+  readonly isDone: boolean
+  /** Whether a Region can't be repaired, because its state has no password to set. */
+  readonly lacksPassword: boolean
+  /** The cold Regions that `again` would start, if the family has no other Region left. */
+  readonly startable: readonly RegionName[]
+  /** The flags that repeat this failover. */
+  readonly again: Readonly<Record<'lost' | 'start' | 'skip', readonly string[]>>
+}
+
+/** A step whose command changes the family's passwords. Each of these commands can take over. */
+export interface ChangeStep extends Step {
+  readonly command: LockstepCommand<ChangeCommandName>
+  readonly alternative?: ChangeStep | undefined
+}
+
+export type ChangeCommandName =
+  | 'repair'
+  | 'rotate start'
+  | 'rotate resume'
+  | 'rotate rollback'
+  | 'dr failback'
+
+/** A family as a command has read it, together with that command's own facts. */
+export interface StepInputs extends RunFacts {
+  readonly family: OpenFamily
+  readonly skip: Skip
+  /** The Regions that could be read. */
+  readonly regions: readonly Region[]
+  /** Those of them that are lost, and that `status` leaves out. */
+  readonly answering: readonly Region[]
+  readonly history: History
+  readonly status: Status
+  /** The Regions in which an HSM refuses a published password. */
+  readonly refusing: readonly RegionName[]
+  /** The Regions that may be lost. */
+  readonly unreachable: readonly RegionName[]
+  /** Whether any Region's condition calls for a repair. */
+  readonly isAnyBroken: boolean
+  /** Whether a run that may still be at work has a lease. */
+  readonly isInUse: boolean
+  readonly needs: readonly Need[]
+}
+
+/** Adds to a command's facts what the states remember, and which Regions didn't answer. */
+export function stepInputs(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  given: Skip,
+  facts: RunFacts = {},
+): StepInputs {
+  const regions = readableRegions(allRegions)
+  const skip = given.lost.length > 0 ? given : given.withLost(lostRegions(family.settings, regions))
+  const status = describeFamily(family, allRegions, skip, facts.seen)
+  return {
+    ...facts,
+    family,
+    skip,
+    regions,
+    answering: regions.filter(({ name }) => skip.lost.includes(name)),
+    history: historyOf(regions),
+    status,
+    refusing: regionsWhere(status, isRefusing),
+    unreachable: regionsWhere(status, (condition) => condition === 'unreachable'),
+    isAnyBroken: status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair),
+    isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
+    needs: facts.needs ?? [],
+  }
+}

@@ -1,0 +1,259 @@
+// The five fixed steps of the `users` commands: for a user who is missing, a password that no target
+// accepts, a user who is locked or refused, a write that failed, and an admin who is refused. None of
+// them judges by majority, since only a person knows which password is the right one.
+
+import { LockstepCommand } from '../../core/errors/command.js'
+import type { LockstepError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import type { Operator } from '../../core/io/io.js'
+import {
+  findUser,
+  type HsmUserRef,
+  normalizeUserType,
+  sameUser,
+} from '../../core/model/hsm-user.js'
+import type { Credential } from '../../core/model/password.js'
+import type { Skip } from '../../core/model/skip.js'
+import type { UtilityName } from '../../core/model/utility.js'
+import { formatList } from '../../core/text/format.js'
+import { capabilitiesOf, type ManualAction } from '../../hsm/api/capabilities.js'
+import type { UserListing } from '../../hsm/api/hsm-client.js'
+import { formatTarget, type Target, type TargetId } from '../../hsm/api/target.js'
+import { canLogIn, lacksUser, targetIdsOf } from '../../hsm/users/listed-users.js'
+import { adminOf, type OpenFamily } from '../context/family.js'
+import { isSecretName, type PasswordSource } from '../settings/password-source.js'
+
+/** The clusters that a command works on, from which it builds the commands that it suggests. */
+export interface CommandScope {
+  /** Null if the clusters were named by flags. */
+  readonly family: OpenFamily | null
+  readonly utility: UtilityName
+  readonly skip: Skip
+  /** Builds a command that works on the same clusters. */
+  readonly command: OpenFamily['command']
+}
+
+/** A target's users, and its answer if a typed password was tried there. */
+export interface TriedListing extends UserListing {
+  readonly outcome?: 'accepted' | 'refused' | 'locked' | 'missing'
+  readonly credential?: Credential
+}
+
+type SomeListings = readonly [UserListing, ...UserListing[]]
+
+const NONE_ACCEPTS: Step = {
+  instruction:
+    'Look the password up, since it is mistyped or outdated. Each try counts toward a lock.',
+}
+
+const KEEP_ADMINS_PASSWORD =
+  'Unless this admin has another password there on purpose, set the one that you gave'
+
+/** Returns the steps for a user whom no family has, in the order in which to take them. */
+export function stepsForUser(
+  scope: CommandScope,
+  user: HsmUserRef,
+  listings: readonly TriedListing[],
+): Step[] {
+  const missing = stepForMissing(scope, user, listings)
+  const password = stepForPassword(scope, user, listings)
+  // A sync leads to another `users verify`, which would cost each refusing HSM a second failed login.
+  const isRefused = listings.some(({ outcome }) => outcome === 'refused')
+  const steps = isRefused ? [password, missing] : [missing, password]
+  return steps.filter((step) => step !== null)
+}
+
+/**
+ * Copies a user to where it's missing. A target gets it from its own cluster if it can, because a
+ * clone may have another password. The targets that have another source are left to a later step.
+ *
+ * The suggested sync can still be stopped by a quorum, a user ID that is taken, a lost Region, or
+ * an HSM that isn't ACTIVE.
+ */
+function stepForMissing(
+  scope: CommandScope,
+  user: HsmUserRef,
+  listings: readonly UserListing[],
+): Step | null {
+  const lacking = listings.filter(({ users }) => lacksUser(users, user))
+  const having = listings.filter((listing) => !lacking.includes(listing))
+  const usable = having.filter((listing) => canLogIn(listing, user))
+  function sourceFor({ target }: UserListing): UserListing | undefined {
+    const sibling = usable.find((one) => one.target.clusterId === target.clusterId)
+    return sibling ?? usable[0] ?? having[0]
+  }
+
+  const [first] = lacking
+  if (first === undefined) return null
+  const from = sourceFor(first)
+  const to = lacking.filter((listing) => sourceFor(listing) === from)
+  const purpose = `Unless it was deleted on purpose, create ${user.name} on ${formatList(targetIdsOf(to))}`
+  return (
+    (from && syncStep(scope, user, from, to, purpose)) ??
+    manualStep(scope, 'create', user, first.target, purpose)
+  )
+}
+
+/** Sets a password where the user is locked, or where the typed one was refused. */
+function stepForPassword(
+  scope: CommandScope,
+  user: HsmUserRef,
+  listings: readonly TriedListing[],
+): Step | null {
+  const accepting = listings.find(({ outcome }) => outcome === 'accepted')
+  const refusing = listings.filter(({ outcome }) => outcome === 'refused')
+  if (refusing.length > 0 && !accepting) return NONE_ACCEPTS
+  const [first, ...others] = listings.filter(
+    (one) => refusing.includes(one) || (!lacksUser(one.users, user) && !canLogIn(one, user)),
+  )
+  if (first === undefined) return null
+  const to = [first, ...others] as const
+  if (refusing.length === 0)
+    return setPasswordStep(scope, user, to, `To unlock ${user.name}, set its usual password again`)
+
+  const keep = 'To keep the password that you typed, and lose the other, set it'
+  // AWS doesn't say that a sync unlocks a user.
+  const canSync =
+    capabilitiesOf(scope.utility).copyReplacesPassword && refusing.length === to.length
+  const copy = 'Copy the user from an HSM that accepts it'
+  const alternative = accepting && canSync ? syncStep(scope, user, accepting, to, copy) : undefined
+  return { ...setPasswordStep(scope, user, to, keep), alternative }
+}
+
+/**
+ * Lets a step that sets a password read the same secret as this run. A typed password or a sync could
+ * give one Region the password of another.
+ */
+export function withSameSecret(step: Step | null, source: PasswordSource): Step | null {
+  if (!(step?.command instanceof LockstepCommand) || !isSecretName(source)) return step
+  if (step.command.name !== 'users set-password') return step
+  const password = `${source.kind}:${source.value}`
+  return { instruction: step.instruction, command: step.command.withFlags({ password }) }
+}
+
+/** Returns the step after a write that failed: the same command, for the targets that are `left`. */
+export function stepAfterFailedWrite(
+  operator: Operator,
+  user: HsmUserRef,
+  { code }: LockstepError,
+  left: readonly TargetId[],
+): Step {
+  // An application that has another password locks the user again, so the login after a write fails.
+  const isInUse = code === 'USER_LOGGED_IN' || code === 'LOGIN_REFUSED'
+  const cause = isInUse ? `Stop whatever logs in as ${user.name}` : 'Remove the cause'
+  const command = operator.rerun?.()?.withFlags({ to: left })
+  if (command) return { instruction: `${cause}, and then finish:`, command }
+  return { instruction: `${cause}, and then run your command again, with --to ${left.join()}.` }
+}
+
+/** Returns the step that tries a user's password. It says the cost, since that command asks nothing. */
+export function verifyStep(scope: CommandScope, user: HsmUserRef, purpose: string): Step {
+  return {
+    instruction: `${purpose} (a refusal counts as one failed login):`,
+    command: scope.command('users verify', { user: userFlagOf(user), skip: scope.skip.names }),
+  }
+}
+
+/** Returns the step for an admin's password that these targets may refuse, although another accepts it. */
+export function stepForOutdatedAdmin(
+  scope: CommandScope,
+  admin: HsmUserRef,
+  listings: SomeListings,
+): Step {
+  return (
+    stepForOtherAdmin(scope, admin, listings[0].target) ??
+    setPasswordStep(scope, admin, listings, KEEP_ADMINS_PASSWORD)
+  )
+}
+
+/** Returns the step for an admin's password that a target has refused, and none has accepted yet. */
+export function stepForRefusedAdmin(scope: CommandScope, admin: HsmUserRef, target: Target): Step {
+  return (
+    stepForOtherAdmin(scope, admin, target) ??
+    verifyStep(scope, admin, 'See whether other HSMs accept it')
+  )
+}
+
+/**
+ * Only the usual admin is repaired by another one. Otherwise two admins who are both refused would
+ * each be sent to the other, until they are locked.
+ */
+function stepForOtherAdmin(scope: CommandScope, admin: HsmUserRef, target: Target): Step | null {
+  if (sameUser(admin, adminOf(scope.family, target.clusterId))) return null
+  return manualStep(scope, 'change-password', admin, target, KEEP_ADMINS_PASSWORD)
+}
+
+/**
+ * Returns the step that sets a user's password on the targets of these listings.
+ * @param purpose the sentence, without its colon
+ */
+export function setPasswordStep(
+  scope: CommandScope,
+  user: HsmUserRef,
+  listings: SomeListings,
+  purpose: string,
+): Step {
+  const admin = actingAdminFor(scope.family, user, listings)
+  if (admin === null) return manualStep(scope, 'change-password', user, listings[0].target, purpose)
+  const flags = { user: userFlagOf(user), to: targetIdsOf(listings), admin, skip: scope.skip.names }
+  return { instruction: `${purpose}:`, command: scope.command('users set-password', flags) }
+}
+
+/** Returns the step that copies a user, unless no admin could do that. */
+function syncStep(
+  { family, command }: CommandScope,
+  user: HsmUserRef,
+  from: UserListing,
+  to: readonly UserListing[],
+  purpose: string,
+): Step | undefined {
+  const admin = actingAdminFor(family, user, [from, ...to])
+  if (admin === null) return undefined
+  const flags = { user: userFlagOf(user), from: from.target.id, to: targetIdsOf(to), admin }
+  return { instruction: `${purpose}:`, command: command('users sync', flags) }
+}
+
+/** Returns the dialog with AWS's utility, for a change to one target that lockstep can't make. */
+function manualStep(
+  { utility }: CommandScope,
+  action: ManualAction,
+  user: HsmUserRef,
+  target: Target,
+  purpose: string,
+): Step {
+  const { manualLogin, manualCommand } = capabilitiesOf(utility)
+  return {
+    instruction: `${purpose}. That needs an admin's password that ${formatTarget(target)} accepts, perhaps an earlier one. ${manualLogin(target.id)}, and then:`,
+    command: manualCommand(action, user, target.id),
+    alternative: { instruction: 'If no admin can log in on an HSM, replace that HSM.' },
+  }
+}
+
+/** Returns a user as the `--user` flag of the `users` commands takes it. */
+export function userFlagOf({ type, name }: HsmUserRef): string {
+  return type === 'CU' ? name : `${normalizeUserType(type)}:${name}`
+}
+
+/**
+ * Returns the name for `--admin` with which a `users` command can change this user on all of these
+ * targets. It's undefined if the usual admin can do that, and null if no admin can. Another admin
+ * must have no failed login there, which would suggest that its password is outdated too.
+ */
+function actingAdminFor(
+  family: OpenFamily | null,
+  user: HsmUserRef,
+  listings: readonly UserListing[],
+): string | null | undefined {
+  function canAct(admin: HsmUserRef, listing: UserListing): boolean {
+    return !sameUser(admin, user) && canLogIn(listing, admin)
+  }
+
+  if (listings.every((listing) => canAct(adminOf(family, listing.target.clusterId), listing)))
+    return undefined
+  const admin = listings[0]?.users
+    .filter(({ type, mfa }) => normalizeUserType(type) === 'CO' && !mfa)
+    .find((other) =>
+      listings.every((one) => canAct(other, one) && !findUser(one.users, other)?.loginFailureCount),
+    )
+  return admin?.name ?? null
+}

@@ -1,0 +1,104 @@
+// A family's history for people and auditors: the decisions and outages of its Regions, as one list.
+
+import { distinctBy, groupBy } from '../../core/collections.js'
+import type { RegionName } from '../../core/ids.js'
+import type { DecisionKind, Outage, RegionState } from '../state/document.js'
+import { BEFORE_ALL, generationById, type History, mergeHistories } from '../state/history.js'
+import { type Attribution, currentOutage, hasLostExactly } from '../state/outages.js'
+
+/** One row of the history. Times are UTC, ISO 8601. */
+export interface HistoryEntry {
+  readonly at: string
+  /** To `adopt` is to keep a password that was set outside lockstep. */
+  readonly kind: DecisionKind | 'failover' | 'failback'
+  /**
+   * - `done`: every Region has got the password, or the family has failed back.
+   * - `unfinished`: a change or a failback hasn't reached every Region yet.
+   * - `replaced`: a later change or failover came before it was done.
+   * - `ongoing`: the family is still failed over.
+   */
+  readonly result: 'done' | 'unfinished' | 'replaced' | 'ongoing'
+  /** When it was done. Null for any other result. */
+  readonly endedAt: string | null
+  /** The caller's ARN, and after "as" the role that it has assumed. */
+  readonly by: string
+  readonly reason: string | null
+  /** The Regions that a failover has lost, or that have returned in a failback. */
+  readonly regions?: readonly RegionName[]
+  /** The generation that a change of the password has chosen. */
+  readonly generation?: string
+  /** Whether a person gave that password. Left out once the generation is no longer kept. */
+  readonly isGiven?: boolean | undefined
+}
+
+/**
+ * Merges what these states remember, newest first. An ordinary repair makes no decision, so it
+ * isn't listed. Neither is a failback that paused before it ended the outage in any Region.
+ */
+export function historyEntries(states: readonly RegionState[]): HistoryEntry[] {
+  const entries = [...decisionEntries(mergeHistories(states)), ...outageEntries(states)]
+  return entries.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).reverse()
+}
+
+function decisionEntries(history: History): HistoryEntry[] {
+  // The first adoption has only stored the password from before lockstep.
+  const decisions = history.decisions.filter(({ at }) => at !== BEFORE_ALL)
+  return decisions.map((decision) => {
+    const { kind, generation, endedAt = null } = decision
+    const withoutEnd = decision === decisions.at(-1) ? 'unfinished' : 'replaced'
+    const result = endedAt ? 'done' : withoutEnd
+    const isGiven = generationById(history, generation)?.isGiven
+    return { kind, ...attributionOf(decision), result, endedAt, generation, isGiven }
+  })
+}
+
+/** Each remaining Region has its own copy of an outage, and a failback may have ended only some. */
+function outageEntries(states: readonly RegionState[]): HistoryEntry[] {
+  const current = currentOutage(states)
+  const all = states.flatMap(({ outages }) => outages)
+  const failovers: HistoryEntry[] = []
+  const failbacks: HistoryEntry[] = []
+  for (const copies of groupBy(all, ({ at }) => at).values()) {
+    const [outage] = copies
+    const isOngoing =
+      current !== null && copies.some((copy) => !copy.ended && hasLostExactly(copy, current.lost))
+    const failback = lastFailback(copies)
+    const endedAt = failback && !isOngoing ? failback.at : null
+    const withoutEnd = isOngoing ? 'ongoing' : 'replaced'
+    failovers.push({
+      kind: 'failover',
+      ...attributionOf(outage),
+      result: endedAt ? 'done' : withoutEnd,
+      endedAt,
+      regions: outage.lost,
+    })
+    if (failback === undefined) continue
+    // A failback begins a new outage for the Regions that it skips.
+    const skipped = all.find(({ at }) => at === failback.at)?.lost ?? []
+    const regions = outage.lost.filter((region) => !skipped.includes(region))
+    failbacks.push({
+      kind: 'failback',
+      ...attributionOf(failback),
+      result: endedAt ? 'done' : 'unfinished',
+      endedAt,
+      regions,
+    })
+  }
+  // A Region that only a repeated failover has reached has its own outage, but the same failback.
+  return [...distinctBy(failbacks, ({ at }) => at), ...failovers]
+}
+
+/** If a failback was killed and repeated, the run that has finished it counts. */
+function lastFailback(copies: readonly Outage[]): Attribution | undefined {
+  const ends = copies.flatMap(({ ended }) => (ended?.kind === 'failback' ? ended : []))
+  return ends.sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).at(-1)
+}
+
+/** Returns who did something, when and why, as plain text. */
+export function attributionOf({
+  at,
+  by,
+  reason,
+}: Attribution): Pick<HistoryEntry, 'at' | 'by' | 'reason'> {
+  return { at, by: String(by), reason: reason?.toString() ?? null }
+}

@@ -1,0 +1,379 @@
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import type { ClusterId, HsmId, RegionName } from '../../core/ids.js'
+import { isoTime } from '../../core/io/clock.js'
+import { type Cluster, hsmIdsOf } from '../../core/model/cluster.js'
+import { formatUser } from '../../core/model/hsm-user.js'
+import { Skip } from '../../core/model/skip.js'
+import { formatList, formatMinute } from '../../core/text/format.js'
+import type { OpenFamily } from '../context/family.js'
+import { credentialsOf, fillsAllSlots, includesCredential } from '../secrets/credentials.js'
+import type { FamilySettings, Member } from '../settings/settings.js'
+import type { PasswordName } from '../state/decisions.js'
+import type { ChangingKind } from '../state/document.js'
+import {
+  countsAsStopped,
+  type Generation,
+  type RegionState,
+  userRecord,
+} from '../state/document.js'
+import {
+  desiredGeneration,
+  generationById,
+  generationWith,
+  type History,
+  isPending,
+  unfinishedKind,
+  wasVerified,
+} from '../state/history.js'
+import { killedLease, liveLease } from '../state/lease.js'
+import { concernsAny } from '../state/refusals.js'
+import type { Condition, EvidenceByRegion } from './condition.js'
+import { conditionOf } from './condition.js'
+import { attributionOf, type HistoryEntry, historyEntries } from './history-entries.js'
+import {
+  damageError,
+  historyOf,
+  nameOfDesired,
+  outageOf,
+  publishedCredentials,
+  type Region,
+  type RegionsByName,
+  readableRegions,
+  withoutLost,
+} from './region.js'
+
+/**
+ * What the states and secrets say about a family. Contains no passwords. Times are UTC, ISO 8601.
+ */
+export interface Status {
+  readonly family: string
+  /** The state of the worst Region that is neither skipped nor lost. */
+  readonly state: Exclude<RegionStatus['state'], 'skipped' | 'lost'>
+  /** The kind of the change that a Region has yet to finish, if any. */
+  readonly unfinished: ChangingKind | null
+  /** Null unless the family is failed over. */
+  readonly outage: OutageStatus | null
+  /**
+   * The generation that the last decision chose, which every Region should have. Null before the
+   * first decision. `name` is what screens call it.
+   */
+  readonly desired: (GenerationStatus & { readonly name: PasswordName }) | null
+  /**
+   * When the oldest password was stored that a Region's applications get, or should get. Null before
+   * the first decision.
+   */
+  readonly passwordSince: string | null
+  /** When the next rotation is due: `every` after `passwordSince`. Null if either is missing. */
+  readonly dueAt: string | null
+  /** Whether the rotation is so late that a daily job should have made it. */
+  readonly isOverdue: boolean
+  readonly regions: readonly RegionStatus[]
+  /** Newest first. */
+  readonly history: readonly HistoryEntry[]
+}
+
+/** A failover that no failback has followed yet. */
+export interface OutageStatus {
+  readonly at: string
+  readonly by: string
+  readonly reason: string | null
+  readonly lost: readonly RegionName[]
+  /** Those of the lost Regions in which AWS answers again. That says nothing about their HSMs. */
+  readonly answering: readonly RegionName[]
+}
+
+/** A generation (one set of passwords for the family's users), without the passwords. */
+export interface GenerationStatus {
+  readonly id: string
+  readonly createdAt: string
+  /** For example `CU:app_crypto`. */
+  readonly users: readonly string[]
+}
+
+/** What one Region's state and secrets say, compared with the family's last decision. */
+export interface RegionStatus {
+  readonly region: RegionName
+  /**
+   * - `current`: applications get the desired generation, and it was verified on every cluster that
+   *   has HSMs.
+   * - `empty`: no generation has been chosen yet.
+   * - `behind`: applications get another password, or a cluster with HSMs isn't verified.
+   * - `pending`: a change has begun, but this Region's stage hasn't come yet, or was undone.
+   * - `changing`: a change has begun in this Region and hasn't ended.
+   * - `unknown`: the Region couldn't be read, or its state is damaged.
+   * - `skipped`: the command left the Region out.
+   * - `lost`: the command left it out, because the family has failed over from it.
+   */
+  readonly state:
+    | 'current'
+    | 'empty'
+    | 'behind'
+    | 'pending'
+    | 'changing'
+    | 'unknown'
+    | 'skipped'
+    | 'lost'
+  /** Whether its applications can work, as far as the command has seen. */
+  readonly condition: Condition
+  /** What is wrong with how the applications' secrets are set up, such as AWS's own rotation. */
+  readonly secretErrors: readonly LockstepError[]
+  /** Why the state is `unknown`. Null for any other state. */
+  readonly error: LockstepError | null
+  /**
+   * The generation that applications get: `other` if no generation has their password, and null if
+   * they get no password.
+   */
+  readonly published: GenerationStatus | 'other' | null
+  /**
+   * Whether a change counts the applications as stopped, so that `after-change` still has to run.
+   */
+  readonly stopped: boolean
+  /** The code of the error that paused the change in this Region, if any. */
+  readonly pausedBy: string | null
+  /** The lease of a run that may still be at work in the Region. */
+  readonly inUse: LeaseStatus | null
+  /** The lease that a run has left behind, if this host sees that it was killed. */
+  readonly killed: LeaseStatus | null
+  readonly clusters: readonly ClusterStatus[]
+}
+
+/** A lease, which is a run's lock on a Region. */
+interface LeaseStatus {
+  readonly holder: string
+  readonly until: string
+}
+
+/** The part of a `RegionStatus` that follows from the Region's own state and secrets. */
+type RecordedStatus = Omit<RegionStatus, 'condition' | 'secretErrors'>
+
+/** What was last seen on a cluster. */
+interface ClusterStatus {
+  readonly clusterId: ClusterId
+  readonly role: Member['role']
+  /** The HSMs that AWS lists now. A cold cluster has none. */
+  readonly hsms: readonly HsmId[]
+  /** Those of them that AWS has added since the password was verified. */
+  readonly joined: readonly HsmId[]
+  /** What logins have verified, or null while the password isn't known. */
+  readonly verified: {
+    readonly generation: GenerationStatus
+    readonly at: string
+    readonly hsms: readonly HsmId[]
+    /** The admins who signed the change, if the cluster requires a quorum. */
+    readonly approvedBy?: readonly string[] | undefined
+  } | null
+  /** The users, including the admin, for whom the cluster has refused a password. */
+  readonly refused: readonly string[]
+}
+
+/** The states in which a family needs attention. */
+export const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty'] as const
+
+/** How long a password may be due before it's overdue, so that a daily job has time to rotate it. */
+const GRACE_MS = 25 * 60 * 60 * 1000
+
+/** Computes a family's status from Regions that were already read. */
+export function describeFamily(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  skip = Skip.NOTHING,
+  seen: EvidenceByRegion = new Map(),
+): Status {
+  const { settings, clock } = family
+  const { everyMs = 0 } = settings
+  const included = withoutLost(allRegions, skip)
+  const readable = readableRegions(included)
+  const history = historyOf(readable)
+  const desired = desiredGeneration(history)
+  const regions = settings.regions.map((name): RegionStatus => {
+    const region = included.get(name) ?? null
+    const condition = conditionOf(settings, region, { skip, ...seen.get(name) })
+    if (skip.lost.includes(name))
+      return { ...unreadRegion(name, null), state: 'lost', condition, secretErrors: [] }
+    if (region === null || region instanceof LockstepError)
+      return { ...unreadRegion(name, region), condition, secretErrors: [] }
+    const secretErrors = region.secrets.flatMap(
+      (one) => one.findSetupError(settings, readable) ?? [],
+    )
+    return { ...regionStatus(family, region, history), condition, secretErrors }
+  })
+  const state =
+    WORST_FIRST.find((worst) => regions.some((region) => region.state === worst)) ?? 'current'
+  // All users share one generation. Storing a new user's current password makes a new generation,
+  // and so restarts the `every` interval for the other users too.
+  const passwordSince = desired ? oldestInUse(desired, regions) : null
+  const dueAt = passwordSince && everyMs > 0 ? Date.parse(passwordSince) + everyMs : null
+  return {
+    family: settings.name,
+    state,
+    unfinished: interruptedIn(readable),
+    outage: outageStatus(readableRegions(allRegions)),
+    desired: desired
+      ? { ...generationStatus(settings, desired), name: nameOfDesired(readable) }
+      : null,
+    passwordSince,
+    dueAt: dueAt === null ? null : isoTime(dueAt),
+    isOverdue: dueAt !== null && clock.now() > dueAt + Math.min(GRACE_MS, everyMs / 2),
+    regions,
+    history: historyEntries(readable.map(({ state }) => state.document)),
+  }
+}
+
+function outageStatus(regions: readonly Region[]): OutageStatus | null {
+  const outage = outageOf(regions)
+  if (outage === null) return null
+  const { lost } = outage
+  const answering = regions.map(({ name }) => name).filter((name) => lost.includes(name))
+  return { ...attributionOf(outage), lost, answering }
+}
+
+/** Says that a family is failed over, since when and why, and whether a lost Region answers again. */
+export function describeOutage(family: string, outage: OutageStatus): Message {
+  const { at, reason, lost, answering } = outage
+  return new Message(
+    `${family} is failed over from ${formatList(lost)}, since ${formatMinute(at)}`,
+    reason !== null && `Reason: ${reason}`,
+    answering.length > 0 && `AWS answers again in ${formatList(answering)}.`,
+  )
+}
+
+/** Returns the Regions whose condition passes a test. */
+export function regionsWhere(
+  { regions }: Status,
+  test: (condition: Condition) => boolean,
+): RegionName[] {
+  return regions.filter(({ condition }) => test(condition)).map(({ region }) => region)
+}
+
+/**
+ * Returns when the oldest password was stored that applications get, or should get. So a rotation
+ * doesn't count before it has reached every Region.
+ */
+function oldestInUse(desired: Generation, regions: readonly RegionStatus[]): string {
+  const published = regions.flatMap(({ published }) =>
+    published === null || published === 'other' ? [] : published,
+  )
+  return isoTime(Math.min(...[desired, ...published].map(({ createdAt }) => Date.parse(createdAt))))
+}
+
+/** Computes a Region's status by comparing it with the generation that `history` last chose. */
+export function regionStatus(family: OpenFamily, region: Region, history: History): RecordedStatus {
+  const { settings, clock } = family
+  const { document } = region.state
+  if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
+  return {
+    region: region.name,
+    state: regionState(settings, region, history),
+    error: null,
+    published: describePublished(settings, region, history),
+    stopped: countsAsStopped(document),
+    pausedBy: document.changing?.error?.toString() ?? null,
+    inUse: leaseStatus(liveLease(document, clock.now())),
+    killed: leaseStatus(killedLease(document, clock.now())),
+    clusters: settings.members.flatMap((member) => {
+      const cluster = region.clusters.find(({ clusterId }) => clusterId === member.clusterId)
+      return cluster ? [clusterStatus(settings, member, cluster, document)] : []
+    }),
+  }
+}
+
+/** Tells whether a Region needs no repair, as far as its state and secrets show. */
+export function isUpToDate({ settings }: OpenFamily, region: Region, history: History): boolean {
+  return ['current', 'empty'].includes(regionState(settings, region, history))
+}
+
+function unreadRegion(region: RegionName, error: LockstepError | null): RecordedStatus {
+  const state = error ? 'unknown' : 'skipped'
+  return {
+    region,
+    state,
+    error,
+    published: null,
+    stopped: false,
+    pausedBy: null,
+    inUse: null,
+    killed: null,
+    clusters: [],
+  }
+}
+
+function regionState(
+  settings: FamilySettings,
+  region: Region,
+  history: History,
+): RegionStatus['state'] {
+  const { document } = region.state
+  if (document.changing) return 'changing'
+  if (isPending(document)) return 'pending'
+  const desired = credentialsOf(settings, desiredGeneration(history))
+  if (region.secrets.some(({ isInconsistent }) => isInconsistent)) return 'behind'
+  if (desired.length === 0) return 'empty'
+  // A failover repairs a Region from its own state alone, so that must name the password too.
+  if (desiredGeneration(document)?.id !== desiredGeneration(history)?.id) return 'behind'
+  const published = publishedCredentials(settings, region)
+  const running = region.clusters.filter(({ hsms }) => hsms.length > 0)
+  const inPlace = desired.filter(
+    (credential) =>
+      includesCredential(published, credential) &&
+      running.every(({ clusterId }) => wasVerified(document, clusterId, credential)),
+  )
+  return fillsAllSlots(settings, inPlace) ? 'current' : 'behind'
+}
+
+function describePublished(
+  settings: FamilySettings,
+  region: Region,
+  history: History,
+): RegionStatus['published'] {
+  const published = publishedCredentials(settings, region)
+  if (published.length === 0) return null
+  const generation = generationWith(history, published)
+  return generation ? generationStatus(settings, generation) : 'other'
+}
+
+function clusterStatus(
+  settings: FamilySettings,
+  member: Member,
+  cluster: Cluster,
+  state: RegionState,
+): ClusterStatus {
+  const { clusterId, role, admin } = member
+  const { verifiedAt: at, hsms = [], approvedBy } = state.clusters[clusterId] ?? {}
+  const generation = generationById(state, state.changing?.generation ?? state.lastPublished)
+  const credentials = credentialsOf(settings, generation)
+  const isVerified =
+    generation && at && credentials.every((credential) => wasVerified(state, clusterId, credential))
+  const listed = hsmIdsOf([cluster])
+  const refused = [...settings.users, admin].filter((user) => {
+    const record = userRecord(state, clusterId, user)
+    return [...record.refused, record.refusedAsAdmin].some((one) => concernsAny(one, listed))
+  })
+  return {
+    clusterId,
+    role,
+    hsms: listed,
+    joined: isVerified ? listed.filter((hsmId) => !hsms.includes(hsmId)) : [],
+    verified: isVerified
+      ? { generation: generationStatus(settings, generation), at, hsms, approvedBy }
+      : null,
+    refused: [...new Set(refused.map(formatUser))],
+  }
+}
+
+function leaseStatus(lease: RegionState['lease']): LeaseStatus | null {
+  return lease && { holder: String(lease.holder), until: lease.until }
+}
+
+function generationStatus(settings: FamilySettings, generation: Generation): GenerationStatus {
+  const { id, createdAt } = generation
+  return {
+    id,
+    createdAt,
+    users: credentialsOf(settings, generation).map(({ user }) => formatUser(user)),
+  }
+}
+
+/** Returns the kind of the change that is unfinished in any of these Regions. */
+export function interruptedIn(regions: Iterable<Region>): ChangingKind | null {
+  return [...regions].flatMap(({ state }) => unfinishedKind(state.document) ?? [])[0] ?? null
+}

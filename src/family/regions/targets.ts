@@ -1,0 +1,102 @@
+import { LockstepError } from '../../core/errors/errors.js'
+import { requireActive } from '../../core/model/active.js'
+import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
+import { Skip } from '../../core/model/skip.js'
+import type { UtilityName } from '../../core/model/utility.js'
+import { activeTargets, type Target } from '../../hsm/api/target.js'
+import type { FamilySettings, Member } from '../settings/settings.js'
+import type { StoredState } from '../state/stored-state.js'
+import type { Region } from './region.js'
+
+/**
+ * A cluster with the targets that a command can work on. A *target* is what one write reaches: the
+ * whole cluster with CloudHSM CLI, or a single HSM with CMU.
+ */
+export interface ActiveCluster extends Member {
+  readonly targets: readonly [Target, ...Target[]]
+  /** Whether the targets cover every HSM of the cluster. False if an HSM is skipped or inactive. */
+  readonly isWhole: boolean
+}
+
+/** A cluster of the family that has HSMs, with the state of its Region. */
+export interface ActiveClusterWithState extends ActiveCluster {
+  readonly state: StoredState
+}
+
+/**
+ * Returns a Region's clusters that have HSMs, without the HSMs that `--skip` names.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM
+ */
+export function changeableClusters(
+  settings: FamilySettings,
+  region: Pick<Region, 'clusters' | 'state'>,
+  utility: UtilityName,
+  skip = Skip.NOTHING,
+): ActiveClusterWithState[] {
+  requireChangeable(settings.members, region.clusters, skip)
+  return activeClustersWithState(settings, region, utility, skip)
+}
+
+/** Like `changeableClusters`, but leaves out inactive HSMs instead of throwing. */
+export function activeClustersWithState(
+  { members }: FamilySettings,
+  { clusters, state }: Pick<Region, 'clusters' | 'state'>,
+  utility: UtilityName,
+  skip = Skip.NOTHING,
+): ActiveClusterWithState[] {
+  return activeClusters(members, clusters, utility, skip).map((cluster) => ({ ...cluster, state }))
+}
+
+/**
+ * Checks that a change would reach every HSM that isn't skipped. A cluster that is listed as `cold`
+ * may have no HSMs.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE` if any other cluster isn't active, has an inactive
+ *   HSM, or has no HSM left
+ */
+export function requireChangeable(
+  members: readonly Member[],
+  clusters: readonly Cluster[],
+  skip: Skip,
+): void {
+  for (const cluster of clusters) {
+    const member = members.find(({ clusterId }) => clusterId === cluster.clusterId)
+    if (member?.role === 'cold' && cluster.hsms.length === 0) continue
+    requireActive(cluster, skip)
+    if (activeHsms(cluster, skip).length > 0) continue
+    throw new LockstepError(
+      'CLUSTER_UNUSABLE',
+      `${formatCluster(cluster)} has no HSM to work with`,
+      cluster.hsms.length > 0
+        ? 'Skip fewer of its HSMs.'
+        : 'If it is a cold standby, list it under "cold" in lockstep.yaml.',
+    )
+  }
+}
+
+/**
+ * Returns the members that have at least one HSM that is active and not skipped. Their other HSMs
+ * are left out without an error.
+ */
+export function activeClusters(
+  members: readonly Member[],
+  clusters: readonly Cluster[],
+  utility: UtilityName,
+  skip: Skip,
+): ActiveCluster[] {
+  return clusters.flatMap((cluster): ActiveCluster[] => {
+    const member = members.find(({ clusterId }) => clusterId === cluster.clusterId)
+    const [first, ...others] = activeTargets(utility, cluster, skip)
+    if (member === undefined || first === undefined) return []
+    const isWhole = activeHsms(cluster, skip).length === cluster.hsms.length
+    return [{ ...member, targets: [first, ...others], isWhole }]
+  })
+}
+
+/** Returns those of these clusters that lockstep.yaml lists as cold, and that have HSMs now. */
+export function startedClusters(
+  { members }: FamilySettings,
+  clusters: readonly Cluster[],
+): Cluster[] {
+  const cold = members.filter(({ role }) => role === 'cold').map(({ clusterId }) => clusterId)
+  return clusters.filter(({ clusterId, hsms }) => cold.includes(clusterId) && hsms.length > 0)
+}

@@ -1,0 +1,115 @@
+// How a change has ended for one family. Every command that changes an HSM ends with this, and its
+// exit code, its notification and its record follow from it.
+
+import { EXIT, exitCodeOf, LockstepError } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import type { FamilyOutcome } from '../context/families.js'
+import { TakenOver } from '../state/stored-state.js'
+import type { Finding } from './findings.js'
+
+/** Every outcome, from the best to the worst, with its exit code and whether `notify` hears of it. */
+export const OUTCOMES = {
+  /** A job has found that `every` hasn't passed. */
+  'not-due': { exitCode: EXIT.done, notifies: false },
+  /** A job for all families has found that this one has no `every`. */
+  unscheduled: { exitCode: EXIT.done, notifies: false },
+  /** A job has found that the family is failed over. */
+  'on-hold': { exitCode: EXIT.done, notifies: false },
+  /** A failback, or a resume of all families, has found nothing to do in this one. */
+  'up-to-date': { exitCode: EXIT.done, notifies: false },
+  done: { exitCode: EXIT.done, notifies: true },
+  /** A dry run has found no blocker. */
+  planned: { exitCode: EXIT.done, notifies: false },
+  /** The change hasn't begun, because a person must decide, or another family must come first. */
+  blocked: { exitCode: EXIT.doneWithIssues, notifies: true },
+  /** The change has run, but something was skipped or still doesn't work. */
+  partial: { exitCode: EXIT.doneWithIssues, notifies: true },
+  /** A person has said no to the plan. */
+  declined: { exitCode: EXIT.nothingChanged, notifies: false },
+  /** An error came before anything had changed, or another run has taken over. The error decides. */
+  failed: { exitCode: null, notifies: true },
+  /** An error or a signal has stopped the change, and it must be finished. */
+  paused: { exitCode: EXIT.paused, notifies: true },
+} as const
+
+export type Outcome = keyof typeof OUTCOMES
+
+/** How a command has ended for one family. Each command adds its own details. It has no password. */
+export interface Ending {
+  readonly family: string
+  readonly outcome: Outcome
+  readonly error: LockstepError | null
+  /** False only if the command has left the family as it was. */
+  readonly changed: boolean
+  /** What is still wrong, and what the outcome doesn't rest on. The worst come first. */
+  readonly findings: readonly Finding[]
+  /** The one next step, or null if nothing is left to do. */
+  readonly next: Step | null
+  /** Why there was nothing to do, or why it's `blocked`, as a fragment without a full stop. */
+  readonly reason?: string
+  /** How to give the password to the applications, if no secret and no hook has done that. */
+  readonly delivery?: Step | undefined
+}
+
+/** The part of an `Ending` that decides the exit code. A `users` command may have no family. */
+export type EndingSummary = Pick<Ending, 'outcome' | 'error' | 'changed'>
+
+/** The ending of a family whose work has thrown an error, so that it has no details. */
+export class Failure implements Ending {
+  readonly outcome = 'failed'
+  readonly changed: boolean
+  readonly findings = []
+  readonly next: Step | null
+
+  constructor(
+    readonly family: string,
+    readonly error: LockstepError,
+  ) {
+    this.changed = error instanceof TakenOver
+    this.next = error.remedy
+  }
+}
+
+/** A family that is merely in use needs only patience, so any other complaint matters more. */
+const EXIT_CODES_WORST_LAST: readonly number[] = [
+  EXIT.done,
+  EXIT.inUse,
+  EXIT.doneWithIssues,
+  EXIT.nothingChanged,
+  EXIT.usage,
+  EXIT.paused,
+]
+
+/** Returns the result of a family's work, or its error as a `Failure`. */
+export function endingOf<Result>({ family, result }: FamilyOutcome<Result>): Result | Failure {
+  return result instanceof LockstepError ? new Failure(family, result) : result
+}
+
+/** Returns the ending of a family that the command has left as it was. */
+export function unchanged(family: string, outcome: Outcome): Ending {
+  return { family, outcome, error: null, changed: false, findings: [], next: null }
+}
+
+export function exitCodeFor({ outcome, error }: EndingSummary): number {
+  return OUTCOMES[outcome].exitCode ?? exitCodeOf(error)
+}
+
+/** Sorts by exit code, and then by outcome. The worst come last, as on a screen. */
+export function byOutcome<One extends EndingSummary>(endings: readonly One[]): One[] {
+  const outcomes = Object.keys(OUTCOMES)
+  const rankOf = (one: One) => EXIT_CODES_WORST_LAST.indexOf(exitCodeFor(one))
+  return endings.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome),
+  )
+}
+
+/**
+ * Returns how a whole command has ended: like its worst family. But it never says that nothing has
+ * changed if one family has.
+ */
+export function overall(endings: readonly EndingSummary[]): EndingSummary {
+  const { outcome = 'done', error = null } = byOutcome(endings).at(-1) ?? {}
+  const worst = { outcome, error, changed: endings.some(({ changed }) => changed) }
+  const isMixed = worst.changed && exitCodeFor(worst) === EXIT.nothingChanged
+  return isMixed ? { ...worst, outcome: 'partial' } : worst
+}

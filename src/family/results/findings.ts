@@ -1,0 +1,185 @@
+import {
+  ERROR_CODES,
+  type ErrorCode,
+  LockstepError,
+  Message,
+  orError,
+} from '../../core/errors/errors.js'
+import type { Need, OwnRemedy, Remedy, Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+
+/**
+ * The codes that occur only in findings. docs/scripts.md explains them. A finding that comes from a
+ * `LockstepError` keeps that error's code.
+ */
+export const FINDING_CODES = [
+  'BEHIND',
+  'CLONE_NOT_LISTED',
+  'FAILED_OVER',
+  'KEYS_DIFFER',
+  'KEYS_UNKNOWN',
+  'NO_BACKUP',
+  'NOT_CHECKED',
+  'NOT_IN_REGION',
+  'OLD_BACKUP',
+  'ONE_HSM',
+  'ONE_REGION',
+  'OVERDUE',
+  'SECRET_CHANGED',
+  'STARTED',
+  'USERS_DIFFER',
+] as const
+
+/** What a command has found, or something that it couldn't verify. It contains no password. */
+export interface Finding {
+  readonly code: (typeof FINDING_CODES)[number] | ErrorCode
+  /**
+   * `error` means not ready, and `unknown` means that the check couldn't tell. A `note` doesn't
+   * affect readiness.
+   */
+  readonly severity: 'error' | 'unknown' | 'note'
+  /** Null if the finding concerns the whole family. */
+  readonly region: RegionName | null
+  readonly message: Message
+  /**
+   * What a person can do. For a finding that `needs` a change, that is the family's next step, once
+   * `withNextStep` has added it. A note may have none.
+   */
+  readonly remedy: Step | null
+  /** The change that cures the finding, if one does. */
+  readonly needs?: Need['needs']
+}
+
+/** Whether a Region or a family is ready for the loss of other Regions. */
+export type Readiness = 'ready' | 'not-ready' | 'unknown'
+
+/**
+ * The error codes that prove that something is wrong with the family, and so get the severity
+ * `error`. Any other error only shows that this run couldn't check, and gets `unknown`.
+ */
+const NOT_READY_CODES: readonly ErrorCode[] = [
+  'CLUSTER_NOT_FOUND',
+  'CLUSTER_UNUSABLE',
+  'NOT_A_CLONE',
+  'HSM_UNREACHABLE',
+  'USER_NOT_FOUND',
+  'ADMIN_REFUSED',
+  'LOGIN_REFUSED',
+  'SECRET_UNUSABLE',
+  'STATE_UNUSABLE',
+]
+
+/** Collects the findings of one Region, or those of the whole family. */
+export class Findings {
+  readonly all: Finding[] = []
+  /** The changes that these findings call for. */
+  readonly needs: Need[] = []
+
+  constructor(private readonly region: RegionName | null) {}
+
+  /** Adds a finding that keeps the family from being ready. It must have a way out. */
+  add(
+    severity: 'error' | 'unknown',
+    code: Finding['code'],
+    message: string | Message,
+    remedy: Remedy,
+  ): void {
+    if (typeof remedy === 'object' && 'needs' in remedy) {
+      this.needs.push(remedy)
+      this.#push(severity, code, message, null, { needs: remedy.needs })
+    } else this.#push(severity, code, message, remedy)
+  }
+
+  /** Adds a finding that leaves the family ready. Its remedy never becomes the next step. */
+  note(code: Finding['code'], message: string | Message, remedy: OwnRemedy | null = null): void {
+    this.#push('note', code, message, remedy)
+  }
+
+  /** Adds an error as a finding. By default, its code decides the severity. */
+  addError({ code, text, remedy }: LockstepError, given?: Finding['severity']): void {
+    const severity = given ?? (NOT_READY_CODES.includes(code) ? 'error' : 'unknown')
+    if (code === 'LOGIN_REFUSED' && severity !== 'note')
+      this.add(severity, code, text, { needs: 'repair' })
+    else this.#push(severity, code, text, remedy)
+  }
+
+  /** Runs `work`. If that throws a `LockstepError`, adds it as a finding and returns null. */
+  async tryOrAdd<T>(work: () => T | Promise<T>, severity?: Finding['severity']): Promise<T | null> {
+    const result = await orError(Promise.resolve().then(work))
+    if (!(result instanceof LockstepError)) return result
+    this.addError(result, severity)
+    return null
+  }
+
+  /** Tells whether any finding so far has one of these codes. */
+  has(...codes: readonly Finding['code'][]): boolean {
+    return this.all.some(({ code }) => codes.includes(code))
+  }
+
+  #push(
+    severity: Finding['severity'],
+    code: Finding['code'],
+    message: string | Message,
+    remedy: string | Step | null,
+    need?: Need,
+  ): void {
+    this.all.push({
+      code,
+      severity,
+      region: this.region,
+      message: Message.from(message),
+      remedy: typeof remedy === 'string' ? { instruction: remedy } : remedy,
+      ...need,
+    })
+  }
+}
+
+/**
+ * Returns `not-ready` if any finding is an error, else `unknown` if any is unknown, else `ready`.
+ */
+export function readinessOf(findings: readonly Finding[]): Readiness {
+  if (findings.some(({ severity }) => severity === 'error')) return 'not-ready'
+  return findings.some(({ severity }) => severity === 'unknown') ? 'unknown' : 'ready'
+}
+
+/** Returns the findings of several results, such as a repair and the check after it, each only once. */
+export function mergeFindings(results: readonly { findings: readonly Finding[] }[]): Finding[] {
+  const all = results.flatMap(({ findings }) => findings)
+  return [...new Map(all.map((one) => [`${one.region} ${one.message}`, one])).values()]
+}
+
+/** Tells whether a finding says that keys are missing, differ, or couldn't be compared. */
+export function isAboutKeys({ code }: Finding): boolean {
+  return code.startsWith('KEYS_')
+}
+
+/** Returns the changes that findings call for. */
+export function needsOf(findings: readonly Finding[]): Need[] {
+  return findings.flatMap(({ needs }) => (needs ? { needs } : []))
+}
+
+/** Sorts errors first and notes last. */
+export function worstFirst(findings: readonly Finding[]): Finding[] {
+  const order = ['error', 'unknown', 'note']
+  return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity))
+}
+
+/** Returns the findings that are no notes, and that only a person can cure. */
+export function uncuredByChange(findings: readonly Finding[]): Finding[] {
+  return findings.filter(({ severity, needs }) => severity !== 'note' && !needs)
+}
+
+/**
+ * Tells whether a finding would also make a change fail, so that its remedy must come before that
+ * change. A change meets the same errors as a check, except that it needs no keys.
+ */
+export function blocksChanges({ code }: Finding): boolean {
+  return code in ERROR_CODES && code !== 'KEYS_MISSING'
+}
+
+/** Gives the family's next step to the findings that have no remedy of their own, except notes. */
+export function withNextStep(findings: readonly Finding[], step: Step | null): Finding[] {
+  return findings.map((one) =>
+    one.severity === 'note' || one.remedy ? one : { ...one, remedy: step },
+  )
+}

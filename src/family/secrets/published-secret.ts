@@ -1,0 +1,246 @@
+// The secrets from which a Region's applications get their passwords. A Region *has published* the
+// passwords in these secrets, and lockstep *publishes* a new password by writing it to them.
+
+import { randomUUID } from 'node:crypto'
+import {
+  type AwsSecret,
+  MissingSecret,
+  type SecretDescription,
+  type SecretVersion,
+} from '../../aws/secret.js'
+import { hasCode, LockstepError, Message, waitForAll } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import type { Credential } from '../../core/model/password.js'
+import { formatList } from '../../core/text/format.js'
+import { foreignText } from '../../core/text/printable.js'
+import type { OpenFamily } from '../context/family.js'
+import { type FamilySettings, secretIn } from '../settings/settings.js'
+import { adminSecretsOf } from './admin-secret.js'
+import { includesCredential, slotsOf, type UserSlot } from './credentials.js'
+import { APPLICATION_FORMAT, type SecretFormat, SecretInUse } from './secret-text.js'
+
+const OTHER_FORM_REMEDY =
+  'To keep its form, remove "secret" from lockstep.yaml, and let after-change write it with "password get". The recipe is "A secret of another form" in docs/applications.md.'
+
+/** A secret that lockstep.yaml names, not yet read. `format` is set only for an admin's secret. */
+interface NamedSecret {
+  readonly secret: AwsSecret
+  readonly slot: UserSlot
+  readonly format?: SecretFormat
+}
+
+/** The secrets that were read in one Region. */
+interface RegionSecrets {
+  readonly name: RegionName
+  readonly secrets: readonly PublishedSecret[]
+}
+
+/**
+ * Reads the secrets of a Region's applications. A family without `secret` has none.
+ * @throws {LockstepError} `SECRET_UNUSABLE`, or one of the `AWS_` codes
+ */
+export function readSecrets(family: OpenFamily, region: RegionName): Promise<PublishedSecret[]> {
+  return waitForAll(secretsOf(family, region).map(readSecret))
+}
+
+/** Reads one of the secrets that `secretsOf` lists. Throws the same errors as `readSecrets`. */
+export async function readSecret({ secret, slot, format }: NamedSecret): Promise<PublishedSecret> {
+  const description = await secret.describe().catch((error) => {
+    if (format || !(error instanceof MissingSecret)) throw error
+    // Creating the missing secret wouldn't help if the applications read a secret of another name.
+    const otherName = `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml.`
+    throw new MissingSecret(error.code, error.text.withDetails(otherName), error.remedy)
+  })
+  const published = new PublishedSecret(secret, slot, description, format)
+  await published.refresh()
+  return published
+}
+
+/** Lists the secrets that a Region's passwords are published to, without reading them. */
+export function secretsOf(family: OpenFamily, region: RegionName): NamedSecret[] {
+  const { settings } = family
+  if (settings.publishesTo === 'admin-password')
+    return adminSecretsOf(family, region).map((found) => ({ ...found, slot: [settings.users[0]] }))
+  const pattern = secretIn(settings, region)
+  if (pattern === undefined) return []
+  return slotsOf(settings).map((slot) => {
+    const name = pattern.replaceAll('{user}', slot[0].name)
+    return { secret: family.secretNamed(name, family.scopeOf(region)), slot }
+  })
+}
+
+/**
+ * A secret that applications read, as this run has last seen it. The methods throw `LockstepError`.
+ */
+export class PublishedSecret {
+  /** The credential in the secret, or null while the secret is empty. */
+  credential: Credential | null = null
+  #version: SecretVersion | null = null
+
+  constructor(
+    readonly secret: AwsSecret,
+    readonly slot: UserSlot,
+    readonly description: SecretDescription,
+    private readonly format = APPLICATION_FORMAT,
+  ) {}
+
+  /**
+   * Whether some value, such as `pin`, has a different password from `credential`. An edit by hand can
+   * cause this.
+   */
+  get isInconsistent(): boolean {
+    if (this.#version === null || this.credential === null) return false
+    return !this.#update(this.credential).text.equals(this.#version.text)
+  }
+
+  /**
+   * Tells whether the secret has one of these credentials, and all of its values agree on it.
+   */
+  hasOneOf(credentials: readonly Credential[]): boolean {
+    return (
+      this.credential !== null &&
+      includesCredential(credentials, this.credential) &&
+      !this.isInconsistent
+    )
+  }
+
+  /** Reads the secret's current version, and updates `credential`. */
+  async refresh(): Promise<void> {
+    try {
+      const version = await this.secret.read()
+      this.credential = version && this.format.parse(version.text, this.slot, this.secret.label)
+      this.#version = version
+    } catch (error) {
+      if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
+      if (error instanceof SecretInUse) throw error.withRemedy(OTHER_FORM_REMEDY)
+      throw (error as LockstepError).withRemedy({
+        instruction: `${OTHER_FORM_REMEDY} If it's only a placeholder that no application reads, empty it, and lockstep fills it:`,
+        command: this.secret.awsCommand('put-secret-value', { value: '{}' }),
+      })
+    }
+  }
+
+  /**
+   * Writes a new version with this credential, and keeps the rest of the text.
+   * @returns the keys whose values merely contain the old password, and were left as they are
+   */
+  async put(credential: Credential): Promise<readonly string[]> {
+    const { text, leftovers } = this.#update(credential)
+    await this.secret.put({ id: randomUUID(), text })
+    return leftovers.map((key) => foreignText(key))
+  }
+
+  /**
+   * Checks that a new password would fully replace the old password, that AWS's rotation wouldn't
+   * overwrite it, and that it would reach no other Region of the family.
+   * @param known the Regions that could be read
+   */
+  requirePublishable(settings: FamilySettings, known: readonly RegionSecrets[]): void {
+    this.secret.requireNoAwsRotation(this.description)
+    this.requireNotShared(settings.regions, known)
+    this.requireNoLeftovers()
+  }
+
+  /**
+   * Tests the permission to write by putting the current version again. That changes nothing, but
+   * AWS reports it as a write.
+   */
+  requireWritable(): Promise<void> {
+    return this.secret.requireWritable(this.#version)
+  }
+
+  /**
+   * Checks that an update would leave the old password in none of the secret's values. An
+   * application that read such a value would lock its user. An admin's secret is exempt, because
+   * another value there may be the password for other clusters.
+   * @throws {LockstepError} `SECRET_UNUSABLE` if a value would keep the previous password
+   */
+  requireNoLeftovers(): void {
+    if (this.credential === null || this.format !== APPLICATION_FORMAT) return
+    const keys = this.#update(this.credential).leftovers.map((key) => `"${foreignText(key)}"`)
+    if (keys.length === 0) return
+    throw new LockstepError(
+      'SECRET_UNUSABLE',
+      new Message(
+        `${this.secret.label} would keep the previous password in ${formatList(keys)}`,
+        `lockstep replaces only a whole password, or the PIN USER:PASSWORD.`,
+      ),
+      `Remove the password there, or make it a value of its own. ${OTHER_FORM_REMEDY}`,
+    )
+  }
+
+  /** Returns the first reason why the family isn't ready with this secret, whatever its value is. */
+  findSetupError(
+    { regions }: FamilySettings,
+    known: readonly RegionSecrets[],
+  ): LockstepError | null {
+    try {
+      this.secret.requireNoAwsRotation(this.description)
+      this.requireNotShared(regions, known)
+      this.secret.requireWorkingReplicas(this.description)
+      return null
+    } catch (error) {
+      if (error instanceof LockstepError) return error
+      throw error
+    }
+  }
+
+  /**
+   * Checks that replication doesn't tie this secret to another Region. Regions that share a secret
+   * can't change their passwords one after the other. We see only the replicas that AWS lists for
+   * this secret, and so no copy in another account.
+   * @throws {LockstepError} `SECRET_UNUSABLE` if the secret is a replica, or has a replica in one
+   *   of the family's Regions
+   */
+  requireNotShared(regions: readonly RegionName[], known: readonly RegionSecrets[]): void {
+    const { secret } = this
+    const { primaryRegion, replicas } = this.description
+    // A primary secret may still list a replica that has since become independent. So trust what
+    // the replica's own Region says.
+    const independent = known.filter(({ secrets }) =>
+      secrets.some(
+        (other) => other.secret.name === secret.name && !other.description.primaryRegion,
+      ),
+    )
+    const sharing = regions
+      .filter((name) => replicas.some(({ region }) => region === name))
+      .filter((name) => !independent.some((region) => region.name === name))
+    if (primaryRegion === null && sharing.length === 0) return
+
+    const fact = primaryRegion
+      ? `is a replica of the one in ${primaryRegion}`
+      : `is replicated to ${formatList(sharing)}`
+    const toPromote = primaryRegion ? [secret.scope.region] : sharing
+    throw new LockstepError(
+      'SECRET_UNUSABLE',
+      new Message(
+        `${secret.label} ${fact}`,
+        `Regions change their passwords one after the other, so each needs a secret of its own.`,
+      ),
+      {
+        instruction: 'Make a replica independent, which keeps its ARN and its value:',
+        command: secret.promoteReplicasCommand(toPromote),
+      },
+    )
+  }
+
+  /**
+   * Returns a sentence that names the Regions outside the family to which AWS replicates this
+   * secret, or null if there are none.
+   */
+  describeOutsideReplicas({ regions }: FamilySettings): string | null {
+    const outside = this.description.replicas
+      .map(({ region }) => region)
+      .filter((region) => !regions.includes(region as RegionName))
+    if (outside.length === 0) return null
+    return `AWS copies ${this.secret.label} to ${formatList(outside)}, so applications there get each new password too`
+  }
+
+  #update(next: Credential): ReturnType<SecretFormat['update']> {
+    return this.format.update(this.#version?.text ?? null, {
+      users: this.slot,
+      old: this.credential,
+      next,
+    })
+  }
+}

@@ -1,0 +1,122 @@
+import { dirname } from 'node:path'
+import { resolvePath } from '../../core/os/files.js'
+import type { Signer } from '../../hsm/approvals/signers.js'
+import { UNIVERSAL_UTILITY } from '../../hsm/client-config/installation.js'
+import { type PasswordSource, parsePasswordSource, splitKind } from './password-source.js'
+import type { ClusterEntry, FamilyEntry, LocalEntry } from './schema.js'
+import type { FamilySettings, LocalSettings, Member, Receiver, StateLocation } from './settings.js'
+
+/** The name that replaces `{family}`, and the folder that paths are relative to. */
+interface Scope {
+  readonly name: string
+  readonly folder: string
+}
+
+/**
+ * Turns a family's entry in lockstep.yaml into its settings: replaces `{family}`, makes paths
+ * absolute, and lets each cluster inherit the settings that it doesn't have itself.
+ * @param file the absolute path of lockstep.yaml
+ */
+export function toSettings(name: string, entry: FamilyEntry, file: string): FamilySettings {
+  const folder = dirname(file)
+  const scope = { name, folder }
+  const { members, backupRegions } = toLocalSettings(entry, scope, file)
+  return {
+    name,
+    file,
+    members,
+    backupRegions,
+    regions: [...new Set([...members, ...backupRegions].map(({ region }) => region))],
+    // The casts are safe: the schema rejects an empty `users`, and any other kind of state.
+    users: entry.users as [...FamilySettings['users']],
+    state: toSource(entry.state, scope) as StateLocation,
+    stateName: 'state',
+    publishesTo: 'secret',
+    repairedBy: 'repair',
+    secondAdmin: entry['second-admin'],
+    adminState: entry['admin-state']
+      ? (toSource(entry['admin-state'], scope) as StateLocation)
+      : undefined,
+    stateKey: toSource(entry['state-key'], scope),
+    alternate: entry.alternate,
+    secret: entry.secret?.replaceAll('{family}', name) ?? members[0].secret,
+    hooks: { 'before-change': entry['before-change'], 'after-change': entry['after-change'] },
+    stages: entry.stages,
+    everyMs: entry.every,
+    notify: entry.notify?.map((text) => toReceiver(text, scope)),
+    bakeTimeMs: entry['bake-time'],
+    hookTimeoutMs: entry['hook-timeout'],
+    waitForLogoutMs: entry['wait-for-logout'],
+    signers: {
+      approvers: toSigners(entry.approvers, scope),
+      adminMfa: toSigners(entry['admin-mfa'], scope),
+    },
+    responseTimeoutMs: entry['response-timeout'],
+    searchRegions: entry['search-regions'],
+    utility: entry.alternate ? (entry.utility ?? UNIVERSAL_UTILITY) : entry.utility,
+    utilityPath: entry['utility-path'] && resolvePath(entry['utility-path'], folder),
+    clientConfig: entry['client-config'] && resolvePath(entry['client-config'], folder),
+  }
+}
+
+function toLocalSettings(
+  entry: FamilyEntry,
+  scope: Scope,
+  file: string,
+): Pick<FamilySettings, 'members' | 'backupRegions'> {
+  // Clusters that inherit `admin-password` all get this same object, which is how `AdminPasswords`
+  // knows that one prompt covers them all.
+  const ofFamily = { admin: entry.admin, adminPassword: toSource(entry['admin-password'], scope) }
+
+  function inherit(own: LocalEntry, admins: typeof ofFamily): Omit<LocalSettings, 'region'> {
+    const profile = own.profile ?? entry.profile
+    const password = own['admin-password']
+    return {
+      profile,
+      profileFile: profile && file,
+      roleArn: own['role-arn'] ?? entry['role-arn'],
+      admin: own.admin ?? admins.admin,
+      adminPassword: password ? toSource(password, scope) : admins.adminPassword,
+      secret: (own.secret ?? entry.secret)?.replaceAll('{family}', scope.name),
+    }
+  }
+
+  function toMember(own: ClusterEntry, role: Member['role']): Member {
+    return { ...own.cluster, role, ...inherit(own, ofFamily) }
+  }
+
+  const source = toMember(entry.source, 'source')
+  const members: FamilySettings['members'] = [
+    source,
+    ...entry.destinations.map((own) => toMember(own, 'destination')),
+    ...entry.cold.filter((own) => 'cluster' in own).map((own) => toMember(own, 'cold')),
+  ]
+  // A cluster that is started from a copied backup has the source's admin.
+  const backupRegions = entry.cold
+    .filter((own) => 'region' in own)
+    .filter(({ region }) => !members.some((member) => member.region === region))
+    .map((own) => ({ region: own.region, ...inherit(own, source) }))
+  return { members, backupRegions }
+}
+
+function toSource(text: string, { name, folder }: Scope): PasswordSource {
+  return parsePasswordSource(text.replaceAll('{family}', name), folder)
+}
+
+function toSigners(entries: FamilyEntry['approvers'], { name, folder }: Scope): Signer[] {
+  return Object.entries(entries ?? {}).map(([admin, { 'public-key': key, signer }]) => {
+    const { kind, value } = splitKind<Signer['kind']>(signer.replaceAll('{family}', name))
+    return {
+      name: admin,
+      publicKey: key.startsWith('-----') ? key : resolvePath(key, folder),
+      kind,
+      value: kind === 'command' ? value : resolvePath(value, folder),
+    }
+  })
+}
+
+function toReceiver(text: string, scope: Scope): Receiver {
+  const { kind, value } = splitKind<Receiver['kind']>(text.replaceAll('{family}', scope.name))
+  const hasSource = kind === 'webhook' && !value.startsWith('http')
+  return { kind, value, urlSource: hasSource ? toSource(value, scope) : undefined }
+}

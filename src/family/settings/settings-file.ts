@@ -1,0 +1,275 @@
+// Finds, reads and validates lockstep.yaml, and reports each mistake with its line number.
+import { existsSync } from 'node:fs'
+import { lstat, stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { isAlias, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from 'yaml'
+import * as z from 'zod'
+import { LockstepCommand } from '../../core/errors/command.js'
+import { LockstepError, Message, tryOrNull } from '../../core/errors/errors.js'
+import { othersMay, readText } from '../../core/os/files.js'
+import { packagePath } from '../../core/package-path.js'
+import { nearest } from '../../core/text/format.js'
+import { findConflict } from './conflicts.js'
+import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from './password-source.js'
+import { toSettings } from './resolve-settings.js'
+import { clusterSchema, familySchema, fileSchema, regionSchema } from './schema.js'
+import { type FamilySettings, shareCluster } from './settings.js'
+
+/** The file that lockstep looks for in the current folder. */
+export const SETTINGS_FILE = 'lockstep.yaml'
+
+const REFERENCE = packagePath('docs/settings.md')
+
+const PARSING = { reportInput: true, error: describeIssue }
+
+/** The families of a lockstep.yaml. A mistake in one of them doesn't stop the others. */
+export interface SettingsFile {
+  /** The families' names. Never empty. */
+  readonly names: readonly string[]
+  /**
+   * Returns a family. Its name can be left out if the file has only one.
+   * @throws {LockstepError} `SETTINGS_INVALID`, or `USAGE` for a wrong or missing name
+   */
+  family(name?: string): FamilySettings
+}
+
+/** The keys and list positions that lead to a value. */
+type KeyPath = readonly PropertyKey[]
+
+/**
+ * The file's top level only. The values in each family and in `defaults` are validated later,
+ * family by family, so that one family's mistake doesn't stop the others.
+ */
+const outlineSchema = fileSchema.extend({
+  defaults: z.looseObject({}).optional(),
+  families: z
+    .record(fileSchema.shape.families.keyType, z.unknown())
+    .refine((families) => Object.keys(families).length > 0, 'must have a family'),
+})
+
+/** The command that writes a first family, with placeholders for its name and its user. */
+export const INIT_EXAMPLE = new LockstepCommand('init', { user: 'USER' }, ['NAME'])
+
+/**
+ * Reads the file at `path`, or else the file that LOCKSTEP_FILE names, or else lockstep.yaml in the
+ * current folder.
+ * @throws {LockstepError} `SETTINGS_INVALID`
+ */
+export async function readSettingsFile(path?: string): Promise<SettingsFile> {
+  const named = namedFile(path)
+  const file = named || SETTINGS_FILE
+  const text = await readText(file).catch((error: LockstepError) => {
+    const remedy = {
+      instruction: 'Name your settings with --file, or create them:',
+      command: INIT_EXAMPLE,
+    }
+    throw new LockstepError('SETTINGS_INVALID', error.text, remedy, error.cause)
+  })
+  if (!named) await requireTrusted(file)
+  return parseSettings(text, file)
+}
+
+/** Returns the path of `--file`, or else that of LOCKSTEP_FILE. */
+export function namedFile(path?: string): string | undefined {
+  return path || process.env['LOCKSTEP_FILE']
+}
+
+/** Tells whether `--file` or LOCKSTEP_FILE is set, or the current folder has a lockstep.yaml. */
+export function hasSettingsFile(path?: string): boolean {
+  return Boolean(namedFile(path)) || existsSync(SETTINGS_FILE)
+}
+
+/**
+ * Parses the text of a lockstep.yaml. Also hides the environment variables that `admin-password`
+ * names from child processes.
+ * @param path the file's name in errors, and the base for relative paths in the file
+ * @throws {LockstepError} `SETTINGS_INVALID` for a mistake outside the families
+ */
+export function parseSettings(text: string, path: string): SettingsFile {
+  const yaml = new YamlFile(text, path)
+  // Hide the variables of invalid families too, because the valid families' hooks still run and
+  // would inherit them.
+  for (const source of yaml.valuesOf('admin-password').filter((one) => PASSWORD_SOURCE.test(one)))
+    hideFromChildren(parsePasswordSource(source))
+  const outline = outlineSchema.safeParse(yaml.value, PARSING)
+  if (!outline.success) throw issueToError(outline.error.issues, [], yaml)
+
+  const families = new Map<string, FamilySettings | LockstepError>()
+  for (const [name, keys] of Object.entries(outline.data.families)) {
+    const merged = hasKeys(keys) ? { ...outline.data.defaults, ...keys } : keys
+    const entry = familySchema.safeParse(merged, PARSING)
+    if (entry.success) families.set(name, toSettings(name, entry.data, resolve(path)))
+    else families.set(name, issueToError(entry.error.issues, ['families', name], yaml))
+  }
+  const names = [...families.keys()]
+  const wellFormed = [...families.values()].filter((family) => 'members' in family)
+
+  return {
+    names,
+    family(name = names.length === 1 ? names[0] : undefined) {
+      const family = families.get(name ?? '')
+      if (family === undefined) {
+        const fault = name === undefined ? 'has several families' : 'has no family of that name'
+        throw new LockstepError(
+          'USAGE',
+          `${path} ${fault}`,
+          `Name one of these: ${names.join(', ')}`,
+        )
+      }
+      if (family instanceof LockstepError) throw family
+      const conflict = findConflict(family, wellFormed)
+      if (conflict) throw yaml.mistakeAt(['families', family.name, conflict.key], conflict.message)
+      const neighbors = wellFormed.filter(
+        (other) => other !== family && shareCluster(family, other),
+      )
+      return { ...family, neighbors }
+    },
+  }
+}
+
+/**
+ * Rejects a file that others can write, or whose owner is neither this account nor root. Settings
+ * can run commands, so a file isn't trusted merely because it's in the current folder.
+ */
+async function requireTrusted(path: string): Promise<void> {
+  const [link, file] = await Promise.all([lstat(path), stat(path)])
+  const isOwn = [link, file].every(({ uid }) => uid === 0 || uid === process.getuid?.())
+  if (isOwn && !othersMay('write', file)) return
+  throw new LockstepError(
+    'SETTINGS_INVALID',
+    `another account owns or can write ${path}`,
+    `It can run commands as you. If you trust it, add --file ${path}.`,
+  )
+}
+
+/** Supplies a message for the issues for which the schema has none. For an unknown key, it's the remedy. */
+function describeIssue(issue: z.core.$ZodRawIssue): string {
+  if (issue.code === 'unrecognized_keys') {
+    const known = Object.keys((issue.inst as z.ZodObject).shape)
+    const [similar] = nearest(issue.keys[0] ?? '', known)
+    return similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
+  }
+  if (issue.code === 'invalid_key') return 'must be a name of letters, digits, - and _'
+  return issue['expected'] === 'array'
+    ? 'must be a list, such as [a, b]'
+    : 'must have keys and values'
+}
+
+/**
+ * Builds the error for the first issue. An unknown key takes priority, because a mistyped key also
+ * shows up as a missing key, and the typo is the real cause.
+ */
+function issueToError(
+  issues: readonly z.core.$ZodIssue[],
+  parent: KeyPath,
+  yaml: YamlFile,
+): LockstepError {
+  const unknownKey = issues.find(({ code }) => code === 'unrecognized_keys')
+  const issue = unknownKey ?? (issues[0] as z.core.$ZodIssue)
+  const path = [...parent, ...issue.path]
+  if (issue.code === 'invalid_union' && hasKeys(issue.input))
+    return issueToError(issuesOfObject(issue.input, path), path, yaml)
+  if (issue.code === 'unrecognized_keys') {
+    const [key = ''] = issue.keys
+    // YAML can turn a password with a colon or a comma into a key. So show the key only if it looks
+    // like the name of a setting.
+    const isLikeSetting =
+      /^[a-z_-]+$/.test(key) || nearest(key, Object.keys(familySchema.shape)).length > 0
+    const shown = isLikeSetting ? ` "${key}"` : ''
+    const isMisplaced = path.length === 0 && key in familySchema.shape
+    const remedy = isMisplaced ? "Indent it like your family's other keys." : issue.message
+    return yaml.mistakeAt([...path, key], `unknown key${shown}`, remedy)
+  }
+  const key = path.findLast((part) => typeof part === 'string') ?? 'the file'
+  return yaml.mistakeAt(path, `${key} ${issue.input === undefined ? 'is missing' : issue.message}`)
+}
+
+/** A cluster or a cold Region may be a string or an object. This returns an object's own issues. */
+function issuesOfObject(value: object, path: KeyPath): z.core.$ZodIssue[] {
+  const schema = path[2] === 'cold' && 'region' in value ? regionSchema : clusterSchema
+  return schema.safeParse(value, PARSING).error?.issues ?? []
+}
+
+function hasKeys(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** An error at a line of lockstep.yaml. `mistake` is its message without the file and the line. */
+export class SettingsMistake extends LockstepError {
+  constructor(
+    place: string,
+    readonly mistake: Message,
+    remedy: string,
+  ) {
+    super('SETTINGS_INVALID', mistake.withPrefix(`${place}: `), remedy)
+  }
+}
+
+/** A parsed YAML file that can report a mistake with its line number. */
+class YamlFile {
+  readonly value: unknown
+  readonly #lines = new LineCounter()
+  readonly #document
+
+  constructor(
+    text: string,
+    private readonly path: string,
+  ) {
+    this.#document = parseDocument(text, {
+      lineCounter: this.#lines,
+      merge: true,
+      logLevel: 'error',
+    })
+    const [error] = [...this.#document.errors, ...this.#document.warnings]
+    // Don't use the parser's own message: it quotes the text, which may contain a password.
+    if (error) {
+      const reason = error.code.toLowerCase().replaceAll('_', ' ')
+      const remedy = 'Check the indentation, and quote a value with special characters.'
+      throw this.#mistake(error.pos[0], `invalid YAML (${reason})`, remedy)
+    }
+    this.value = tryOrNull(() => this.#document.toJS() ?? {})
+    if (this.value === null) {
+      throw new LockstepError('SETTINGS_INVALID', `${path} has a *alias that can't be resolved`)
+    }
+  }
+
+  /** Returns every value of the key `name`, at any depth in the file. */
+  valuesOf(name: string): string[] {
+    const values: string[] = []
+    visit(this.#document, {
+      Pair: (_, { key, value }) => {
+        if (String(key) === name)
+          values.push(String(isAlias(value) ? value.resolve(this.#document) : value))
+      },
+    })
+    return values
+  }
+
+  /**
+   * Builds an error with the line number of a key. If the key isn't in its family, uses its line in
+   * `defaults`, or else the line of its parent.
+   */
+  mistakeAt(
+    keys: KeyPath,
+    message: string | Message,
+    remedy = `The keys are described in ${REFERENCE}`,
+  ): LockstepError {
+    if (keys.length === 0) return this.#mistake(0, message, remedy)
+    const offset = this.#offsetOf(keys) ?? this.#offsetOf(['defaults', ...keys.slice(2)])
+    if (offset === undefined) return this.mistakeAt(keys.slice(0, -1), message, remedy)
+    return this.#mistake(offset, message, remedy)
+  }
+
+  #offsetOf(keys: KeyPath): number | undefined {
+    const parent = this.#document.getIn(keys.slice(0, -1), true)
+    const node = isMap(parent)
+      ? parent.items.find(({ key }) => isScalar(key) && String(key.value) === keys.at(-1))?.key
+      : this.#document.getIn(keys, true)
+    return isNode(node) ? node.range?.[0] : undefined
+  }
+
+  #mistake(offset: number, message: string | Message, remedy: string): LockstepError {
+    const { line } = this.#lines.linePos(offset)
+    return new SettingsMistake(`${this.path}, line ${line || 1}`, Message.from(message), remedy)
+  }
+}

@@ -1,0 +1,31 @@
+import type { Secret } from '../../core/text/secret.js'
+
+/** One version of a stored text. */
+export interface Version {
+  /** The back end's ID for this version. Before the first write, an ID for the empty state. */
+  readonly id: string
+  /** Null before the first write. */
+  readonly text: Secret | null
+}
+
+/**
+ * Where one Region's state is kept. Each version can have only one successor, so if two writers
+ * have read the same version, only one succeeds. That is all the locking that lockstep needs. The
+ * methods throw `LockstepError`: `STATE_UNUSABLE`, `SECRET_UNUSABLE` or one of the `AWS_` codes,
+ * and for a folder also `FILE_UNUSABLE` or `PASSWORD_UNUSABLE`.
+ */
+export interface StateBackend {
+  /**
+   * Returns the newest version. The result may be up to 5 s out of date, but is never older than a
+   * version that `write` has returned.
+   */
+  read(): Promise<Version>
+  /**
+   * Tries to store `text` as the version that follows `after`.
+   * @returns the version that follows `after`, or a later one. If its text isn't `text`, another
+   * write has got there first or has followed.
+   */
+  write(after: Version, text: Secret): Promise<Version>
+  /** Tests, as far as that is possible without a change, that `write` is allowed. */
+  requireWritable(current: Version): Promise<void>
+}

@@ -1,0 +1,86 @@
+import type { AwsSecret } from '../../aws/secret.js'
+import { LockstepError } from '../../core/errors/errors.js'
+import type { Clock } from '../../core/io/clock.js'
+import { sha256Hex } from '../../core/sha256.js'
+import type { Secret } from '../../core/text/secret.js'
+import type { StateBackend, Version } from './backend.js'
+
+/** How long to wait for another writer's version to show. Reads are assumed to lag 5 s at most. */
+const CATCH_UP_SECONDS = 10
+
+/**
+ * Keeps a Region's state in a secret. Each version's ID is the hash of the previous version's ID,
+ * and AWS refuses a second value for the same ID. So of all writers that have read the same
+ * version, only one succeeds.
+ *
+ * Writes fail, and so all changes stop, once the state exceeds 64 KB or has got about 100 versions
+ * in a day. Hourly rotations use up those versions. So does a hook that hangs for half a day,
+ * because each renewal of the lease is a write.
+ */
+export class SecretsManagerBackend implements StateBackend {
+  #arn: string | undefined
+  /**
+   * The versions that this back end has written, by the ID of the version that each replaced. If a
+   * stale read returns a replaced version, its successor is used instead.
+   */
+  readonly #successors = new Map<string, Version>()
+
+  constructor(
+    private readonly secret: AwsSecret,
+    private readonly clock: Clock,
+  ) {}
+
+  async read(): Promise<Version> {
+    this.#arn ??= await describeStateSecret(this.secret)
+    return this.#newest((await this.secret.read()) ?? { id: this.#arn, text: null })
+  }
+
+  async write(after: Version, text: Secret): Promise<Version> {
+    const own = { id: sha256Hex(after.id), text }
+    if (!(await this.secret.put(own))) return this.#readSuccessor(after)
+    this.#successors.set(after.id, own)
+    return own
+  }
+
+  async requireWritable({ id, text }: Version): Promise<void> {
+    await this.secret.requireWritable(text && { id, text })
+  }
+
+  #newest(version: Version): Version {
+    const successor = this.#successors.get(version.id)
+    return successor === undefined ? version : this.#newest(successor)
+  }
+
+  /** Reads until the version of the writer that was first, or a later one, becomes visible. */
+  async #readSuccessor(after: Version): Promise<Version> {
+    for (let second = 0; second < CATCH_UP_SECONDS; second++) {
+      const current = await this.read()
+      if (current.id !== after.id) return current
+      await this.clock.wait(1000)
+    }
+    throw new LockstepError(
+      'STATE_UNUSABLE',
+      `${this.secret.label} has a newer version than AWSCURRENT`,
+      'If that label was moved by hand, move it back to the newest version.',
+    )
+  }
+}
+
+/**
+ * Checks that a state's secret has neither AWS's rotation nor replication, and returns its ARN.
+ * Only lockstep may write the secret, and each Region needs its own.
+ * @throws {LockstepError} `SECRET_UNUSABLE`, `STATE_UNUSABLE`
+ */
+export async function describeStateSecret(secret: AwsSecret): Promise<string> {
+  const description = await secret.describe()
+  secret.requireNoAwsRotation(description)
+  const { arn, primaryRegion, replicas } = description
+  const copies = primaryRegion === null ? replicas : [secret.scope]
+  if (copies.length > 0) {
+    throw new LockstepError('STATE_UNUSABLE', `${secret.label} is replicated`, {
+      instruction: 'Give each Region a state of its own:',
+      command: secret.promoteReplicasCommand(copies.map(({ region }) => region)),
+    })
+  }
+  return arn
+}

@@ -1,0 +1,139 @@
+import pLimit from 'p-limit'
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import type { Clock } from '../../core/io/clock.js'
+import { VERSION } from '../../core/version.js'
+import type { StateBackend, Version } from './backend.js'
+import {
+  copyState,
+  emptyState,
+  formatState,
+  parseState,
+  type RegionState,
+  STATE_FORMAT,
+} from './document.js'
+
+/** Thrown if another run has taken a lease that this run had. */
+export class TakenOver extends LockstepError {}
+
+/** Thrown for a state that a later release has written, which must never be replaced. */
+export class NewerFormat extends LockstepError {}
+
+/** One Region's state as this run last read or wrote it. The methods throw `LockstepError`. */
+export class StoredState {
+  /** The parsed state. Empty if the stored one is damaged, which the first update then replaces. */
+  document: RegionState
+  /** A sentence that says why the document isn't valid, or null if it is. */
+  damage: string | null
+  /** The name under which this run has taken the lease, or null if it hasn't. */
+  holder: string | null = null
+  /** The certificate of the family's clusters, which is stored with the first password. */
+  certificate: string | null = null
+  readonly #inTurn = pLimit(1)
+
+  /** @throws {NewerFormat} */
+  constructor(
+    readonly region: RegionName,
+    private readonly backend: StateBackend,
+    private readonly clock: Clock,
+    private version: Version,
+  ) {
+    const parsed = this.#parse(version)
+    this.document = 'state' in parsed ? parsed.state : emptyState()
+    this.damage = 'damage' in parsed ? parsed.damage : null
+  }
+
+  /**
+   * Writes the next revision. If another write got there first but the lease is still this run's,
+   * `change` is applied again on top of it. That other write was harmless: either this run's own,
+   * whose answer was lost, or another run's `updateWithoutLease`.
+   * @param change edits a copy of the document, and may be called more than once
+   * @throws {LockstepError} `IN_USE` if another run has written, and this run doesn't have the
+   * lease. Every later update then fails too.
+   */
+  update(change: (draft: RegionState) => void): Promise<void> {
+    return this.#write(change, (successor) => this.#requireOwnLease(successor))
+  }
+
+  /**
+   * Records a fact that stays true whatever other runs do, such as a refusal. Unlike `update`, it
+   * writes even if another run has the lease. If this run has taken the lease, it's the same as
+   * `update`.
+   */
+  updateWithoutLease(change: (draft: RegionState) => void): Promise<void> {
+    if (this.holder !== null) return this.update(change)
+    return this.#write(change, (successor) => {
+      const parsed = this.#parse(successor)
+      if ('state' in parsed) return parsed.state
+      throw new LockstepError(
+        'STATE_UNUSABLE',
+        new Message(`the state in ${this.region} is damaged`, parsed.damage),
+      )
+    })
+  }
+
+  /**
+   * Reads the state anew, and returns it.
+   * @throws {LockstepError} `IN_USE` unless this run still has the lease
+   */
+  async confirmLease(): Promise<RegionState> {
+    return this.#requireOwnLease(await this.backend.read())
+  }
+
+  /** Tests that `update` is allowed, without changing the state. */
+  requireWritable(): Promise<void> {
+    return this.backend.requireWritable(this.version)
+  }
+
+  /**
+   * Applies `change` and writes the result, again and again until no other write gets there first.
+   * @param resolveConflict gets the other write's version, and returns the document to retry on, or throws
+   */
+  #write(
+    change: (draft: RegionState) => void,
+    resolveConflict: (successor: Version) => RegionState,
+  ): Promise<void> {
+    return this.#inTurn(async () => {
+      for (;;) {
+        const draft = copyState(this.document)
+        change(draft)
+        draft.revision += 1
+        if (draft.generations.length > 0) draft.certificate ??= this.certificate
+        const text = formatState(draft)
+        const successor = await this.backend.write(this.version, text)
+        const isWritten = successor.text?.equals(text)
+        this.document = isWritten ? draft : resolveConflict(successor)
+        this.version = successor
+        this.damage = null
+        if (isWritten) return
+      }
+    })
+  }
+
+  #parse({ text }: Version): { state: RegionState } | { damage: string } {
+    const parsed = parseState(text, this.clock.now())
+    if (!('newerFormat' in parsed)) return parsed
+    const message = new Message(
+      `a newer lockstep has written the state in ${this.region}`,
+      `It has format ${parsed.newerFormat}, and this host's lockstep ${VERSION} reads formats up to ${STATE_FORMAT}.`,
+    )
+    throw new NewerFormat(
+      'STATE_UNUSABLE',
+      message,
+      "Upgrade lockstep on this host, or use a host that has the newer one. This doesn't affect your applications.",
+    )
+  }
+
+  #requireOwnLease({ text }: Version): RegionState {
+    const parsed = parseState(text, this.clock.now())
+    if ('state' in parsed && parsed.state.lease?.holder.raw === this.holder) return parsed.state
+    if (this.holder === null) {
+      throw new LockstepError(
+        'IN_USE',
+        `another run has just written the state in ${this.region}`,
+        'Try again.',
+      )
+    }
+    throw new TakenOver('IN_USE', `another run has taken over in ${this.region}`)
+  }
+}

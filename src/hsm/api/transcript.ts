@@ -1,0 +1,39 @@
+import { printable, printableLines } from '../../core/text/printable.js'
+import { VERSION } from '../../core/version.js'
+import type { TerminalDriver } from '../pty/terminal-driver.js'
+
+/** A program that is running or has ended. */
+type Recorded = Pick<TerminalDriver<string>, 'exitCode' | 'history' | 'turns'>
+
+/**
+ * A record of the dialogs with AWS's utilities, for a bug report (`--transcript`). Passwords are
+ * removed before the text gets here.
+ *
+ * The file is written when the command ends, so a killed command leaves no transcript. Its server
+ * IDs come from the sessions' temporary configs, and may differ from those in the host's config.
+ */
+export class Transcript {
+  readonly runs: { heading: string; program: Recorded }[] = []
+
+  /** Adds a program that has just been started. */
+  add(commandLine: string, program: Recorded): void {
+    this.runs.push({
+      heading: `# ${new Date().toISOString()}\n$ ${printable(commandLine)}`,
+      program,
+    })
+  }
+
+  /** Returns the dialogs so far as text. */
+  format(title: string): string {
+    const lines = [
+      `# ${title}`,
+      `# lockstep ${VERSION}, Node ${process.version}, ${process.platform} ${process.arch}`,
+      "# Passwords are hidden. Names, addresses and IDs aren't, so read this before you share it.",
+    ]
+    for (const { heading, program } of this.runs) {
+      const end = program.exitCode === null ? '# still running' : `# exit code ${program.exitCode}`
+      lines.push('', heading, program.history().replaceAll('\t', '  '), end)
+    }
+    return printableLines(`${lines.join('\n')}\n`)
+  }
+}

@@ -1,0 +1,124 @@
+import { X509Certificate } from 'node:crypto'
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
+import { isoTime } from '../../core/io/clock.js'
+import type { Cluster } from '../../core/model/cluster.js'
+import { fileError } from '../../core/os/files.js'
+import { formatDay } from '../../core/text/format.js'
+
+/** The default CA file of both utilities. Source: AWS CloudHSM User Guide, `activate-cluster`. */
+export const DEFAULT_CA_FILE = '/opt/cloudhsm/etc/customerCA.crt'
+
+const PEM =
+  /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
+
+/** The files that a utility needs to connect to a cluster. All paths are absolute. */
+export interface Certificates {
+  /** The certificate of the CA that issued the cluster's certificate. */
+  readonly caFile: string
+  /** The other files, such as a private key for mutual TLS, by the name of their setting. */
+  readonly files: Readonly<Record<string, string>>
+}
+
+/** Makes a path that appears in a client config absolute. */
+export type LocateFile = (path: string) => string
+
+/** Returns the absolute path in each setting whose name matches `keys`, by that name. */
+export function filesIn(settings: object, keys: RegExp, locate: LocateFile): Certificates['files'] {
+  const files: Record<string, string> = {}
+  for (const [key, path] of Object.entries(settings)) {
+    if (keys.test(key) && typeof path === 'string' && path !== '') files[key] = locate(path)
+  }
+  return files
+}
+
+/**
+ * Checks that a cluster's files are readable, that no certificate has expired, and that the CA
+ * issued the cluster's certificate. Returns the first problem, or null.
+ */
+export function findCertificateFault(
+  { caFile, files }: Certificates,
+  cluster: Cluster | undefined,
+  now: number,
+): LockstepError | null {
+  for (const path of [caFile, ...Object.values(files)].filter(isOnThisHost)) {
+    try {
+      accessSync(path, constants.R_OK)
+    } catch (error) {
+      return fileError(error, 'read', path).withRemedy(
+        "The utility needs this file. If it's elsewhere, correct its path in the host's client config.",
+      )
+    }
+  }
+  for (const path of Object.values(files).filter(isOnThisHost)) {
+    const [own] = readChain(path)
+    if (own === undefined || Date.parse(own.validTo) > now) continue
+    const day = formatDay(isoTime(Date.parse(own.validTo)))
+    const message = `this host's own certificate ${path} expired on ${day}`
+    return new LockstepError('CLIENT_CONFIG_UNUSABLE', message)
+  }
+  if (!isOnThisHost(caFile)) return null
+  if (checkIssuer(caFile, cluster) === false) {
+    return wrongCa(`${caFile} didn't issue the certificate of ${cluster?.clusterId}`)
+  }
+  const expiry = readExpiry(caFile, cluster)
+  if (expiry === null) return wrongCa(`${caFile} has no PEM certificate`)
+  return Date.parse(expiry) <= now ? wrongCa(`${caFile} expired on ${formatDay(expiry)}`) : null
+}
+
+/**
+ * Returns when the CA certificate for a cluster expires (ISO 8601), or null if the file has no such
+ * certificate. The file may also contain other clusters' CAs, which are ignored, and a renewed CA,
+ * in which case the latest expiry counts.
+ */
+export function readExpiry(path: string, cluster: Cluster | undefined): string | null {
+  const times = readChain(path)
+    .filter((ca) => cluster?.certificate === undefined || hasIssued([ca], cluster.certificate))
+    .map(({ validTo }) => Date.parse(validTo))
+  return times.length === 0 ? null : isoTime(Math.max(...times))
+}
+
+/**
+ * Tells whether a CA in this file issued the cluster's certificate. Returns null if the file or the
+ * cluster's certificate can't be read.
+ */
+export function checkIssuer(path: string, cluster: Cluster | undefined): boolean | null {
+  const certificate = cluster?.certificate
+  if (certificate === undefined) return null
+  const chain = readChain(path)
+  return chain.length > 0 ? hasIssued(chain, certificate) : null
+}
+
+/**
+ * Tells whether a file can be expected on this host. A file in /opt/cloudhsm/etc can't be if that
+ * folder is missing: the utility is then the simulator's, or runs in a container or elsewhere.
+ */
+function isOnThisHost(path: string): boolean {
+  const folder = dirname(DEFAULT_CA_FILE)
+  return dirname(path) !== folder || existsSync(folder)
+}
+
+function wrongCa(message: string): LockstepError {
+  return new LockstepError(
+    'CLIENT_CONFIG_UNUSABLE',
+    message,
+    "It must be the certificate of the CA that signed the source cluster's request (customerCA.crt), or the root of that CA's chain.",
+  )
+}
+
+/** Reads the certificates in a PEM file. Returns none if the file is missing or damaged. */
+function readChain(path: string): readonly X509Certificate[] {
+  const pems = tryOrNull(() => readFileSync(path, 'utf8').match(PEM)) ?? []
+  return tryOrNull(() => pems.map((pem) => new X509Certificate(pem))) ?? []
+}
+
+/** Tells whether a chain has the issuer of a cluster's certificate, or that certificate itself. */
+function hasIssued(chain: readonly X509Certificate[], pem: string): boolean {
+  const issued = new X509Certificate(pem)
+  return chain.some(
+    (ca) =>
+      issued.fingerprint256 === ca.fingerprint256 ||
+      (issued.checkIssued(ca) && issued.verify(ca.publicKey)),
+  )
+}

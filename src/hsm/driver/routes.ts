@@ -1,0 +1,141 @@
+// Chooses the addresses and certificates with which this host reaches HSMs, and explains why a
+// connection failed.
+
+import { LockstepError } from '../../core/errors/errors.js'
+import { type Cluster, formatCluster, otherClustersAt } from '../../core/model/cluster.js'
+import { capabilitiesOf } from '../api/capabilities.js'
+import { type ClientOptions, HsmFailure, type HsmFailureKind } from '../api/hsm-client.js'
+import { locationOf, type Target } from '../api/target.js'
+import { chooseAddresses, findReachableAddress, hostnameOf } from '../client-config/addresses.js'
+import { checkIssuer, findCertificateFault } from '../client-config/certificates.js'
+import { findEntry, type RoutedCluster } from '../client-config/entries.js'
+import type { HostConfig } from '../client-config/host-config.js'
+import { PORTS } from '../client-config/installation.js'
+
+/** A target, with the addresses and certificates that this host uses to reach it. */
+export type RoutedTarget = Target & RoutedCluster
+
+/**
+ * Finds each target's entry in the host's client config, and chooses an address for each HSM.
+ * @throws {HsmFailure} `shared-address`
+ */
+export function routeTargets(
+  targets: readonly Target[],
+  host: HostConfig,
+  options: ClientOptions,
+): Promise<RoutedTarget[]> {
+  const { utility, family = [] } = options
+  const listed = options.listed()
+  return Promise.all(
+    targets.map(async (target) => {
+      const entry = findEntry(host.entries, target, { family, listed })
+      const { hostnames } = entry
+      const hsms = await chooseAddresses(target.hsms, { port: PORTS[utility], hostnames, listed })
+      const routed = { ...target, hsms, entry }
+      requireOwnAddresses(routed, options)
+      return routed
+    }),
+  )
+}
+
+/**
+ * Tries to connect to each HSM's port. Returns an `unreachable` failure for the first target with
+ * an HSM that accepts no connection, or null if there is none.
+ */
+export async function findUnreachable(
+  targets: readonly Target[],
+  port: number,
+  listed: readonly Cluster[],
+): Promise<HsmFailure | null> {
+  const connections = await Promise.all(
+    targets.flatMap((target) =>
+      target.hsms.map(async (hsm) => ({
+        target,
+        hsm,
+        ...(await findReachableAddress(hsm, { port })),
+      })),
+    ),
+  )
+  const failed = connections.filter(({ failures }) => failures.length > 0)
+  const first = failed[0]?.target
+  if (first === undefined) return null
+  const own = failed.filter(({ target }) => target === first)
+  const hasRoute = connections.some(
+    ({ target, failures }) => target.clusterId === first.clusterId && failures.length === 0,
+  )
+  const cluster = listed.find(({ clusterId }) => clusterId === first.clusterId)
+  return new HsmFailure(
+    'unreachable',
+    own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`),
+    locationOf({ ...first, hsms: own.map(({ hsm }) => hsm) }),
+    hasRoute
+      ? 'Another HSM in this cluster is reachable, so this HSM may have failed. AWS replaces failed HSMs automatically.'
+      : networkRemedy(port, cluster?.securityGroup),
+  )
+}
+
+/** Says what a host needs to reach the HSMs of a cluster. */
+function networkRemedy(port: number, securityGroup = "the cluster's security group"): string {
+  return `Check the routes to and from this host, and that ${securityGroup} allows TCP ${port}. A host in another Region or VPC also needs peering or a transit gateway.`
+}
+
+/**
+ * The failures that a bad certificate can cause. The utilities' messages for a bad certificate are
+ * mostly unknown, so the output can't show whether that was the cause.
+ */
+const UNEXPLAINED: readonly HsmFailureKind[] = [
+  'not-responding',
+  'disconnected',
+  'turned-away',
+  'not-understood',
+]
+
+/**
+ * Returns the error to throw for a session that didn't open. If a bad certificate on this host
+ * explains the failure, the error names that file instead of an HSM. Certificates aren't checked
+ * before the start, because a wrapper script may give the utility different files.
+ */
+export function explainFailedStart(
+  error: unknown,
+  targets: readonly RoutedTarget[],
+  options: ClientOptions,
+): unknown {
+  if (!(error instanceof HsmFailure) || !UNEXPLAINED.includes(error.kind)) return error
+  for (const { clusterId, entry } of targets) {
+    const cluster = options.listed().find((listed) => listed.clusterId === clusterId)
+    const fault = findCertificateFault(entry, cluster, Date.now())
+    if (fault === null) continue
+    const message = fault.text.withDetails(...error.text.details)
+    return new LockstepError(fault.code, message, fault.remedy).withRemedy(error.remedy)
+  }
+  return error
+}
+
+/**
+ * Throws `shared-address` if an address of the target could lead to another cluster's HSM. Networks
+ * can overlap, and a utility doesn't say which cluster it has reached. An address is trusted if the
+ * host's client config lists it for this cluster.
+ */
+function requireOwnAddresses(target: RoutedTarget, { utility, listed }: ClientOptions): void {
+  const { clusterId, hostnames, caFile } = target.entry
+  // An entry without a cluster ID may belong to the other cluster. It's accepted anyway if the
+  // utility's client config has no field for a cluster ID, as with CMU.
+  const isOwnEntry = clusterId === target.clusterId || !capabilitiesOf(utility).configHasClusterIds
+  // A file with only the root of a chain doesn't show which clusters the utility would accept.
+  const own = listed().find((cluster) => cluster.clusterId === target.clusterId)
+  const mayBeRoot = checkIssuer(caFile, own) === false
+  for (const address of target.hsms.map(hostnameOf)) {
+    if (isOwnEntry && hostnames.includes(address)) continue
+    // A cluster from another CA is no risk, because the utility refuses to connect to it.
+    const other = otherClustersAt(address, target.clusterId, listed()).find(
+      (cluster) => mayBeRoot || checkIssuer(caFile, cluster) !== false,
+    )
+    if (other === undefined) continue
+    throw new HsmFailure(
+      'shared-address',
+      [`${formatCluster(other)} also has an HSM at ${address}.`],
+      locationOf(target),
+      `Replace one of the two HSMs, so that it gets another address. Or, if this host's route leads to ${target.clusterId}, add the address to that cluster's entry in the host's client config.`,
+    )
+  }
+}

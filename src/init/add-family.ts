@@ -1,0 +1,285 @@
+// The first half of `lockstep init`: finds a group of clones, and adds them to lockstep.yaml.
+import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { isMap, parseDocument, stringify } from 'yaml'
+import { LockstepCommand } from '../core/errors/command.js'
+import { LockstepError, Message, throwIfInterrupted, tryOrNull } from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import { rerunStep } from '../core/io/io.js'
+import { type Cluster, flagsForClones, formatCluster } from '../core/model/cluster.js'
+import { formatUser, isReserved, parseUserRef } from '../core/model/hsm-user.js'
+import { readText, writeFileAtomically } from '../core/os/files.js'
+import { formatList } from '../core/text/format.js'
+import {
+  type ChosenClusters,
+  chooseClusters,
+  type NamedClusters,
+} from '../discovery/choose-clusters.js'
+import { parsePasswordSource } from '../family/settings/password-source.js'
+import { FAMILY_NAME, familySchema } from '../family/settings/schema.js'
+import { type FamilySettings, hasOneProfile } from '../family/settings/settings.js'
+import {
+  namedFile,
+  parseSettings,
+  readSettingsFile,
+  SETTINGS_FILE,
+  SettingsMistake,
+} from '../family/settings/settings-file.js'
+
+/** What `init` has written. */
+export interface AddedFamily {
+  readonly path: string
+  readonly isNewFile: boolean
+  readonly name: string
+  /** The source first, and the clusters without HSMs last. */
+  readonly clusters: readonly Cluster[]
+}
+
+interface NewFamily {
+  readonly name: string
+  /** May be empty, in which case a person must fill in `users` afterward. */
+  readonly users: readonly string[]
+  readonly state?: string | undefined
+  readonly secret?: string | undefined
+  readonly alternate?: boolean | undefined
+  readonly file?: string | undefined
+}
+
+const HEADER = `# docs/settings.md explains every key. Don't write passwords here.
+families:
+`
+
+const COMMENT_COLUMN = 30
+
+/**
+ * Finds a group of clones, and writes it as a family to a new or existing lockstep.yaml.
+ * @param check throws if the new family must not be written
+ * @returns null if the file has that family already. Then nothing is searched or written.
+ * @throws {LockstepError} `USAGE`, `SETTINGS_INVALID`, `FILE_UNUSABLE`, and those of
+ *   `chooseClusters`
+ */
+export async function addFamily(
+  search: NamedClusters,
+  given: NewFamily,
+  check?: (settings: FamilySettings) => Promise<void>,
+): Promise<AddedFamily | null> {
+  const family = { ...given, users: given.users.map(parseNewUser) }
+  const { name, file } = family
+  requireWellFormed(family)
+  const path = namedFile(file) || SETTINGS_FILE
+  const isNewFile = !existsSync(path)
+  const existing = isNewFile ? null : await readSettingsFile(file)
+  if (existing?.names.includes(name)) {
+    requireSameFamily(existing.family(name), search, family)
+    return null
+  }
+
+  const known = existing?.names.flatMap(
+    (one) => tryOrNull(() => existing.family(one).members) ?? [],
+  )
+  const chosen = await chooseClusters({ ...search, known })
+  throwIfInterrupted(search.operator.signal)
+  requireWholeSearch(chosen, search, path)
+  const before = isNewFile ? HEADER : await readText(path)
+  const keys = [...formatClusters(chosen), ...formatSettings(family, before)]
+  const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
+  const settings = requireUsable(text, path, family)
+  if (settings) await check?.(settings)
+  throwIfInterrupted(search.operator.signal)
+  await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
+  return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
+}
+
+/** Returns the next step for a family that was written without users. */
+export function stepForUsers({ path, clusters }: AddedFamily): Step {
+  return {
+    instruction: `Fill in "users" in ${path}, with names from this list:`,
+    command: new LockstepCommand('users list', flagsForClones(clusters)),
+  }
+}
+
+function requireWellFormed(family: NewFamily): void {
+  if (!FAMILY_NAME.test(family.name)) {
+    throw new LockstepError('USAGE', "a family's name must be up to 64 letters, digits, - and _")
+  }
+  for (const key of ['state', 'secret'] as const) {
+    const [issue] = familySchema.shape[key].optional().safeParse(family[key]).error?.issues ?? []
+    if (issue) throw new LockstepError('USAGE', `--${key} ${issue.message}`)
+  }
+}
+
+/**
+ * Checks that the flags say nothing else than the file does. So the same command can run again, but
+ * no flag seems to change a family.
+ */
+function requireSameFamily(
+  settings: FamilySettings,
+  { refs, profiles = [] }: NamedClusters,
+  { name, users, state, secret, alternate }: NewFamily,
+): void {
+  const { members, file } = settings
+  const location = state && parsePasswordSource(state.replaceAll('{family}', name), dirname(file))
+  const agreements = {
+    '--user': users.every((user) => settings.users.map(formatUser).includes(user)),
+    '--cluster': refs.every((ref) => members.some(({ clusterId }) => clusterId === ref.clusterId)),
+    '--profile': agreesWithProfiles(settings, profiles),
+    '--state': !location || location.value === settings.state.value,
+    '--secret': !secret || secret.replaceAll('{family}', name) === settings.secret,
+    '--alternate': !alternate || settings.alternate,
+  }
+  const differing = Object.entries(agreements).flatMap(([flag, agrees]) => (agrees ? [] : flag))
+  if (differing.length === 0) return
+  throw new LockstepError(
+    'USAGE',
+    `the family ${name} exists already, and doesn't match ${formatList(differing)}`,
+    `To change that family, edit ${file}, or delete the family there and run init again. To add another family, choose another name.`,
+  )
+}
+
+/**
+ * One profile replaces the file's for this run. But if profiles tell the family's accounts apart, that
+ * would create another account's secrets in this one.
+ */
+function agreesWithProfiles(settings: FamilySettings, profiles: readonly string[]): boolean {
+  if (profiles.length === 0) return true
+  const others = settings.members.filter(({ profile = '' }) => !profiles.includes(profile))
+  if (profiles.length > 1) return others.length === 0
+  return hasOneProfile(settings) || others.every(({ roleArn }) => roleArn !== undefined)
+}
+
+/**
+ * Refuses the result of a search that has failed somewhere, unless `--cluster` names the clusters.
+ * A clone that the family lacks would keep its password at every rotation.
+ */
+function requireWholeSearch(
+  { clusters, cold, failures: [failure] }: ChosenClusters,
+  { refs, operator }: NamedClusters,
+  path: string,
+): void {
+  if (failure === undefined || refs.length > 0) return
+  const found = [...clusters, ...cold].map(formatCluster)
+  throw new LockstepError(
+    failure.error.code,
+    new Message(
+      `the search for clones was incomplete, so ${path} wasn't written`,
+      `It found ${formatList(found)}. Rotations would miss any other clone, so fix the cause of the warning if there may be one.`,
+    ),
+    rerunStep(operator, 'If there is no other clone, name these clusters', { cluster: found }),
+  )
+}
+
+function parseNewUser(text: string): string {
+  const user = parseUserRef(text)
+  if (user !== null && !isReserved(user)) return formatUser(user)
+  throw new LockstepError(
+    'USAGE',
+    "--user must name an HSM user that AWS doesn't manage",
+    'Use NAME or CU:NAME, where NAME has up to 31 letters, digits and _.',
+  )
+}
+
+function formatClusters({ clusters, cold }: ChosenClusters): string[] {
+  const [source, ...destinations] = clusters
+  const isOneProfile = [...clusters, ...cold].every(({ profile }) => profile === source.profile)
+
+  function entry(cluster: Cluster): string {
+    if (isOneProfile || cluster.profile === null) return formatCluster(cluster)
+    return toYaml({ cluster: formatCluster(cluster), profile: cluster.profile })
+  }
+
+  const lines = [commented(`source: ${entry(source)}`, 'the cluster that changes first')]
+  if (destinations.length > 0) lines.push(commented('destinations:', 'its clones'))
+  lines.push(...destinations.map((cluster) => `  - ${entry(cluster)}`))
+  if (cold.length > 0) lines.push(commented('cold:', 'clones that usually have no HSMs'))
+  lines.push(...cold.map((cluster) => `  - ${entry(cluster)}`))
+  if (isOneProfile && source.profile !== null) lines.push(`profile: ${toYaml(source.profile)}`)
+  return lines
+}
+
+/** Returns the lines for the flags, and for the usual keys that the file's `defaults` don't set. */
+function formatSettings(
+  { name, users, state, secret, alternate }: NewFamily,
+  file: string,
+): string[] {
+  const document = parseDocument(file)
+
+  function unlessDefault(key: string, usual: string): string | undefined {
+    return document.hasIn(['defaults', key]) ? undefined : usual
+  }
+
+  const forApplications = 'what applications read, in each Region'
+  const keys = [
+    ['users', users, 'the HSM users to rotate'],
+    ['alternate', alternate, 'they take turns, so applications keep running'],
+    ['admin', unlessDefault('admin', 'admin'), 'the HSM admin who changes the passwords'],
+    [
+      'admin-password',
+      unlessDefault('admin-password', 'prompt'),
+      'or env:NAME, file:PATH, secretsmanager:NAME',
+    ],
+    [
+      'state',
+      state ?? unlessDefault('state', `secretsmanager:lockstep/${name}`),
+      'where lockstep keeps passwords',
+    ],
+    ['every', unlessDefault('every', '90d'), 'how often a rotation is due'],
+    ['secret', secret, forApplications],
+  ] as const
+  const lines = keys.flatMap(([key, value, comment]) =>
+    value ? commented(`${key}: ${toYaml(value)}`, comment) : [],
+  )
+  const example = secret
+    ? undefined
+    : unlessDefault('secret', `hsm/{family}${alternate ? '' : '/{user}'}`)
+  return example ? [...lines, commented(`# secret: ${example}`, forApplications)] : lines
+}
+
+/**
+ * Inserts a family's lines at the end of `families`. This edits the text directly, because writing
+ * the parsed YAML document back would reformat the rest of the person's file.
+ */
+function appendFamily(text: string, family: readonly string[]): string {
+  const families = parseDocument(text).get('families', true)
+  const [start, , end] = (isMap(families) && families.range) || []
+  const indent = / +$/.exec(text.slice(0, start))?.[0] ?? '  '
+  // Comments and empty lines above the file's next key belong to that key.
+  const before = text.slice(0, end).replace(/(\n(#.*)?)+$/, '')
+  const lines = family.map((line) => `\n${indent}${line}`)
+  return before + lines.join('') + (text.slice(before.length) || '\n')
+}
+
+/**
+ * Checks that the new family is valid in the resulting file, before that file is written. For
+ * example, sharing a user with an existing family would make both families unusable.
+ * @returns its settings, or null if it has no users yet
+ */
+function requireUsable(
+  text: string,
+  path: string,
+  { name, users }: NewFamily,
+): FamilySettings | null {
+  try {
+    const file = parseSettings(text, path)
+    return users.length > 0 ? file.family(name) : null
+  } catch (error) {
+    if (!(error instanceof LockstepError)) throw error
+    const mistake = error instanceof SettingsMistake ? error.mistake : error.text
+    throw new LockstepError(
+      error.code,
+      mistake.withPrefix(`can't add ${name} to ${path}: `),
+      'Correct the flags, or add the family by hand.',
+    )
+  }
+}
+
+function commented(line: string, comment: string): string {
+  return `${line.padEnd(COMMENT_COLUMN)} # ${comment}`
+}
+
+function toYaml(value: unknown): string {
+  return stringify(value, {
+    collectionStyle: 'flow',
+    flowCollectionPadding: false,
+    lineWidth: 0,
+  }).trimEnd()
+}

@@ -1,0 +1,115 @@
+// Fills the admin's empty secrets for `lockstep init`, with a password that a person types.
+import { randomUUID } from 'node:crypto'
+import { scopeKey } from '../aws/aws.js'
+import type { AwsSecret } from '../aws/secret.js'
+import { groupBy } from '../core/collections.js'
+import { LockstepError } from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
+import { withSecondTry } from '../core/io/reprompt.js'
+import { formatCluster } from '../core/model/cluster.js'
+import { Skip } from '../core/model/skip.js'
+import { formatList } from '../core/text/format.js'
+import { Secret } from '../core/text/secret.js'
+import { AdminPasswords } from '../family/context/admin-passwords.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { logInAdmin } from '../family/logins/admin-login.js'
+import { adminScopeOf } from '../family/logins/admin-scope.js'
+import { activeClusters } from '../family/regions/targets.js'
+import { PROMPT, parseSecretSource } from '../family/settings/password-source.js'
+import { type LocalSettings, localSettingsOf, type Member } from '../family/settings/settings.js'
+import { readListings } from '../hsm/api/hsm-client.js'
+import { requireAdmin } from '../hsm/users/listed-users.js'
+
+/** What would happen to an admin's password that a person types. */
+export interface AdminOffer {
+  /** The name of the secret that would get it, in each of `regions`. */
+  readonly name: string
+  readonly regions: readonly RegionName[]
+  /** The cluster that must accept it first. */
+  readonly cluster: string
+}
+
+/**
+ * Asks for the admin's password, and stores it in the `empty` secrets once the source has accepted
+ * it. Clusters with an `admin` or `admin-password` of their own get their own question, and the first
+ * of them must accept the answer.
+ * @param offer returns whether a person can be asked
+ * @param filled gets each secret as soon as it has the password, so that an error loses none
+ * @throws {LockstepError} `SECRET_UNUSABLE` if no password was typed, `ADMIN_REFUSED`, and the errors
+ *   of AWS and the utility
+ */
+export async function storeAdminPasswords(
+  family: OpenFamily,
+  empty: readonly AwsSecret[],
+  offer: (offer: AdminOffer) => boolean,
+  filled: AwsSecret[],
+): Promise<void> {
+  const { settings } = family
+  const uses = localSettingsOf(settings)
+  for (const [member] of groupBy(settings.members, credentialKey).values()) {
+    const { id: name, key } = parseSecretSource(member.adminPassword.value)
+    const scopes = uses.filter((use) => credentialKey(use) === credentialKey(member)).map(scopeKey)
+    const secrets = empty.filter((one) => one.name === name && scopes.includes(scopeKey(one.scope)))
+    if (secrets.length === 0) continue
+
+    const regions = secrets.map(({ scope }) => scope.region)
+    const mayAsk = offer({ name, regions, cluster: formatCluster(member) })
+    const password = mayAsk ? await askAndVerify(family, member) : null
+    if (password === null) {
+      throw new LockstepError('SECRET_UNUSABLE', `${name} is empty in ${formatList(regions)}`, {
+        instruction: "To store the admin's password there, run this in a terminal:",
+        command: family.command('init'),
+      })
+    }
+    const text = key ? new Secret(JSON.stringify({ [key]: password.reveal() })) : password
+    for (const secret of secrets) {
+      // Another run may have filled the secret while the person was typing.
+      if ((await secret.read()) !== null) continue
+      await secret.put({ id: randomUUID(), text })
+      filled.push(secret)
+    }
+  }
+}
+
+/** Returns a map key that is equal for clusters whose admins have the same password. */
+function credentialKey({ admin, adminPassword }: LocalSettings): string {
+  return JSON.stringify([admin.name, adminPassword])
+}
+
+/** Returns a typed password that a cluster has accepted, or null if the person types none. */
+async function askAndVerify(family: OpenFamily, member: Member): Promise<Secret | null> {
+  const { operator, aws, settings } = family
+  const { admin, region, clusterId } = member
+  const clusters = await family.listClusters(region)
+  const client = await family.openClient(clusters)
+  const [cluster] = activeClusters([member], clusters, client.utility, Skip.NOTHING)
+  if (cluster === undefined) {
+    const message = `${formatCluster(member)} has no HSM on which to try the admin's password`
+    throw new LockstepError('CLUSTER_UNUSABLE', message)
+  }
+  const { targets } = cluster
+  // Only the typed password may be tried, and so none from `admin-state`.
+  const prompted = { ...cluster, adminPassword: PROMPT, state: null }
+  const adminPasswords = new AdminPasswords(clusterId, [prompted], [], {
+    operator,
+    aws,
+    mayBeEmpty: true,
+  })
+  const scope = { ...adminScopeOf(family, prompted), adminPasswords, admins: null }
+
+  return withSecondTry(operator, async (typo) => {
+    if (typo) adminPasswords.forget()
+    const password = await adminPasswords.read(prompted)
+    if (password.reveal() === '') return null
+    const session = await client.open(targets, operator.signal)
+    try {
+      // A login needs no quorum.
+      for (const listing of await readListings(session, targets))
+        requireAdmin(listing, admin, 0, settings.signers)
+      await logInAdmin(scope, session, prompted)
+      return password
+    } finally {
+      await session.close()
+    }
+  })
+}

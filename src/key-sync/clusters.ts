@@ -1,0 +1,137 @@
+// Opens the clusters of a `keys sync`. It logs in by the rules of `check`: it takes no lease, keeps out
+// of another run's way, and records each refused login.
+
+import { LockstepError, waitForAll } from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
+import { requireClones } from '../core/model/clones.js'
+import { requireDistinctAddresses } from '../core/model/cluster.js'
+import type { Credential } from '../core/model/password.js'
+import type { Skip } from '../core/model/skip.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { verifiedCredentials } from '../family/keys/keys.js'
+import { LoginGuard } from '../family/logins/login-guard.js'
+import { nextStep } from '../family/next-step/next-step.js'
+import { readRegions } from '../family/regions/read-family.js'
+import {
+  damageError,
+  publishedCredentials,
+  type Region,
+  type RegionsByName,
+} from '../family/regions/region.js'
+import { type ActiveClusterWithState, changeableClusters } from '../family/regions/targets.js'
+import { watchForChange } from '../family/regions/watch.js'
+import { credentialFor } from '../family/secrets/credentials.js'
+import type { FamilySettings } from '../family/settings/settings.js'
+import type { RegionState } from '../family/state/document.js'
+import { liveLease } from '../family/state/lease.js'
+import { capabilitiesOf } from '../hsm/api/capabilities.js'
+import { SessionPool } from '../hsm/api/session-pool.js'
+
+/** A running cluster, with the passwords of the family's users there. */
+export interface ClusterWithCredentials extends ActiveClusterWithState {
+  readonly credentials: readonly Credential[]
+  /** What the Region's applications get. With `alternate`, that leaves out the inactive user. */
+  readonly published: readonly Credential[]
+}
+
+/** The running clusters of a sync, and the means to log in there. */
+export interface OpenClusters {
+  readonly clusters: readonly ClusterWithCredentials[]
+  /** False with CMU. */
+  readonly hasKeyCommands: boolean
+  readonly guard: LoginGuard
+  /** Every Region that isn't skipped, for the family's next step. */
+  readonly allRegions: RegionsByName
+  /**
+   * Call this before each login and each copy. `guard.listKeys` calls it by itself.
+   * @throws {LockstepError} `IN_USE` if another run has taken a lease meanwhile
+   */
+  requireStillNotInUse(): Promise<void>
+}
+
+/**
+ * Reads the family, and runs `work` on the running clusters of these Regions.
+ * @throws {LockstepError} before any login, if one of the Regions is changing, in use or can't be read
+ */
+export async function withClusters<T>(
+  family: OpenFamily,
+  names: readonly RegionName[],
+  skip: Skip,
+  work: (open: OpenClusters) => Promise<T>,
+): Promise<T> {
+  const allRegions = await readRegions(family, skip)
+  const regions = names.map((name) => requireUsable(family, allRegions, name, skip))
+  const listed = regions.flatMap(({ clusters }) => clusters)
+  requireClones(listed)
+  requireDistinctAddresses(listed)
+  const client = await family.openClient(listed)
+  const clusters = regions.flatMap((region) =>
+    changeableClusters(family.settings, region, client.utility, skip).map((cluster) =>
+      withCredentials(family.settings, cluster, publishedCredentials(family.settings, region)),
+    ),
+  )
+  // A refused login couldn't be recorded in a state that can't be written.
+  await waitForAll(clusters.map(({ state }) => state.requireWritable()))
+
+  const sessions = new SessionPool(client, family.operator)
+  const states = new Set(clusters.map(({ state }) => state))
+  const requireStillNotInUse = watchForChange(family, [...states])
+  const guard = new LoginGuard(family, sessions, false, [], requireStillNotInUse)
+  const hasKeyCommands = capabilitiesOf(client.utility).listsKeys
+  try {
+    return await work({ clusters, hasKeyCommands, guard, allRegions, requireStillNotInUse })
+  } catch (error) {
+    if (!(error instanceof LockstepError) || error.code !== 'LOGIN_REFUSED') throw error
+    throw error.withRemedy(nextStep(family, allRegions, skip))
+  } finally {
+    await sessions.close()
+  }
+}
+
+function requireUsable(
+  family: OpenFamily,
+  allRegions: RegionsByName,
+  name: RegionName,
+  skip: Skip,
+): Region {
+  const region = allRegions.get(name) as Region | LockstepError
+  if (region instanceof LockstepError) throw region
+  const damage = damageError(family, region.state)
+  if (damage) throw damage
+  const blocker = describeChange(family, name, region.state.document)
+  if (blocker) throw blocker.withRemedy(nextStep(family, allRegions, skip))
+  return region
+}
+
+/** Returns an error if another run may change a password in a Region, or has left that unfinished. */
+function describeChange(
+  { settings, clock }: OpenFamily,
+  name: RegionName,
+  state: RegionState,
+): LockstepError | null {
+  const running = liveLease(state, clock.now())
+  if (running) return new LockstepError('IN_USE', `${settings.name} is in use by ${running.holder}`)
+  const unfinished = `a password change is unfinished in ${name}`
+  return state.changing && new LockstepError('UNFINISHED_CHANGE', unfinished)
+}
+
+/**
+ * Adds the users' passwords to a cluster. If the state has verified none for a user, the published one
+ * is used, which `check` would try.
+ * @param tried the passwords that this run has just set or tried there, which come before all others
+ */
+export function withCredentials(
+  settings: FamilySettings,
+  cluster: ActiveClusterWithState,
+  published: readonly Credential[],
+  tried: readonly Credential[] = [],
+): ClusterWithCredentials {
+  const verified = verifiedCredentials(settings, cluster.state.document, cluster.clusterId)
+  const known = [...tried, ...verified, ...published]
+  const owners = settings.users.filter(({ type }) => type === 'CU')
+  return {
+    ...cluster,
+    published,
+    credentials: owners.flatMap((user) => credentialFor([user], known) ?? []),
+  }
+}

@@ -1,0 +1,266 @@
+// The `password get` command: reads a password from the state, and hands it to a file or command.
+
+import {
+  LockstepError,
+  Message,
+  orError,
+  Quotation,
+  throwIfInterrupted,
+} from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
+import { type HsmUserRef, sameName, userName } from '../core/model/hsm-user.js'
+import type { Credential } from '../core/model/password.js'
+import { resolvePath } from '../core/os/files.js'
+import { runShell } from '../core/os/shell.js'
+import { formatList, linesOf } from '../core/text/format.js'
+import { plainText } from '../core/text/printable.js'
+import { encodingsOf, Redactor } from '../core/text/redactor.js'
+import { Secret } from '../core/text/secret.js'
+import type { OpenFamily } from '../family/context/family.js'
+import { requireAdmins } from '../family/logins/admin-state.js'
+import { readValidState, requireOwnAccount } from '../family/regions/region.js'
+import { credentialFor, credentialsOf } from '../family/secrets/credentials.js'
+import type { FamilySettings } from '../family/settings/settings.js'
+import { type Generation, userRecord } from '../family/state/document.js'
+import { generationById } from '../family/state/history.js'
+import { writePasswordFile } from './password-file.js'
+
+/** The longest time after a write for which a read may still return the old state. */
+const READ_LAG_MS = 5000
+
+/** How much of a failed command's stderr is quoted in the error message. */
+const SHOWN_LINES = 20
+
+/**
+ * Which password to get. The default is the one that applications in the source's Region were last
+ * given.
+ */
+export interface PasswordRequest {
+  /** Required if several users rotate together, unless they alternate. */
+  readonly user?: string | undefined
+  readonly region?: string | undefined
+  readonly generation?: string | undefined
+  /**
+   * Whether to get an admin's password from `admin-state`. That is the password of `admin`, unless
+   * `user` names `second-admin`.
+   */
+  readonly admin?: boolean | undefined
+  /** With `admin`, get the password that applied at this time, in milliseconds since 1970. */
+  readonly at?: number | undefined
+}
+
+/** A user and password, with the Region and the ID of the generation that they were read from. */
+interface StoredCredential extends Credential {
+  readonly region: RegionName
+  readonly generation: string
+}
+
+/**
+ * Where to deliver a password. The screen isn't an option, because scrollback and logs would keep
+ * the password.
+ */
+export interface PasswordSink {
+  readonly kind: 'file' | 'command'
+  readonly value: string
+}
+
+/**
+ * Reads a password from one Region's state, and calls no other Region. When run from one of this
+ * family's hooks, it defaults to the hook's generation and Region.
+ * @throws {LockstepError} `USAGE`, `PASSWORD_UNKNOWN`, or what reading the state throws
+ */
+export async function getPassword(
+  family: OpenFamily,
+  asked: PasswordRequest,
+  env = process.env,
+): Promise<StoredCredential> {
+  if (asked.admin) return getAdminPassword(requireAdmins(family), asked)
+  const { settings } = family
+  const request = withHookDefaults(asked, settings.name, env)
+  const users = chooseUsers(settings, request.user)
+  const region = chooseRegion(settings, request.region)
+  // A hook's run has checked the account, and starting applications must need as little as possible.
+  const isForOwnHook = request !== asked
+  if (!isForOwnHook) await checkAccount(family, region)
+  let generation = await readGeneration(family, region, request.generation)
+  if (generation === undefined && request.generation !== undefined) {
+    await family.clock.wait(READ_LAG_MS, family.operator.signal)
+    throwIfInterrupted(family.operator.signal)
+    generation = await readGeneration(family, region, request.generation)
+  }
+  const credential = credentialsOf(settings, generation).find(({ user }) => users.includes(user))
+  if (generation && credential) return { ...credential, region, generation: generation.id }
+  const which = request.generation === undefined ? 'has no password yet' : 'has no such password'
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `the state in ${region} ${which} for ${formatList(
+      users.map(({ name }) => name),
+      'or',
+    )}`,
+    {
+      instruction: 'See what it has:',
+      command: family.command('status'),
+    },
+  )
+}
+
+/**
+ * Parses `file:PATH` or `command:CMD`.
+ * @throws {LockstepError} `USAGE`
+ */
+export function parsePasswordSink(text: string): PasswordSink {
+  const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
+  if (kind === 'command') return { kind, value }
+  if (kind === 'file' && value !== '-') return { kind, value: resolvePath(value) }
+  throw new LockstepError(
+    'USAGE',
+    'expected file:PATH or command:CMD',
+    'lockstep never prints a password.',
+  )
+}
+
+/**
+ * Writes a password without a newline, to a private file or to a command's stdin. The command gets
+ * the user's name in LOCKSTEP_USERNAME.
+ * @param options.pin writes PKCS #11's `USER:PASSWORD` instead
+ * @throws {LockstepError} `FILE_UNUSABLE`, or `HOOK_FAILED` with the command's error output
+ */
+export async function deliverPassword(
+  { user, password }: Credential,
+  { to, pin = false }: { readonly to: PasswordSink; readonly pin?: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const input = pin ? new Secret(`${user.name}:${password.reveal()}`) : password
+  if (to.kind === 'file') return writePasswordFile(to.value, input)
+  const variables = { LOCKSTEP_USERNAME: user.name, CLOUDHSM_PIN: undefined }
+  const { error, output } = await runShell(to.value, { input, variables, signal, output: 'stderr' })
+  if (error === null) return
+  const message = new Message(`the command of --to ${error}`, ...quoteErrorOutput(output, password))
+  throw new LockstepError('HOOK_FAILED', message)
+}
+
+/**
+ * Returns the last lines of a command's error output, with the password redacted. Encoded forms are
+ * redacted too, because kubectl, for example, would show the password in base64.
+ */
+function quoteErrorOutput(output: Buffer, password: Secret): Quotation[] {
+  const redactor = new Redactor()
+  for (const form of encodingsOf(password.reveal())) redactor.add(form)
+  const lines = linesOf(redactor.redact(plainText(output.toString())))
+  return lines.slice(-SHOWN_LINES).map((line) => new Quotation(line))
+}
+
+/**
+ * Reads an admin's password from `admin-state`. The default is the password that the Region's first
+ * cluster is known to have. For a cold cluster, that can be older than the latest password.
+ *
+ * No login verifies the result. `--at` goes by the time of each decision, so it can be wrong for a
+ * cluster that had no HSMs then, was partway through a rotation, or was changed by hand. The other
+ * passwords to try are in the state's `generations`.
+ */
+async function getAdminPassword(
+  admins: OpenFamily,
+  request: PasswordRequest,
+): Promise<StoredCredential> {
+  const { settings } = admins
+  const { at } = request
+  const [user = settings.users[0]] = request.user ? chooseUsers(settings, request.user) : []
+  const region = chooseRegion(settings, request.region)
+  await checkAccount(admins, region)
+  const { document } = await readValidState(admins, region)
+
+  function chooseGeneration(): string | null | undefined {
+    if (at !== undefined)
+      return document.decisions.findLast((decision) => Date.parse(decision.at) <= at)?.generation
+    const cluster = settings.members.find((member) => member.region === region)
+    return cluster
+      ? userRecord(document, cluster.clusterId, user).generation
+      : document.lastPublished
+  }
+
+  const generation = generationById(document, request.generation ?? chooseGeneration())
+  const credential = credentialFor([user], credentialsOf(settings, generation))
+  if (generation && credential) return { ...credential, region, generation: generation.id }
+  const remedy =
+    document.decisions.length === 0
+      ? "The admins haven't been rotated yet, so admin-password has it."
+      : 'Try the other admin with --user. For a cluster that a backup has started, add --at with its time.'
+  throw new LockstepError(
+    'PASSWORD_UNKNOWN',
+    `the admin-state in ${region} doesn't know that password of ${user.name}`,
+    remedy,
+  )
+}
+
+/**
+ * Fills in the Region and the generation from a hook's variables. An application that a hook starts
+ * directly inherits them, so its own `password get` keeps asking for the same password after later
+ * rotations.
+ */
+function withHookDefaults(
+  request: PasswordRequest,
+  family: string,
+  env: NodeJS.ProcessEnv,
+): PasswordRequest {
+  const { LOCKSTEP_FAMILY = family, LOCKSTEP_REGION, LOCKSTEP_GENERATION } = env
+  if (!LOCKSTEP_GENERATION || LOCKSTEP_FAMILY !== family) return request
+  // The hook's generation doesn't apply to other Regions, which may still have another password.
+  if (request.region && LOCKSTEP_REGION && request.region !== LOCKSTEP_REGION) return request
+  return {
+    user: request.user,
+    region: request.region ?? LOCKSTEP_REGION,
+    generation: request.generation ?? LOCKSTEP_GENERATION,
+  }
+}
+
+/** A password may be needed most while CloudHSM's API is down, so that causes only a warning. */
+async function checkAccount(family: OpenFamily, region: RegionName): Promise<void> {
+  const error = await orError(requireOwnAccount(family, region))
+  if (error === undefined) return
+  if (error.code !== 'AWS_UNREACHABLE') throw error
+  family.operator.report({
+    type: 'warning',
+    message: error.text.withPrefix("Can't check that this password is for your clusters: "),
+  })
+}
+
+function chooseRegion(settings: FamilySettings, typed: string | undefined): RegionName {
+  const region = settings.regions.find((name) => !typed || name === typed)
+  if (region === undefined) {
+    throw new LockstepError(
+      'USAGE',
+      `${typed} isn't a Region of ${settings.name}`,
+      `Its Regions are ${formatList(settings.regions)}.`,
+    )
+  }
+  return region
+}
+
+/**
+ * Returns the user whose password to get. With `alternate` and no `--user`, it returns both users,
+ * since a generation has a password for only one of them.
+ */
+function chooseUsers(settings: FamilySettings, typed: string | undefined): readonly HsmUserRef[] {
+  const { name, users, alternate } = settings
+  if (typed === undefined && (alternate || users.length === 1)) return users
+  const user = users.find((candidate) => sameName(candidate.name, userName(typed ?? '')))
+  if (user !== undefined) return [user]
+  throw new LockstepError(
+    'USAGE',
+    `--user must name one of the users of ${name}`,
+    `They are ${formatList(users.map(({ name }) => name))}.`,
+  )
+}
+
+async function readGeneration(
+  family: OpenFamily,
+  region: RegionName,
+  id: string | undefined,
+): Promise<Generation | undefined> {
+  const state = await readValidState(family, region)
+  if (id === undefined && state.document.changing) {
+    const message = `A password change is unfinished in ${region}, so its HSMs may refuse this password.`
+    family.operator.report({ type: 'warning', message })
+  }
+  return generationById(state.document, id ?? state.document.lastPublished)
+}

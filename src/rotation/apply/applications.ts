@@ -1,0 +1,188 @@
+// Stops and starts a stage's applications.
+
+import { describeOrigin } from '../../aws/errors.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import { formatDuration } from '../../core/text/format.js'
+import { HookFailure } from '../../family/context/family.js'
+import { isStopped } from '../../family/regions/condition.js'
+import { credentialFor, fillsAllSlots, slotsOf } from '../../family/secrets/credentials.js'
+import type { HookName } from '../../family/settings/settings.js'
+import { regionNames } from '../plan/stages.js'
+import type { RegionGoal } from './goal.js'
+import { logInAgain, requireUnlocked } from './health-checks.js'
+import { shareKeysAgain } from './keys.js'
+import { publish } from './publish.js'
+import { KEEP_TRYING_MS } from './retries.js'
+import { prepareStart } from './returning-regions.js'
+import { inEachRegion, inPhase, isBeingChanged, type StageRun } from './run.js'
+import { recordRestart } from './state-writes.js'
+
+/** How much later than its hook lockstep may get a signal that was sent to both. */
+const SIGNAL_LAG_MS = 250
+
+/** How long to wait before each repetition of an `after-change` that has failed. */
+const HOOK_PAUSES_MS = [2_000, 10_000]
+
+/** No working Region is stopped with AWS credentials that end sooner, and can't be renewed. */
+const MIN_CREDENTIALS_MS = 15 * 60_000
+
+/**
+ * Before a stage, makes sure that lockstep and its hooks have AWS credentials that don't expire soon.
+ * @throws {LockstepError} `AWS_SIGN_IN_FAILED`. But if applications are waiting for this stage, a
+ * failed sign-in is ignored, since the credentials that are left may be enough to start them.
+ */
+export async function renewCredentials(
+  { family, kind }: Pick<StageRun, 'family' | 'kind'>,
+  goals: readonly RegionGoal[],
+): Promise<void> {
+  const isUrgent = kind.onlyRestoresService || goals.some(isStopped)
+  const stopsWorking = goals.some(
+    (goal) => goal.stops && goal.clusters.length > 0 && !goal.wasRefusing && !isStopped(goal),
+  )
+  if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
+  for (const { region } of goals) {
+    const scope = family.scopeOf(region.name)
+    const leftMs = await orError(family.aws.renewCredentials(scope))
+    if (leftMs instanceof LockstepError) {
+      if (!isUrgent) throw leftMs
+    } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !kind.onlyRestoresService) {
+      throw new LockstepError(
+        'AWS_SIGN_IN_FAILED',
+        new Message(
+          `your AWS credentials end in ${formatDuration(leftMs)}, too soon to stop ${region.name}`,
+          describeOrigin(scope),
+        ),
+        "lockstep can't renew them, so sign in to AWS again.",
+      )
+    }
+  }
+}
+
+/**
+ * Runs `before-change` in turn for those of these Regions that are marked as stopped.
+ * @returns whether it has run at all
+ * @throws {LockstepError} at the first Region for which it fails, except in a failover
+ */
+export async function stopApplications(
+  stage: StageRun,
+  goals: readonly RegionGoal[],
+): Promise<boolean> {
+  const { family, kind } = stage
+  const toStop = family.settings.hooks['before-change'] ? goals.filter(isStopped) : []
+  for (const goal of toStop) {
+    const error = await orError(runHook(stage, 'before-change', goal))
+    if (error === undefined) continue
+    if (!(error instanceof HookFailure)) throw error
+    if (error.hasTimedOut || family.operator.signal.aborted) {
+      const message = `before-change was ended, but what it has begun may still stop applications in ${goal.region.name}.`
+      family.operator.report({ type: 'warning', message })
+    }
+    throwIfInterrupted(family.operator.signal)
+    // The hook may need a lost Region, for example to move the traffic there.
+    if (!kind.onlyRestoresService) throw error
+    const message = `${error.text.headline}. The failover goes on without it.`
+    family.operator.report({ type: 'warning', message })
+  }
+  return toStop.length > 0
+}
+
+/**
+ * Runs the second half of a stage, once the HSMs have the passwords: writes the secrets, starts the
+ * applications, and logs in again. It doesn't throw, but adds each Region's error to `failures`.
+ * @param toPublish the Regions whose secrets may need a write
+ */
+export async function startApplications(stage: StageRun, toPublish = stage.goals): Promise<void> {
+  const { family, goals, kind, retries } = stage
+  await inEachRegion(stage, toPublish, { phase: 'publish' }, (goal) => publish(stage, goal))
+  const stopped = goals.filter(isStopped)
+  for (const one of stopped) await inEachRegion(stage, [one], null, (goal) => restart(stage, goal))
+  // A hook that keeps failing must not hold up the other Regions, so they have all had a call by now.
+  for (const goal of stopped) await repeatFailedHook(stage, goal)
+  retries.disable(regionNames(goals))
+
+  // Applications that have restarted with an old password lock their user. Logging in again reveals
+  // that before the next stage begins.
+  const testable = goals.filter(
+    ({ clusters, credentials }) =>
+      clusters.length > 0 && fillsAllSlots(family.settings, credentials),
+  )
+  const toTry = testable.filter(
+    (goal) => kind.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
+  )
+  await inEachRegion(stage, toTry, { phase: 'login-again' }, (goal) => logInAgain(stage, goal))
+  await inEachRegion(stage, testable, null, (goal) => confirmKeys(stage, goal))
+}
+
+/** Makes the last contact with a Region that has just accepted a login. See `shareKeysAgain`. */
+export async function confirmKeys(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const error = await orError(shareKeysAgain(stage, goal))
+  stage.progress.lastContact.set(goal.region.name, error ?? null)
+  if (error) throw error
+}
+
+/** Repeats a Region's `after-change` while it fails, unless that has taken too long. */
+async function repeatFailedHook(stage: StageRun, goal: RegionGoal): Promise<void> {
+  let spentMs = 0
+  for (const pauseMs of HOOK_PAUSES_MS) {
+    const error = stage.failures.get(goal)
+    if (!(error instanceof HookFailure) || error.hasTimedOut) return
+    spentMs += error.tookMs + pauseMs
+    if (spentMs > KEEP_TRYING_MS) return
+    await stage.retries.pauseAfter(error, pauseMs)
+    stage.failures.delete(goal)
+    await inEachRegion(stage, [goal], null, async () => {
+      // The hook may have failed because applications with an old password have locked their user.
+      await requireUnlocked(stage, goal)
+      await restart(stage, goal)
+    })
+  }
+}
+
+async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const { family, progress } = stage
+  const region = goal.region.name
+  // A stage can fail before `before-change` has reached a Region. Leave its applications alone then.
+  if (!progress.needNoRestart.has(region)) {
+    await prepareStart(stage, goal)
+    // Applications can lock their user as they start, so only a later login shows that they work.
+    progress.lastContact.delete(region)
+    const { wasInterrupted } = family.operator
+    let error = await orError(runHook(stage, 'after-change', goal))
+    // Ctrl-C reaches the hook too, and has probably ended it.
+    if (error instanceof HookFailure && family.operator.wasInterrupted && !wasInterrupted)
+      error = await orError(runHook(stage, 'after-change', goal))
+    if (error) throw error
+    progress.needNoRestart.add(region)
+    if (family.settings.hooks['after-change']) progress.restarted.push(region)
+  }
+  await recordRestart(stage, goal)
+}
+
+async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promise<void> {
+  const { family, request, leases, retries } = stage
+  if (family.settings.hooks[name] === undefined) return
+  const region = goal.region.name
+  const scope = {
+    region,
+    users: slotsOf(family.settings).map(
+      (slot) => credentialFor(slot, goal.credentials)?.user ?? slot[0],
+    ),
+    // Without a stored password, `password get` must fail in the hook, and not give a wrong one.
+    generation: goal.isUnstored ? 'none' : goal.generation.id,
+    isJob: request.attempt !== undefined,
+  }
+  // Stop nothing for a stage that can't go on. But start a Region whatever has become of the others.
+  await leases.confirm(name === 'before-change' ? regionNames(stage.goals) : [region])
+  stage.progress.needNoRestart.delete(region)
+  try {
+    // Signing in for the hook may need AWS.
+    await retries.keepTrying(region, async (isRepeated) => {
+      if (isRepeated) await leases.confirm([region])
+      await inPhase(stage, { phase: name, region }, () => family.runHook(name, scope))
+    })
+  } catch (error) {
+    // If a signal has ended the hook, the caller must learn of that signal.
+    await family.clock.wait(SIGNAL_LAG_MS)
+    throw error
+  }
+}

@@ -1,0 +1,319 @@
+import {
+  hasCode,
+  LockstepError,
+  orError,
+  throwIfInterrupted,
+  waitForAll,
+} from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { typedCredentials } from '../../family/context/given-passwords.js'
+import { LoginGuard } from '../../family/logins/login-guard.js'
+import type { EvidenceByRegion } from '../../family/regions/condition.js'
+import { isStopped } from '../../family/regions/condition.js'
+import { requireChangeable } from '../../family/regions/targets.js'
+import { mergeFindings } from '../../family/results/findings.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import type { ChangeRequest, ChangeResult } from '../model/change.js'
+import type { GivenPasswords } from '../model/change-context.js'
+import { conditionInChange, mustStop } from '../model/change-context.js'
+import { expectedStages, type Plan } from '../plan/plan.js'
+import { bakeTimeOf, regionNames, requirePausable, stagesOf } from '../plan/stages.js'
+import {
+  confirmKeys,
+  renewCredentials,
+  startApplications,
+  stopApplications,
+} from './applications.js'
+import { buildGoals } from './build-goals.js'
+import type { RegionGoal } from './goal.js'
+import { wasStopped } from './goal.js'
+import {
+  bake,
+  evidenceOfRun,
+  hasFreshLogin,
+  noteFailure,
+  requireStillWorking,
+} from './health-checks.js'
+import { setInactiveUsers, shareKeys } from './keys.js'
+import { Leases } from './leases.js'
+import { Retries } from './retries.js'
+import { finishWayBack } from './returning-regions.js'
+import { beginStage, inPhase, isBeingChanged, newProgress, type Run, type StageRun } from './run.js'
+import { clustersOf, reconnect, refreshClusters, setPasswords } from './set-passwords.js'
+import {
+  recordBegin,
+  recordDecision,
+  recordEnd,
+  recordRelease,
+  recordStop,
+} from './state-writes.js'
+import { undoOrThrow } from './undo.js'
+import { awaitInFlightWrites } from './waits.js'
+
+/** How far a run got. After an `error`, the change is unfinished, and any host can resume it. */
+export interface ConvergeResult
+  extends Pick<
+    ChangeResult,
+    'error' | 'findings' | 'stopped' | 'restarted' | 'converged' | 'undone'
+  > {
+  readonly seen: EvidenceByRegion
+  /** The Regions whose leases couldn't be released, with their errors. */
+  readonly unreleased: ReadonlyMap<RegionName, LockstepError>
+}
+
+/**
+ * Sets the chosen passwords on every cluster of the plan, stage by stage, even if the state says
+ * that a cluster has them already. Every kind of change runs through this function.
+ * docs/architecture.md lists the phases.
+ * @throws {LockstepError} if it stops before the change has begun. Later errors are returned.
+ */
+export async function converge(plan: Plan, given: GivenPasswords): Promise<ConvergeResult> {
+  const retries = new Retries(plan.family)
+  const leases = new Leases(plan.family, plan.sessions.client.responseTimeoutMs, retries)
+  try {
+    const run = await inPhase(plan, { phase: 'prepare' }, () =>
+      prepare(plan, given, leases, retries),
+    )
+    const pause = (await orError(carryOut(run))) ?? null
+    const unreleased = await recordRelease(run, pause)
+    const [notRecorded = null] = unreleased.values()
+    return {
+      error: pause ?? notRecorded,
+      findings: mergeFindings([run.progress]),
+      seen: evidenceOfRun(run),
+      stopped: regionNames(run.regions.filter(isStopped)).filter(
+        (name) => !run.progress.needNoRestart.has(name),
+      ),
+      restarted: run.progress.restarted,
+      converged: regionNames(run.progress.ended),
+      undone: run.progress.undone,
+      unreleased,
+    }
+  } finally {
+    // The leases are still held only if `prepare` has failed, or after a bug.
+    await leases.release()
+    plan.family.operator.report({ type: 'change-ended' })
+  }
+}
+
+/**
+ * Takes the leases, decides what to set, and logs the admins in. These phases can fail without
+ * stopping an application or changing an HSM, so they come first.
+ */
+async function prepare(
+  plan: Plan,
+  given: GivenPasswords,
+  leases: Leases,
+  retries: Retries,
+): Promise<Run> {
+  const { family, kind, request, sessions } = plan
+  const { settings } = family
+  const regions = plan.regions.map(({ region }) => region)
+
+  openAdminSessions(plan)
+  // No other run may write from here on, not even by a command that is still on its way.
+  await leases.take(regions, request.attempt)
+  await awaitInFlightWrites(
+    plan,
+    plan.regions.map(({ region, expected }) => ({ region, credentials: expected })),
+  )
+  // The run that had the leases before may have written a secret since the plan was made.
+  await waitForAll(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
+
+  // `buildGoals` tries the password that each Region's applications have, so that applications that
+  // work needn't stop.
+  const retry = request.retry || (kind.retriesStoredOnce && 'stored-once')
+  const guard = new LoginGuard(family, sessions, retry, typedCredentials(given.current))
+  const change = await buildGoals({ ...plan, guard }, given)
+  const stages = stagesOf(plan, kind, change.goals)
+  requirePausable(settings, request, stages)
+  // The plan has let a Region pass that it expected to leave alone, but a login may have failed there.
+  for (const { region } of change.goals)
+    requireChangeable(settings.members, region.clusters, request.skip)
+
+  const writer = new kind.Writer(family, stages.flat(), sessions, guard, leases, retries)
+  await writer.logInAdmins(clustersOf(stages.flat()))
+  await renewCredentials(plan, stages[0] ?? [])
+  await leases.confirmForStage()
+  requireNoBlockerElsewhere(request, stages[0] ?? [])
+  const progress = newProgress(plan, change.acceptedAtStart)
+  return { ...plan, ...change, leases, retries, guard, writer, stages, progress }
+}
+
+/**
+ * Starts the admins' utilities without waiting, since that takes about as long as getting the leases.
+ * A failure shows when the session is used. With `syncUser`, it's too early to know a session's HSMs.
+ */
+function openAdminSessions(plan: Plan): void {
+  const { sessions } = plan
+  if (capabilitiesOf(sessions.client.utility).copyReplacesPassword) return
+  for (const { clusters } of expectedStages(plan).flat()) {
+    for (const { targets } of clusters) sessions.get('admin', targets).catch(() => undefined)
+  }
+}
+
+/**
+ * Runs the stages in order. A stage begins only once the previous stage's applications work again.
+ */
+async function carryOut(run: Run): Promise<void> {
+  const { family, kind, stages } = run
+  await recordDecision(run)
+  for (const [index, goals] of stages.entries()) {
+    const regions = regionNames(goals)
+    if (index > 0) requireNoPause(run, goals)
+    const later = stages.slice(index + 1).map(regionNames)
+    const runningBefore = regionNames(
+      goals.filter((goal) => goal.clusters.length > 0 && !goal.wasRefusing && !wasStopped(goal)),
+    )
+    family.operator.report({
+      type: 'stage-started',
+      stage: index + 1,
+      regions,
+      runningBefore,
+      later,
+    })
+    const stage = beginStage(run, goals)
+    if (index > 0) await prepareLaterStage(stage)
+
+    // A signal can fail the first half of a stage. What follows gets the applications running
+    // again, with the old password or the new one, so a signal has to wait for that.
+    const failure = await orError(stopAndSet(stage))
+    if (failure) {
+      noteFailure(stage, failure)
+      await family.uninterrupted(() => undoOrThrow(stage, failure))
+    } else {
+      await family.uninterrupted(() => startApplications(stage))
+      await bakeAndEnd(stage)
+    }
+    family.operator.report({ type: 'stage-ended', undone: failure !== undefined })
+    if (failure && (!kind.onlyRestoresService || failure.code === 'INTERRUPTED')) throw failure
+  }
+  if (stages.length > 1) {
+    throwIfInterrupted(family.operator.signal)
+    await run.leases.confirmAllNow()
+    await requireStillWorking(run, stages.slice(0, -1).flat())
+  }
+  await finishWayBack(run)
+}
+
+/** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */
+function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]): void {
+  throwIfInterrupted(family.operator.signal)
+  if (request.pauseBefore && regionNames(goals).includes(request.pauseBefore))
+    throw new LockstepError('PAUSE_REQUESTED', `you asked to pause before ${request.pauseBefore}`)
+  requireNoBlockerElsewhere(request, goals)
+}
+
+/** With `--all`, throws another family's blocker, unless this stage starts a stopped Region. */
+function requireNoBlockerElsewhere(request: ChangeRequest, goals: readonly RegionGoal[]): void {
+  const blocker = request.blockerElsewhere?.()
+  if (blocker && !goals.some(isStopped)) throw new LockstepError('UNFINISHED_CHANGE', blocker)
+}
+
+/**
+ * Checks again, before a later stage, that the run can go on. The earlier stages may have taken
+ * hours, and meanwhile a Region may have been lost, a session dropped or an HSM replaced.
+ */
+async function prepareLaterStage(stage: StageRun): Promise<void> {
+  const { family, goals, writer, sessions, leases } = stage
+  function failStage(error: unknown): never {
+    noteFailure(stage, error)
+    throw error
+  }
+  async function checkRegions(): Promise<void> {
+    // Ask AWS before logging in. If a Region is lost, AWS times out much sooner than a login does.
+    await leases.confirmAllNow()
+    const earlier = stage.progress.ended.filter((goal) => !hasFreshLogin(stage, goal))
+    await waitForAll<unknown>([
+      requireStillWorking(stage, earlier),
+      refreshClusters(stage).catch(failStage),
+    ])
+  }
+
+  await waitForAll<unknown>([checkRegions(), sessions.closeBroken(clustersOf(goals), family.clock)])
+  await writer.logInAdmins(clustersOf(goals)).catch(failStage)
+  await renewCredentials(stage, goals)
+  // The admin's login may have waited a long time for a signature, so check the leases again.
+  await leases.confirmForStage()
+}
+
+/**
+ * Runs the first half of a stage, which can be undone: stops the applications and sets the
+ * passwords on the HSMs. The state is written first, so that a kill can't lose a password.
+ */
+async function stopAndSet(stage: StageRun): Promise<void> {
+  // Don't wait for AWS only to stop applications: another Region may have failed by then.
+  retryIfStopped(stage)
+  await recordBegin(stage).finally(() => retryIfStopped(stage))
+  await stopAndTestSessions(stage, stage.goals)
+  // This comes first, since a cluster that is verified no longer counts as started from a backup.
+  await setInactiveUsers(stage)
+  const failure = await orError(setPasswords(stage))
+  if (failure) await stopAndRetry(stage, failure)
+  await shareKeys(stage)
+}
+
+function retryIfStopped({ goals, retries }: StageRun): void {
+  if (goals.some(isStopped)) retries.enable(regionNames(goals))
+}
+
+/**
+ * Runs `before-change`, which may take minutes, and then replaces the sessions if one has broken
+ * meanwhile. If an HSM is gone, the stage then fails before its first write, and is easy to undo.
+ */
+async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  const { family, sessions } = stage
+  if (!(await stopApplications(stage, goals))) return
+  // Each test adds to the downtime. A user's session that has broken alone only makes
+  // `setPasswords` try again, which is cheap. But if that needs signatures, they may not come, so
+  // it's better to find out before the first write.
+  const { approvers, adminMfa } = family.settings.signers
+  const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
+  const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)
+  throwIfInterrupted(family.operator.signal)
+  if (wasBroken) await reconnect(stage)
+}
+
+/**
+ * Stops the applications that were left running, and tries a failed write again. If only some of a
+ * cluster's HSMs refuse the password, lockstep first tries to repair them while applications run.
+ * But an application that is still logged in on such an HSM blocks the write.
+ * @throws {LockstepError} `failure` if stopping applications can't help, or the retry's error
+ */
+async function stopAndRetry(stage: StageRun, failure: LockstepError): Promise<void> {
+  const running = stage.goals.filter(
+    (goal) =>
+      conditionInChange(stage, goal, goal.published) === 'degraded' &&
+      !mustStop(stage, goal, goal.published, goal.credentials),
+  )
+  const isBlocked =
+    hasCode(failure, 'USER_LOGGED_IN', 'WRITE_FAILED') && !stage.leases.hasInFlightWrite
+  const canStop = stage.family.settings.hooks['before-change'] !== undefined
+  if (running.length === 0 || !isBlocked || !canStop) throw failure
+
+  await recordStop(stage, running).finally(() => retryIfStopped(stage))
+  await stopAndTestSessions(stage, running)
+  await setPasswords(stage)
+}
+
+/**
+ * Waits for `bake-time`, and ends the change in those of the stage's Regions whose applications
+ * have started.
+ * @throws {LockstepError} the first error of the other Regions
+ */
+async function bakeAndEnd(stage: StageRun): Promise<void> {
+  const { family, kind, history, goals, failures } = stage
+  const [failure] = failures.values()
+  const started = goals.filter((goal) => !failures.has(goal))
+  const bakeTimeMs = bakeTimeOf(family.settings, kind, history)
+  if (bakeTimeMs > 0 && clustersOf(started.filter(isBeingChanged)).length > 0) {
+    // The operator must hear of a stopped Region at once, so leave the wait to the next run.
+    if (failure) throw failure
+    await bake(stage, bakeTimeMs)
+    // Applications that read the secret by themselves have switched users only meanwhile.
+    await waitForAll(started.map((goal) => confirmKeys(stage, goal)))
+  }
+  await recordEnd(stage, started)
+  stage.progress.ended.push(...started)
+  if (failure) throw failure
+}

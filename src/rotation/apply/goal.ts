@@ -1,0 +1,46 @@
+import type { Credential } from '../../core/model/password.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import type { ChangingKind, Generation, RegionState } from '../../family/state/document.js'
+import { countsAsStopped } from '../../family/state/document.js'
+import type { Target } from '../../hsm/api/target.js'
+import type { ConfirmedCredential, ListedRegion } from '../model/change-context.js'
+import type { InactiveUser } from '../plan/inactive-user.js'
+
+/** A Region's goal: the passwords that the run must set there, and what it found at the start. */
+export interface RegionGoal extends ListedRegion {
+  /** The Region's clusters, as AWS has last listed them. */
+  clusters: readonly ActiveClusterWithState[]
+  readonly generation: Generation
+  /** The generation's passwords. */
+  readonly credentials: readonly Credential[]
+  /**
+   * Set for an undo that only starts applications whose passwords the state lacks. `credentials` are
+   * then those passwords, as far as the run knows them, and `generation` is that of the failed stage.
+   */
+  readonly isUnstored?: true
+  /** With `alternate`, what to set for the other user on clusters that have started from a backup. */
+  readonly inactiveToSet: readonly InactiveUser[]
+  /** What the state calls this change while it's unfinished. */
+  readonly changingKind: ChangingKind
+  /** The passwords that the Region's applications had when the run began. */
+  readonly published: readonly Credential[]
+  /** What the state's `lastPublished` should say until the change is published, and after an undo. */
+  readonly publishedId: string | null
+  /** The Region's state before this run marked its clusters as unknown. */
+  readonly before: RegionState
+  /** Whether a whole cluster refused one of the `published` passwords when the run began. */
+  readonly wasRefusing: boolean
+  /** Whether the Region's applications must stop before the passwords are set. */
+  readonly stops: boolean
+  /** The passwords that were accepted at the start of the run. Only those that name a cluster here count. */
+  readonly accepted: readonly ConfirmedCredential[]
+  /**
+   * Tells whether a target should have this password already, so that a login replaces the write.
+   */
+  needsOnlyLogin(target: Target, credential: Credential): boolean
+}
+
+/** Tells whether an earlier run had left a Region stopped when this run began. */
+export function wasStopped({ before }: RegionGoal): boolean {
+  return countsAsStopped(before)
+}

@@ -1,0 +1,130 @@
+// The logins that follow a change, and what a run can say about each Region at its end. The last
+// contact with a Region's HSMs decides whether the Region is said to work.
+
+import {
+  type ErrorCode,
+  hasCode,
+  LockstepError,
+  orError,
+  waitForAll,
+} from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { waitFor } from '../../core/io/wait.js'
+import type { Evidence, EvidenceByRegion } from '../../family/regions/condition.js'
+import { HsmFailure } from '../../hsm/api/hsm-client.js'
+import { regionNames } from '../plan/stages.js'
+import type { RegionGoal } from './goal.js'
+import { inPhase, type Run, type StageRun } from './run.js'
+import { listActiveClusters } from './set-passwords.js'
+
+const BAKE_LOGIN_EVERY_MS = 60_000
+
+/** Between two stages, a login that is younger than this isn't repeated. */
+const LOGIN_IS_FRESH_MS = 5_000
+
+/** The errors of a contact that has shown nothing about the password. */
+const NO_ANSWER: readonly ErrorCode[] = [
+  'HSM_UNREACHABLE',
+  'CLUSTER_UNUSABLE',
+  'UTILITY_FAILED',
+  'CLIENT_CONFIG_UNUSABLE',
+]
+
+/**
+ * Logs in with a Region's password on all HSMs that are active now. A session that has broken while
+ * it was idle is replaced first, so an error really says something about the Region.
+ * @throws {LockstepError} `LOGIN_REFUSED`, or any other error of the login
+ */
+export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
+  const { family, sessions, writer, progress } = run
+  if (goal.clusters.length === 0) return
+  const [clusters] = await Promise.all([
+    listActiveClusters(run, goal),
+    sessions.closeBroken(goal.clusters, family.clock, 'user'),
+  ])
+  const result = await orError(waitForAll(clusters.map((cluster) => writer.verifyAgain(cluster))))
+  const error = result instanceof LockstepError ? result : null
+  if (error?.code !== 'INTERRUPTED') progress.lastContact.set(goal.region.name, error)
+  if (error) throw error
+}
+
+/**
+ * Logs in once more in Regions whose applications are running. Their HSMs may have stopped answering
+ * since, or an application that was slow to restart may have locked the user with the old password.
+ */
+export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
+  await waitForAll(goals.map((goal) => logInAgain(run, goal)))
+}
+
+/** Tells whether a Region has just accepted its passwords, and nothing has cast doubt on that. */
+export function hasFreshLogin({ family, writer, progress }: Run, goal: RegionGoal): boolean {
+  const at = writer.verifiedAt(goal.clusters.flatMap(({ targets }) => targets)) ?? 0
+  const isFresh = family.clock.now() - at < LOGIN_IS_FRESH_MS
+  return isFresh && progress.lastContact.get(goal.region.name) === null
+}
+
+/**
+ * Waits for `bake-time` while applications run, and then logs in once more. No check can log in
+ * while this run has the leases, so the run itself looks every minute for a locked user, in the
+ * Regions of this stage and of the earlier ones.
+ */
+export function bake(stage: StageRun, limitMs: number): Promise<void> {
+  const { family, goals, sessions, leases, progress } = stage
+  const end = family.clock.now() + limitMs
+  async function watch(): Promise<boolean> {
+    if (family.clock.now() >= end) return true
+    await waitForAll([...progress.ended, ...goals].map((goal) => requireUnlocked(stage, goal)))
+    return false
+  }
+
+  return inPhase(stage, { phase: 'bake' }, async () => {
+    // No admin should stay logged in for that long.
+    await sessions.close()
+    const what = 'the bake time to end'
+    await waitFor(family, { what, limitMs, pollMs: BAKE_LOGIN_EVERY_MS, isOver: watch })
+    await leases.confirm(regionNames(goals))
+    await requireStillWorking(stage, goals)
+  })
+}
+
+/** Logs in again, but lets a Region pass that doesn't answer just now. */
+export async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
+  // A run that has taken over may have set another password, and the login would count as failed.
+  const unconfirmed = await orError(stage.leases.confirm([goal.region.name]))
+  if (unconfirmed?.code === 'IN_USE') throw unconfirmed
+  if (unconfirmed) return
+  const error = await orError(logInAgain(stage, goal))
+  if (error && !hasCode(error, ...NO_ANSWER)) throw error
+}
+
+/**
+ * Notes an error of a stage's work on its HSMs, if it casts doubt on whether they answer. It counts
+ * against the stage's Regions, and against the Region that it names, which with `syncUser` may be
+ * that of the source.
+ */
+export function noteFailure({ goals, leases, progress }: StageRun, error: unknown): void {
+  if (!(error instanceof LockstepError)) return
+  if (!hasCode(error, ...NO_ANSWER) && !leases.hasInFlightWrite) return
+  const named = error instanceof HsmFailure ? [error.where.region] : []
+  for (const region of [...regionNames(goals), ...named]) progress.lastContact.set(region, error)
+}
+
+/**
+ * Returns what a run has seen of each Region. The plan's listings are left out, since they may show
+ * a locked user that the run has unlocked.
+ */
+export function evidenceOfRun({ regions, progress }: Run): EvidenceByRegion {
+  function contactWith(name: RegionName): Evidence['contact'] {
+    const error = progress.lastContact.get(name)
+    if (error === null) return 'accepted'
+    const isOwn = error instanceof HsmFailure && error.where.region === name
+    return isOwn && error.code === 'HSM_UNREACHABLE' ? 'unreachable' : undefined
+  }
+
+  return new Map(
+    regionNames(regions).map((name) => {
+      const lacksKeys = progress.findings.some(({ region }) => region === name)
+      return [name, { contact: contactWith(name), lacksKeys }]
+    }),
+  )
+}

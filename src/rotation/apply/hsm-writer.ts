@@ -1,0 +1,482 @@
+import { cached } from '../../core/collections.js'
+import { hasCode, LockstepError, Message, Quotation, waitForAll } from '../../core/errors/errors.js'
+import type { HsmId, RegionName } from '../../core/ids.js'
+import { waitFor } from '../../core/io/wait.js'
+import { hsmIdsOf } from '../../core/model/cluster.js'
+import { findUser, formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
+import type { Credential } from '../../core/model/password.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { type FailedLogin, hasRefused, refusedError } from '../../family/logins/login.js'
+import type { LoginGuard } from '../../family/logins/login-guard.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import { includesCredential } from '../../family/secrets/credentials.js'
+import type { FamilySettings } from '../../family/settings/settings.js'
+import { type RegionState, setUserRecord, userRecord } from '../../family/state/document.js'
+import { wasVerified } from '../../family/state/history.js'
+import { capabilitiesOf } from '../../hsm/api/capabilities.js'
+import {
+  type CommandResult,
+  type HsmSession,
+  isRefusedAsLoggedIn,
+  type TokenKey,
+  type WriteOptions,
+} from '../../hsm/api/hsm-client.js'
+import type { SessionPool } from '../../hsm/api/session-pool.js'
+import { formatTarget, locationOf, type Target, type TargetId } from '../../hsm/api/target.js'
+import { canSyncUser } from '../../hsm/users/copy-rules.js'
+import { lacksUser, requireRotatable } from '../../hsm/users/listed-users.js'
+import type { RegionGoal } from './goal.js'
+import type { Leases } from './leases.js'
+import type { Retries } from './retries.js'
+
+const LOGOUT_POLL_MS = 5_000
+
+/**
+ * Some targets of one cluster, which are set in turn. A target is what one write reaches: a whole
+ * cluster with CloudHSM CLI, or a single HSM with CMU.
+ */
+export interface ClusterTargets {
+  readonly cluster: ActiveClusterWithState
+  readonly targets: readonly Target[]
+}
+
+/** One password for one target, with the session of its admin. */
+interface Write {
+  readonly session: HsmSession
+  readonly cluster: ActiveClusterWithState
+  readonly target: Target
+  readonly credential: Credential
+}
+
+type WriteFailure = Exclude<CommandResult, { kind: 'done' }>
+
+/** Sets passwords on HSMs, and verifies each by a login. The methods throw `LockstepError`. */
+export class HsmWriter {
+  /** Whether this writer copies a user from a verified HSM, if the utility can. */
+  static readonly copiesUsers: boolean = true
+
+  readonly #verifiedAt = new Map<HsmId, number>()
+  readonly #approvedBy = new Map<TargetId, string[]>()
+  readonly #sent = new Set<string>()
+  readonly #loggedIn = new WeakSet<HsmSession>()
+  /** Whether a verified HSM is copied to the others, if the utility can do that. */
+  #mayCopy = true
+
+  /** @param goals the Regions' goals, in the order in which they will be set */
+  constructor(
+    protected readonly family: OpenFamily,
+    private readonly goals: readonly RegionGoal[],
+    protected readonly sessions: SessionPool,
+    protected readonly guard: LoginGuard,
+    private readonly leases: Leases,
+    private readonly retries: Retries,
+  ) {}
+
+  /**
+   * Returns when the last of these targets was verified, in milliseconds since 1970. Null if any of
+   * them hasn't accepted all its passwords yet.
+   */
+  verifiedAt(targets: readonly Target[]): number | null {
+    const times = hsmIdsOf(targets).map((hsmId) => this.#verifiedAt.get(hsmId))
+    return times.every((time) => time !== undefined) ? Math.max(...times) : null
+  }
+
+  /** Returns who has signed the writes on these targets, or undefined if there was no quorum. */
+  approvedBy(targets: readonly Target[]): string[] | undefined {
+    const names = new Set(targets.flatMap(({ id }) => this.#approvedBy.get(id) ?? []))
+    return names.size > 0 ? [...names].sort() : undefined
+  }
+
+  /** Tells whether a command that changes this user was sent to a target, even if it failed. */
+  hasSent(target: Target, user: HsmUserRef): boolean {
+    return this.#sent.has(`${target.id} ${formatUser(user)}`)
+  }
+
+  /** Returns the Regions from which `syncUser` would copy to these clusters, or else their own. */
+  sourcesOf(clusters: readonly ActiveClusterWithState[]): RegionName[] {
+    return clusters.map((cluster) => this.#syncSourceOf(cluster).region)
+  }
+
+  /** From now on, sets each password by itself, so that no write needs another cluster. */
+  stopCopying(): void {
+    this.#mayCopy = false
+  }
+
+  /**
+   * Logs the admin in on those of these clusters where it isn't logged in yet. The first cluster
+   * and the sources of `syncUser` go first, one at a time, so that a wrong password costs only one
+   * failed login.
+   */
+  async logInAdmins(clusters: readonly ActiveClusterWithState[]): Promise<void> {
+    await waitForAll(clusters.map((cluster) => this.#connect(cluster)))
+    const origins = clusters.filter((one) =>
+      clusters.some((other) => other !== one && this.#syncSourceOf(other) === one),
+    )
+    for (const cluster of [...clusters.slice(0, 1), ...origins]) await this.#logInAdmin(cluster)
+    await waitForAll(clusters.map((cluster) => this.#logInAdmin(cluster)))
+  }
+
+  /**
+   * Marks the users' passwords as unknown on a Region's clusters. The state must say so before the
+   * first write, since the run may stop halfway.
+   */
+  markUnknown(draft: RegionState, { region, credentials }: RegionGoal): void {
+    for (const { clusterId } of region.clusters) {
+      for (const { user } of credentials)
+        setUserRecord(draft, clusterId, user, { generation: null })
+    }
+  }
+
+  /**
+   * Sets and verifies the targets that aren't verified yet: one target first, and then all clusters
+   * in parallel.
+   */
+  async setClusters(clusters: readonly ActiveClusterWithState[]): Promise<void> {
+    const [first] = this.unverifiedTargets(clusters)
+    if (first === undefined) return
+    await this.setTargets({ ...first, targets: this.firstTargets(first) })
+    await waitForAll(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
+  }
+
+  /** Sets and verifies a password that isn't part of the cluster's goal. */
+  async setOtherUser(cluster: ActiveClusterWithState, credential: Credential): Promise<void> {
+    const session = await this.#logInAdmin(cluster)
+    for (const target of cluster.targets) {
+      requireRotatable({ target, users: await session.listUsers(target) }, credential.user)
+      await this.changePassword({ session, cluster, target, credential })
+    }
+  }
+
+  /** Returns the targets of these clusters that haven't accepted all their passwords yet. */
+  unverifiedTargets(clusters: readonly ActiveClusterWithState[]): ClusterTargets[] {
+    return clusters
+      .map((cluster) => {
+        const targets = cluster.targets.filter((target) => this.verifiedAt([target]) === null)
+        return { cluster, targets }
+      })
+      .filter(({ targets }) => targets.length > 0)
+  }
+
+  /**
+   * Logs in on a cluster that should have its passwords by now.
+   * @throws {LockstepError} `LOGIN_REFUSED` if it doesn't accept them
+   */
+  async verifyAgain(cluster: ActiveClusterWithState): Promise<void> {
+    for (const target of cluster.targets) {
+      for (const credential of this.goalOf(cluster).credentials) {
+        // An undo leaves a target alone that got no write, even if it has refused this password.
+        const isRefused = hasRefused(cluster, credential, target)
+        if (isRefused && this.verifiedAt([target]) === null) throw refusedError(target, credential)
+        const failure = await this.guard.verifyLogin(cluster, target, credential)
+        if (failure === null) continue
+        this.#forgetVerified(cluster)
+        throw refusedError(target, credential, failure).withRemedy(
+          "They may read a cached copy of the secret, as with External Secrets or AWS's caching clients. Let after-change refresh that copy before it starts them.",
+        )
+      }
+      this.markVerified(target)
+    }
+  }
+
+  /**
+   * Lists the keys that a user sees with a password that was just verified. Requires CloudHSM CLI.
+   * @throws {LockstepError} `LOGIN_REFUSED` if the cluster no longer accepts the password
+   */
+  async listKeys(
+    cluster: ActiveClusterWithState,
+    credential: Credential,
+  ): Promise<readonly TokenKey[]> {
+    try {
+      return await this.guard.listKeys(cluster, credential)
+    } catch (error) {
+      if (hasCode(error, 'LOGIN_REFUSED')) this.#forgetVerified(cluster)
+      throw error
+    }
+  }
+
+  /**
+   * Returns the targets to set before all others. If the change can't work, it then fails in only
+   * one place.
+   */
+  protected firstTargets({ targets }: ClusterTargets): readonly Target[] {
+    return targets.slice(0, 1)
+  }
+
+  protected async setTargets({ cluster, targets }: ClusterTargets): Promise<void> {
+    for (const target of targets) {
+      for (const credential of this.goalOf(cluster).credentials) {
+        const subject = { cluster, target, credential }
+        if (await this.#hasAlready(subject)) continue
+        // Usually the admin is logged in already, but not in an undo, or for an HSM that is new.
+        const write = { ...subject, session: await this.#logInAdmin(cluster) }
+        if (!(await this.#syncUser(write))) await this.changePassword(write)
+      }
+      this.markVerified(target)
+    }
+  }
+
+  protected markVerified({ hsms }: Target): void {
+    for (const { hsmId } of hsms) this.#verifiedAt.set(hsmId, this.family.clock.now())
+  }
+
+  /** Call this after a refusal. Recording the cluster as verified would erase it from the state. */
+  #forgetVerified(cluster: ActiveClusterWithState): void {
+    // The goal may still list HSMs that AWS has replaced since.
+    const listed = this.goalOf(cluster).clusters.filter(
+      (one) => one.clusterId === cluster.clusterId,
+    )
+    const targets = [cluster, ...listed].flatMap((one) => one.targets)
+    for (const hsmId of hsmIdsOf(targets)) this.#verifiedAt.delete(hsmId)
+  }
+
+  /**
+   * Tells whether a target has the password already, so that it needs no write. A login confirms
+   * that, but is tried only if the goal expects it to succeed.
+   */
+  async #hasAlready(subject: Omit<Write, 'session'>): Promise<boolean> {
+    const { cluster, target, credential } = subject
+    if (!this.goalOf(cluster).needsOnlyLogin(target, credential)) return false
+    if (hasRefused(cluster, credential, target)) return false
+    return (await this.#verify(subject, 'verified')) === null
+  }
+
+  /**
+   * Copies the user from a verified HSM with `syncUser`, and verifies the password. Returns false
+   * if copying isn't safe or didn't bring the password.
+   */
+  async #syncUser(write: Write): Promise<boolean> {
+    const { cluster, credential } = write
+    const [from] = this.#syncSourceOf(cluster).targets
+    if (!this.#mayCopy || this.verifiedAt([from]) === null) return false
+    // `syncUser` may report success and copy nothing. If this user was refused here before, don't
+    // risk it: each run would add a failed login, until the user is locked.
+    if (userRecord(cluster.state.document, cluster.clusterId, credential.user).refused.length > 0)
+      return false
+    if ((await this.#copy(write, from)) !== null) return false
+    return (await this.#verify(write, 'verified')) === null
+  }
+
+  /** Sends `syncUser`, unless that isn't safe. Returns null for success. */
+  async #copy(write: Write, from: Target): Promise<WriteFailure | 'not-sent' | null> {
+    const { session, target, credential } = write
+    if (from.id === target.id) return 'not-sent'
+    // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
+    const quorum = await session.quorum(target)
+    if (quorum.change > 1 || quorum.replicate > 1) return 'not-sent'
+    const row = findUser(await session.listUsers(from), credential.user)
+    if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return 'not-sent'
+    return this.#send(write, [target.region, from.region], (options) =>
+      session.replicate(from, target, row, options),
+    )
+  }
+
+  /** Sets a password, and returns only if the target has then accepted a login with it. */
+  protected async changePassword(write: Write): Promise<void> {
+    let failure = await this.#setOrCreate(write)
+    // The target may have the password although the write failed: an application that is logged in
+    // blocks even a write that would change nothing.
+    if (failure && this.#isLikelyThere(write) && (await this.#verify(write, 'accepted')) === null) {
+      if (isRefusedAsLoggedIn(failure)) this.#warnIfNotStopped(write)
+      return
+    }
+    if (isRefusedAsLoggedIn(failure)) {
+      await waitFor(this.family, {
+        what: `${write.credential.user.name} to log out of ${formatTarget(write.target)}`,
+        limitMs: this.family.settings.waitForLogoutMs,
+        pollMs: LOGOUT_POLL_MS,
+        isOver: async () => {
+          failure = await this.#setOrCreate(write)
+          return !isRefusedAsLoggedIn(failure)
+        },
+      })
+    }
+    if (failure) throw writeError(this.family, write, failure)
+    const failedLogin = await this.#verify(write, 'verified')
+    if (failedLogin) throw refusedError(write.target, write.credential, failedLogin)
+  }
+
+  /**
+   * Warns that the user is still logged in although `before-change` has run. This is how
+   * `repair --restart` finds an application that would block the next rotation.
+   */
+  #warnIfNotStopped({ cluster, target, credential }: Write): void {
+    const { settings, operator } = this.family
+    if (!this.goalOf(cluster).stops || !settings.hooks['before-change']) return
+    const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
+    operator.report({ type: 'warning', message })
+  }
+
+  /** Sets the password, and creates the user if the target lacks it. Returns null for success. */
+  async #setOrCreate(write: Write): Promise<WriteFailure | null> {
+    const { session, cluster, target, credential } = write
+    const failure = await this.#sendPassword(write, 'setPassword')
+    if (failure === null || !lacksUser(await session.listUsers(target), credential.user))
+      return failure
+    // Keys belong to a crypto user's ID, which a new user may not get again. So copy it if possible.
+    const [source] = this.#syncSourceOf(cluster).targets
+    const others = credential.user.type === 'CU' ? new Set([...cluster.targets, source]) : []
+    for (const from of others) {
+      const notCopied = await this.#copy(write, from)
+      if (notCopied !== 'not-sent') return notCopied ?? this.#sendPassword(write, 'setPassword')
+    }
+    const notCreated = await this.#sendPassword(write, 'createUser')
+    // Some of the cluster's HSMs may have had the user already. Creating it doesn't change the
+    // password there, so set the password again.
+    return notCreated ?? this.#sendPassword(write, 'setPassword')
+  }
+
+  #sendPassword(write: Write, command: 'setPassword' | 'createUser'): Promise<WriteFailure | null> {
+    const { session, target, credential } = write
+    return this.#send(write, [target.region], (options) =>
+      session[command](target, credential.user, credential.password, options),
+    )
+  }
+
+  /**
+   * Tells whether a target probably has this password, so that a login is worth trying after a
+   * failed write. Any other login would probably fail, and repeated runs would lock the user.
+   */
+  #isLikelyThere({ cluster, target, credential }: Write): boolean {
+    const { published, before } = this.goalOf(cluster)
+    if (hasRefused(cluster, credential, target)) return false
+    return (
+      includesCredential(published, credential) ||
+      wasVerified(before, cluster.clusterId, credential)
+    )
+  }
+
+  /**
+   * Sends one command, after confirming the leases. Returns null for success, or else the failure.
+   * If no answer comes, it notes that the write may still arrive, and throws.
+   * @param regions the Regions whose leases the command needs. For `syncUser` that includes the
+   * source's Region, since a run that has taken over there may have set another password.
+   */
+  async #send(
+    write: Write,
+    regions: readonly RegionName[],
+    send: (options: WriteOptions) => Promise<CommandResult>,
+  ): Promise<WriteFailure | null> {
+    const { operator, clock } = this.family
+    const { target, credential } = write
+    await this.guard.awaitLogout(target.clusterId)
+    let sentAt: number | undefined
+    try {
+      const answer = await send({
+        beforeSend: async (command, approvedBy = []) => {
+          await this.leases.confirm(regions)
+          sentAt = clock.now()
+          this.#sent.add(`${target.id} ${formatUser(credential.user)}`)
+          cached(this.#approvedBy, target.id, () => []).push(...approvedBy)
+          operator.report({
+            type: 'write',
+            command,
+            user: formatUser(credential.user),
+            ...locationOf(target),
+          })
+        },
+      })
+      if (answer.kind === 'unknown') throw writeError(this.family, write, answer)
+      return answer.kind === 'done' ? null : answer
+    } catch (error) {
+      if (sentAt !== undefined) this.leases.noteInFlightWrite(target.region, sentAt)
+      throw error
+    }
+  }
+
+  /** Logs in, and returns null for success, or else the failure. */
+  async #verify(
+    { cluster, target, credential }: Omit<Write, 'session'>,
+    type: 'verified' | 'accepted',
+  ): Promise<FailedLogin | null> {
+    const failure = await this.guard.verifyLogin(cluster, target, credential)
+    if (failure === null)
+      this.family.operator.report({
+        type,
+        user: formatUser(credential.user),
+        ...locationOf(target),
+      })
+    return failure
+  }
+
+  /** Returns the cluster's admin session, and logs in there the first time. */
+  async #logInAdmin(cluster: ActiveClusterWithState): Promise<HsmSession> {
+    const session = await this.#adminSession(cluster)
+    if (this.#loggedIn.has(session)) return session
+    // This reads `admin-state` from AWS. A try that failed may have left the admin logged in.
+    await this.retries.keepTrying(cluster.region, async (isRepeated) => {
+      if (isRepeated) await session.logout()
+      await this.guard.logInAdmin(session, cluster)
+    })
+    // `syncUser` needs the admin on both of its HSMs.
+    const origin = this.#syncSourceOf(cluster)
+    if (origin !== cluster) await this.guard.logInAdmin(session, origin, [origin.targets[0]])
+    await session.prepareWrites?.(cluster.targets[0])
+    this.#loggedIn.add(session)
+    return session
+  }
+
+  /**
+   * Opens a cluster's sessions and reads the quorum, which the admin's session remembers. Clusters
+   * can do this in parallel, so that `prepareWrites` needn't read it for one after another.
+   */
+  async #connect(cluster: ActiveClusterWithState): Promise<void> {
+    const quorum = this.#adminSession(cluster).then((admin) => admin.quorum(cluster.targets[0]))
+    await waitForAll<unknown>([quorum, this.sessions.get('user', cluster.targets)])
+  }
+
+  /**
+   * Returns a cluster's admin session. With CMU, the session also includes the HSM that `syncUser`
+   * copies from.
+   */
+  #adminSession(cluster: ActiveClusterWithState): Promise<HsmSession> {
+    const [from] = this.#syncSourceOf(cluster).targets
+    return this.sessions.get('admin', [...new Set([from, ...cluster.targets])])
+  }
+
+  /**
+   * Returns the cluster whose first HSM is the source of `syncUser`: the run's first cluster that
+   * gets the same generation. If no password is copied, it returns `cluster` itself.
+   */
+  #syncSourceOf(cluster: ActiveClusterWithState): ActiveClusterWithState {
+    const { copyReplacesPassword } = capabilitiesOf(this.sessions.client.utility)
+    if (!this.#mayCopy || !copyReplacesPassword) return cluster
+    const { id } = this.goalOf(cluster).generation
+    const alike = this.goals.filter(({ generation }) => generation.id === id)
+    return alike.flatMap(({ clusters }) => clusters)[0] ?? cluster
+  }
+
+  protected goalOf(cluster: ActiveClusterWithState): RegionGoal {
+    const goal = this.goals.find(({ region }) => region.name === cluster.region)
+    if (goal === undefined) throw new Error(`${cluster.region} isn't part of this change`)
+    return goal
+  }
+}
+
+function writeError(
+  { settings }: OpenFamily,
+  { target, credential }: Write,
+  failure: WriteFailure,
+): LockstepError {
+  const where = formatTarget(target)
+  const user = credential.user.name
+  if (isRefusedAsLoggedIn(failure)) {
+    return new LockstepError(
+      'USER_LOGGED_IN',
+      new Message(`${user} is logged in on ${where}`, new Quotation(failure.text)),
+      logoutRemedy(settings, credential),
+    )
+  }
+  return new LockstepError(
+    'WRITE_FAILED',
+    new Message(`${where} didn't confirm the change of ${user}`, new Quotation(failure.text)),
+  )
+}
+
+function logoutRemedy({ alternate, hooks }: FamilySettings, { user }: Credential): string {
+  if (user.type !== 'CU') return "End its sessions of AWS's utility, on every host."
+  if (alternate)
+    return 'Restart the applications that still have this user, so that they read the secret again.'
+  return hooks['before-change']
+    ? 'Your before-change hook has missed an application that uses this user. Find it, and stop it.'
+    : 'Stop every application that logs in as this user, or let a before-change hook do that.'
+}

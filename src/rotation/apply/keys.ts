@@ -1,0 +1,196 @@
+// With `alternate`, applications switch to another user, who needs the same keys.
+
+import {
+  type Detail,
+  hasCode,
+  LockstepError,
+  Message,
+  orError,
+  Quotation,
+  waitForAll,
+} from '../../core/errors/errors.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import type { Credential } from '../../core/model/password.js'
+import { counted, formatList } from '../../core/text/format.js'
+import { keysDetail } from '../../family/keys/key-findings.js'
+import { isPublic, verifiedCredentials } from '../../family/keys/keys.js'
+import { shareOwnKeys } from '../../family/keys/share-keys.js'
+import { noKeysError } from '../../family/logins/login.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import type { Finding } from '../../family/results/findings.js'
+import { credentialFor, credentialsOf } from '../../family/secrets/credentials.js'
+import { rulesOfLastDecision } from '../../family/state/decisions.js'
+import { isUnfinished, rollbackToSuggest } from '../../family/state/history.js'
+import { wasRefused } from '../../family/state/refusals.js'
+import type { InactiveUser } from '../plan/inactive-user.js'
+import type { RegionGoal } from './goal.js'
+import { inPhase, isBeingChanged, type StageRun } from './run.js'
+import { listActiveClusters, reconnect } from './set-passwords.js'
+import { recordInactive } from './state-writes.js'
+
+/** The way out if lockstep can't log in as the inactive user, who then gets a new password. */
+const ROTATION = { needs: 'inactive-password', remedy: null } as const
+
+/**
+ * Sets the inactive user's password on the clusters that have started from a backup. Applications
+ * don't need that to log in, so a failure is only a finding.
+ */
+export async function setInactiveUsers(stage: StageRun): Promise<void> {
+  for (const goal of stage.goals) {
+    for (const inactive of goal.inactiveToSet) await setInactiveUser(stage, goal, inactive)
+  }
+}
+
+async function setInactiveUser(
+  stage: StageRun,
+  goal: RegionGoal,
+  inactive: InactiveUser,
+): Promise<void> {
+  const { cluster, credential, isSuspect } = inactive
+  function noteNotSet(...reason: readonly Detail[]): void {
+    const headline = `${credential.user.name} may still have its backup's password on ${formatCluster(cluster)}`
+    noteKeysAtRisk(stage, cluster, new Message(headline, ...reason), ROTATION)
+  }
+
+  if (isSuspect)
+    return noteNotSet("Another cluster refuses its newest one, so lockstep didn't set that.")
+  const set = () => stage.writer.setOtherUser(cluster, credential)
+  const error = await orError(inPhase(stage, { phase: 'set' }, set))
+  if (error === undefined) return recordInactive(stage, goal, inactive)
+  if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
+  noteNotSet(...error.text.lines)
+  await reconnect(stage)
+}
+
+/**
+ * Shares the former user's keys before applications get the next user. Only a rotation stops if that
+ * fails. Other changes are urgent, and `shareKeysAgain` reports what is left.
+ * @throws {LockstepError} `KEYS_MISSING` for a key that a rotation can't share
+ */
+export async function shareKeys(stage: StageRun): Promise<void> {
+  const { history, kind, goals } = stage
+  const isRotation = rulesOfLastDecision(history).needsSameKeys && !kind.onlyRestoresService
+  async function shareIn(goal: RegionGoal): Promise<void> {
+    const isSwitching = !goal.credentials.some(({ user }) => credentialFor([user], goal.published))
+    for (const cluster of goal.clusters) {
+      const error = await shareOnCluster(stage, goal, cluster)
+      // Rotating is the way out if the former user is locked, so that must not stop it.
+      if (error && isRotation && isSwitching && error.code !== 'LOGIN_REFUSED') throw error
+    }
+  }
+  await waitForAll(goals.map(shareIn))
+}
+
+/**
+ * Shares the keys that applications have made as the former user since the switch began, and adds a
+ * finding for each cluster on which they may lack a key.
+ *
+ * This misses the keys on a skipped HSM, and those that the former user makes after `after-change`
+ * and `bake-time` have ended. The next `check` finds them.
+ * @throws {LockstepError} if a cluster doesn't answer, or refuses the applications' password
+ */
+export async function shareKeysAgain(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const { family, request } = stage
+  const [next] = goal.credentials
+  if (!family.settings.alternate || next === undefined) return
+  for (const cluster of await listActiveClusters(stage, goal)) {
+    const error = await shareOnCluster(stage, goal, cluster)
+    if (error?.code === 'HSM_UNREACHABLE') throw error
+    if (error) {
+      const check = {
+        instruction: 'See which keys are missing:',
+        command: family.command('check', { skip: request.skip.names }),
+      }
+      const message = error.text.withDetails(
+        `So ${next.user.name} may lack some of the other user's keys there.`,
+      )
+      noteKeysAtRisk(
+        stage,
+        cluster,
+        message,
+        error.code === 'LOGIN_REFUSED' ? ROTATION : { remedy: check },
+      )
+    } else if (await seesNoKey(stage, cluster, next)) {
+      const { text, remedy } = noKeysError(next.user.name, cluster)
+      noteKeysAtRisk(stage, cluster, text, { remedy })
+    }
+  }
+}
+
+async function seesNoKey(
+  { writer, progress }: StageRun,
+  cluster: ActiveClusterWithState,
+  credential: Credential,
+): Promise<boolean> {
+  if (progress.bothSeeKeys.has(cluster.clusterId)) return false
+  return (await writer.listKeys(cluster, credential)).every(isPublic)
+}
+
+/**
+ * Returns the credential of the user whose keys must be shared on a cluster, if there is one. A run
+ * that finishes an earlier change shares in every Region, since it can't know how far that has got.
+ */
+function formerCredential(
+  { family: { settings }, history, stages }: StageRun,
+  goal: RegionGoal,
+  { clusterId, state: { document } }: ActiveClusterWithState,
+): Credential | undefined {
+  const isResuming = stages.flat().some(({ before }) => isUnfinished(before))
+  const isNeeded = isResuming || isBeingChanged(goal) || goal.inactiveToSet.length > 0
+  if (!settings.alternate || !isNeeded) return undefined
+  const candidates = [
+    ...goal.published,
+    ...verifiedCredentials(settings, document, clusterId),
+    ...credentialsOf(settings, rollbackToSuggest(history)),
+  ].filter(({ user }) => !credentialFor([user], goal.credentials))
+  return candidates.find((one) => !wasRefused(document, { clusterId }, one)) ?? candidates[0]
+}
+
+/**
+ * Shares the former user's keys on one cluster, and returns why that has failed, or null.
+ * @throws {LockstepError} if the stage can't go on, for example because the next user is refused
+ */
+async function shareOnCluster(
+  stage: StageRun,
+  goal: RegionGoal,
+  cluster: ActiveClusterWithState,
+): Promise<LockstepError | null> {
+  const { family, guard, writer, leases, progress } = stage
+  const [next] = goal.credentials
+  const credential = formerCredential(stage, goal, cluster)
+  if (next === undefined || credential === undefined) return null
+  const sharing = {
+    operator: family.operator,
+    guard,
+    user: next.user,
+    listTheirs: () => writer.listKeys(cluster, next),
+    beforeSend: () => leases.confirm([cluster.region]),
+  }
+  const result = await orError(shareOwnKeys({ cluster, credential }, sharing))
+  if (result instanceof LockstepError) {
+    // An HSM that has only just joined looks the same. The run then pauses, which is safe.
+    const isNextRefused = writer.verifiedAt(cluster.targets) === null
+    if (isNextRefused || hasCode(result, 'IN_USE', 'INTERRUPTED')) throw result
+    return result
+  }
+
+  const { needed, unshared, refusals } = result
+  if (needed.length > unshared.length) progress.bothSeeKeys.add(cluster.clusterId)
+  if (unshared.length === 0) return null
+  const owners = new Set(unshared.map(({ owner }) => owner ?? 'another user'))
+  const message = new Message(
+    `lockstep can't share ${counted(unshared.length, 'key')} of ${formatList([...owners])} with ${next.user.name} on ${formatCluster(cluster)}`,
+    keysDetail(unshared),
+    ...refusals.map((words) => new Quotation(words)),
+  )
+  return new LockstepError('KEYS_MISSING', message, 'Share them in CloudHSM CLI, as their owner.')
+}
+
+function noteKeysAtRisk(
+  { progress }: StageRun,
+  { region }: ActiveClusterWithState,
+  message: Message,
+  wayOut: Pick<Finding, 'remedy' | 'needs'>,
+): void {
+  progress.findings.push({ code: 'KEYS_MISSING', severity: 'error', region, message, ...wayOut })
+}

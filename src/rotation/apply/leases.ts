@@ -1,0 +1,267 @@
+import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
+import pLimit from 'p-limit'
+import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { type Clock, isoTime } from '../../core/io/clock.js'
+import { ownProcessIdentity } from '../../core/os/process-identity.js'
+import { formatList } from '../../core/text/format.js'
+import { ForeignText } from '../../core/text/printable.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import type { Region } from '../../family/regions/region.js'
+import type { Outage, RegionState } from '../../family/state/document.js'
+import { isSameOutage, openOutage } from '../../family/state/outages.js'
+import { type StoredState, TakenOver } from '../../family/state/stored-state.js'
+import { inFlightOnTaking, withInFlightWrite } from '../plan/in-flight-writes.js'
+import type { Retries } from './retries.js'
+
+/**
+ * A lease lasts this long plus the response timeout, so that its holder's commands have timed out
+ * by the time it expires.
+ */
+const LEASE_MS = 15 * 60_000
+const RENEW_AFTER_MS = 7 * 60_000
+/** How long a confirmation of a lease is trusted before the state must be read again. */
+const CONFIRMED_FOR_MS = 5_000
+/** Clusters that are set at the same time share a confirmation that is no older than this. */
+const SHARED_FOR_MS = 1_000
+const CONFIRM_ATTEMPTS = 3
+
+/**
+ * One run's leases. A lease is a lock with an expiry time, kept in a Region's state, that lets only
+ * this run make changes there. Each lease is renewed and confirmed separately, so a stage can
+ * finish even if another Region is lost. Always call `release`, even if `take` has failed.
+ */
+export class Leases {
+  readonly #holder = `${hostname()}, process ${process.pid}, run ${randomBytes(4).toString('hex')}`
+  readonly #held = new Map<RegionName, Lease>()
+
+  constructor(
+    private readonly family: OpenFamily,
+    private readonly responseTimeoutMs: number,
+    private readonly retries: Retries,
+  ) {}
+
+  /**
+   * Takes the leases, even from other runs, provided that no state was written since the plan read
+   * it. They're taken in order of the Regions' names, so that if two runs start together, one of
+   * them gets all the leases.
+   * @param attempt a scheduled job's attempt number, or 0 for a person's run. It's stored with the
+   * lease, so the attempt counts even if the run is killed.
+   * @throws {LockstepError} `IN_USE` if a state has changed since the plan
+   */
+  async take(regions: readonly Region[], attempt = 0): Promise<void> {
+    for (const { name, state } of regions.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+      const lease = new Lease(state, this.#holder, this.family.clock, this.responseTimeoutMs)
+      await lease.take(attempt)
+      this.#held.set(name, lease)
+    }
+  }
+
+  /**
+   * Confirms that this run still has these Regions' leases. Call it before each write to an HSM or
+   * a secret there, and before each hook for them. While applications are stopped, it waits out a
+   * fault of AWS, which can take minutes.
+   * @throws {LockstepError} `IN_USE`, `INTERRUPTED`, or the error of a Region that doesn't answer
+   */
+  async confirm(regions: readonly RegionName[]): Promise<void> {
+    const { retries } = this
+    const urgent = regions.filter((region) => retries.isEnabled(region))
+    await waitForAll(
+      urgent.map((one) => retries.keepTrying(one, () => this.#confirmTogether([one]))),
+    )
+    // That wait may have let another Region's confirmation grow old.
+    await this.#confirmTogether(regions)
+  }
+
+  /**
+   * Confirms all leases, and that no person has failed over since they were taken. A failover leaves
+   * the lease of a Region that is changing, so that the stage there can end.
+   * @throws {LockstepError} as `confirm` does
+   */
+  async confirmForStage(): Promise<void> {
+    await this.confirm([...this.#held.keys()])
+    if ([...this.#held.values()].some((lease) => lease.hasNewOutage))
+      throw new TakenOver('IN_USE', `a failover has taken over ${this.family.settings.name}`)
+  }
+
+  async #confirmTogether(regions: readonly RegionName[]): Promise<void> {
+    const { clock } = this.family
+    const leases = regions.map((region) => this.#leaseOf(region))
+    // A confirmation's age counts from when its request was sent. So it can be too old by the time
+    // that its own answer, or another Region's, has arrived. Then all are repeated.
+    for (let attempt = 0; ; attempt++) {
+      if (leases.every((lease) => clock.now() - lease.confirmedAt <= CONFIRMED_FOR_MS)) break
+      if (attempt === CONFIRM_ATTEMPTS) {
+        const message = `the state in ${formatList(regions, 'or')} answers too slowly to rule out another run`
+        throw new LockstepError('AWS_UNREACHABLE', message)
+      }
+      await waitForAll(leases.map((lease) => lease.confirmSince(clock.now() - SHARED_FOR_MS)))
+    }
+    throwIfInterrupted(this.family.operator.signal)
+  }
+
+  /**
+   * Confirms every lease with a new request, however recent its last confirmation is, so that no
+   * stage begins after another Region was lost.
+   * @throws {LockstepError} `IN_USE`, or the error of a Region that doesn't answer
+   */
+  async confirmAllNow(): Promise<void> {
+    await waitForAll([...this.#held.values()].map((lease) => lease.confirmNow()))
+  }
+
+  /**
+   * Notes that a write got no answer. `recordInFlightWrites` or `release` puts that into `inFlight`, so
+   * that a run with another password waits until the write can't arrive anymore.
+   */
+  noteInFlightWrite(region: RegionName, sentAt: number): void {
+    const lease = this.#leaseOf(region)
+    lease.unansweredAt = Math.max(lease.unansweredAt, sentAt)
+  }
+
+  /** Whether one of this run's writes got no answer, and `inFlight` doesn't say so yet. */
+  get hasInFlightWrite(): boolean {
+    return [...this.#held.values()].some(({ unansweredAt }) => unansweredAt > 0)
+  }
+
+  /** Writes `inFlight` in those of these Regions in which a write got no answer. */
+  async recordInFlightWrites(regions: readonly RegionName[]): Promise<void> {
+    await waitForAll(
+      regions.map((region) =>
+        this.retries.keepTrying(region, () => this.#leaseOf(region).recordInFlightWrite()),
+      ),
+    )
+  }
+
+  /**
+   * Releases all leases, with one last write to each state.
+   * @param change makes further edits in that same write
+   * @returns the errors of the Regions that couldn't be written. Their leases remain until they
+   * expire, as after a kill.
+   */
+  async release(
+    change?: (draft: RegionState, region: RegionName) => void,
+  ): Promise<Map<RegionName, LockstepError>> {
+    const held = [...this.#held]
+    this.#held.clear()
+    const results = await Promise.all(
+      held.map(async ([region, lease]) => {
+        const error = await orError(lease.release((draft) => change?.(draft, region)))
+        return error ? [[region, error] as const] : []
+      }),
+    )
+    return new Map(results.flat())
+  }
+
+  #leaseOf(region: RegionName): Lease {
+    const lease = this.#held.get(region)
+    if (lease === undefined) throw new Error(`this run has no lease in ${region}`)
+    return lease
+  }
+}
+
+/** The lease in one Region. Times are milliseconds since 1970. */
+class Lease {
+  /** When the last write without an answer was sent, or 0 if `inFlight` covers all such writes. */
+  unansweredAt = 0
+  /** When the last request was sent whose answer showed that the lease is this run's. */
+  confirmedAt = 0
+  /** Whether a confirmation has shown a failover that came after the lease was taken. */
+  hasNewOutage = false
+  #knownOutage: Outage | null = null
+  #renewedAt = 0
+  #renewals: Promise<void> | undefined
+  readonly #released = new AbortController()
+  readonly #inTurn = pLimit(1)
+
+  constructor(
+    private readonly state: StoredState,
+    private readonly holder: string,
+    private readonly clock: Clock,
+    private readonly responseTimeoutMs: number,
+  ) {}
+
+  async take(attempt: number): Promise<void> {
+    this.#renewedAt = this.clock.now()
+    this.confirmedAt = this.#renewedAt
+    await this.state.update((draft) => {
+      draft.inFlight = inFlightOnTaking(draft, this.clock.now(), this.responseTimeoutMs)
+      draft.attempts = attempt
+      this.#extend(draft)
+    })
+    this.state.holder = this.holder
+    this.#knownOutage = openOutage(this.state.document)
+    this.#renewals = this.#keepRenewing()
+  }
+
+  /** Confirms the lease, unless another caller has done that since this time. */
+  confirmSince(time: number): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.confirmedAt < time) await this.#readOrRenew()
+    })
+  }
+
+  confirmNow(): Promise<void> {
+    return this.#inTurn(() => this.#readOrRenew())
+  }
+
+  async recordInFlightWrite(): Promise<void> {
+    if (this.unansweredAt === 0) return
+    await this.state.update((draft) => this.#addInFlightWrite(draft))
+    this.unansweredAt = 0
+  }
+
+  async release(change: (draft: RegionState) => void): Promise<void> {
+    this.#released.abort()
+    await this.#renewals
+    await this.state.update((draft) => {
+      change(draft)
+      this.#addInFlightWrite(draft)
+      draft.lease = null
+    })
+  }
+
+  #addInFlightWrite(draft: RegionState): void {
+    const timeoutAt = this.unansweredAt + this.responseTimeoutMs
+    draft.inFlight = withInFlightWrite(draft, timeoutAt, this.clock.now())
+  }
+
+  async #keepRenewing(): Promise<void> {
+    const { signal } = this.#released
+    for (;;) {
+      await this.clock.wait(60_000, signal)
+      if (signal.aborted) return
+      // Ignore a failure here. The next `confirm` tries again, and throws.
+      if (this.#isRenewalDue()) await orError(this.confirmNow())
+    }
+  }
+
+  async #readOrRenew(): Promise<void> {
+    const startedAt = this.clock.now()
+    if (this.#isRenewalDue()) {
+      await this.state.update((draft) => this.#extend(draft))
+      this.#renewedAt = startedAt
+      this.#lookForOutage(this.state.document)
+    } else {
+      this.#lookForOutage(await this.state.confirmLease())
+    }
+    this.confirmedAt = startedAt
+  }
+
+  #lookForOutage(document: RegionState): void {
+    this.hasNewOutage ||= !isSameOutage(openOutage(document), this.#knownOutage)
+  }
+
+  #isRenewalDue(): boolean {
+    return this.clock.now() - this.#renewedAt >= RENEW_AFTER_MS
+  }
+
+  #extend(draft: RegionState): void {
+    const until = this.clock.now() + LEASE_MS + this.responseTimeoutMs
+    draft.lease = {
+      holder: new ForeignText(this.holder),
+      until: isoTime(until),
+      process: ownProcessIdentity(),
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import { hasCode, LockstepError, waitForAll } from '../../core/errors/errors.js'
+import { waitFor } from '../../core/io/wait.js'
+import type { Credential } from '../../core/model/password.js'
+import { formatList } from '../../core/text/format.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import { credentialFor, includesCredentials } from '../../family/secrets/credentials.js'
+import type { PublishedSecret } from '../../family/secrets/published-secret.js'
+import type { RegionGoal } from './goal.js'
+import type { StageRun } from './run.js'
+import { recordPublish } from './state-writes.js'
+
+const VISIBLE_WITHIN_MS = 60_000
+const POLL_MS = 500
+
+/** Writes the passwords that were set in a Region to its applications' secrets. */
+export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const { retries, leases, progress } = stage
+  const { region, credentials, published } = goal
+  // Another tool may have edited a secret's other keys since the run began.
+  const refresh = () => waitForAll(region.secrets.map((secret) => secret.refresh()))
+  await retries.keepTrying(region.name, refresh)
+  const outdated = region.secrets.filter((secret) => !secret.hasOneOf(credentials))
+  if (outdated.length === 0 && includesCredentials(published, credentials)) return
+
+  await recordPublish(stage, goal)
+  progress.needNoRestart.delete(region.name)
+  await retries.keepTrying(region.name, async (isRepeated) => {
+    // A put that got no answer may have arrived all the same.
+    if (isRepeated) await refresh()
+    await waitForAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
+  })
+  // Or it may still arrive, after the change has ended here.
+  await leases.recordInFlightWrites([region.name])
+}
+
+async function publishSecret(
+  { family, leases }: StageRun,
+  published: PublishedSecret,
+  credentials: readonly Credential[],
+): Promise<void> {
+  const { name, scope, label } = published.secret
+  const credential = credentialFor(published.slot, credentials)
+  if (credential === undefined || published.hasOneOf(credentials)) return
+  await leases.confirm([scope.region])
+  try {
+    const leftovers = await published.put(credential)
+    if (leftovers.length > 0) {
+      const message = `In ${label}, the previous password is still part of ${formatList(leftovers)}.`
+      family.operator.report({ type: 'warning', message })
+    }
+    await awaitCredential(family, published, credential)
+  } catch (error) {
+    // Unless AWS has denied the put, it may still take effect, and overwrite what the next run
+    // writes.
+    if (!hasCode(error, 'AWS_DENIED')) leases.noteInFlightWrite(scope.region, family.clock.now())
+    throw error
+  }
+  family.operator.report({ type: 'published', region: scope.region, secret: name })
+}
+
+/**
+ * Waits until reading the secret's AWSCURRENT returns the new password. Applications that started
+ * earlier would get the old password, and lock the user with it.
+ */
+async function awaitCredential(
+  family: OpenFamily,
+  published: PublishedSecret,
+  credential: Credential,
+): Promise<void> {
+  const { secret } = published
+  async function isOver(): Promise<boolean> {
+    await published.refresh()
+    return published.hasOneOf([credential])
+  }
+  const wait = { what: secret.label, limitMs: VISIBLE_WITHIN_MS, pollMs: POLL_MS, isOver }
+  // Read once more at the end, in case this process was frozen while it waited for an answer.
+  if ((await isOver()) || (await waitFor(family, wait)) || (await isOver())) return
+  throw new LockstepError(
+    'SECRET_UNUSABLE',
+    `${secret.label} doesn't show the password after a minute`,
+    {
+      instruction: 'See its versions:',
+      command: secret.awsCommand('describe-secret'),
+    },
+  )
+}

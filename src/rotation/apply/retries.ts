@@ -1,0 +1,82 @@
+import { isTransient } from '../../aws/errors.js'
+import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { formatDuration } from '../../core/text/format.js'
+import type { OpenFamily } from '../../family/context/family.js'
+
+/** No repetition begins later than this after the first try began. */
+export const KEEP_TRYING_MS = 5 * 60_000
+
+/** The limit for a fault that an undo gets around, or that seldom passes after that long. */
+export const TRY_BRIEFLY_MS = 60_000
+
+const FIRST_PAUSE_MS = 1000
+const LONGEST_PAUSE_MS = 15_000
+
+/**
+ * Repeats failed calls while applications are stopped. At any other time, an error just pauses the
+ * run. But now that would keep them stopped until a person comes.
+ *
+ * If a Region is lost during its own stage, the run can therefore take `response-timeout` plus more
+ * than five minutes to pause. The stage's other Regions stay stopped for that long, unless a person
+ * fails over.
+ */
+export class Retries {
+  readonly #regions = new Set<RegionName>()
+
+  constructor(private readonly family: OpenFamily) {}
+
+  /** From now on, repeats the work in these Regions, since stopped applications are waiting for it. */
+  enable(regions: readonly RegionName[]): void {
+    for (const region of regions) this.#regions.add(region)
+  }
+
+  disable(regions: readonly RegionName[]): void {
+    for (const region of regions) this.#regions.delete(region)
+  }
+
+  isEnabled(region: RegionName): boolean {
+    return this.#regions.has(region)
+  }
+
+  /**
+   * Does some work in a Region, and repeats it while it fails for a reason that may pass. By default,
+   * only AWS's faults count as such.
+   * @param work must confirm the lease itself if it needs one, since minutes may have passed
+   * @throws {LockstepError} the last error, or `INTERRUPTED`
+   */
+  async keepTrying<T>(
+    region: RegionName,
+    work: (isRepeated: boolean) => Promise<T>,
+    { limitMs = KEEP_TRYING_MS, mayPass = isTransient } = {},
+  ): Promise<T> {
+    const { clock } = this.family
+    const startedAt = clock.now()
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
+      const result = await orError(work(pauseMs > FIRST_PAUSE_MS))
+      if (!(result instanceof LockstepError)) return result
+      if (!mayPass(result)) throw result
+      const spentMs = clock.now() + pauseMs - startedAt
+      // A Region that is lost holds up the others of its stage, so it's waited for only once.
+      if (spentMs > KEEP_TRYING_MS) this.disable([region])
+      if (spentMs > limitMs || !this.isEnabled(region)) throw result
+      await this.pauseAfter(result, pauseMs)
+    }
+  }
+
+  /**
+   * Tells the operator that another try follows, and waits until then.
+   * @throws {LockstepError} `INTERRUPTED`
+   */
+  async pauseAfter({ code, text }: LockstepError, pauseMs: number): Promise<void> {
+    const { clock, operator } = this.family
+    const message = new Message(
+      `${text.headline}. lockstep tries again in ${formatDuration(pauseMs)}.`,
+      code === 'AWS_UNREACHABLE' &&
+        "If the Region is lost, don't wait: fail over from another terminal.",
+    )
+    operator.report({ type: 'warning', message })
+    await clock.wait(pauseMs, operator.signal)
+    throwIfInterrupted(operator.signal)
+  }
+}

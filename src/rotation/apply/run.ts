@@ -1,0 +1,159 @@
+import { type LockstepError, orError, waitForAll } from '../../core/errors/errors.js'
+import type { ClusterId, RegionName } from '../../core/ids.js'
+import type { PhaseScope } from '../../core/io/io.js'
+import type { LoginGuard } from '../../family/logins/login-guard.js'
+import { isStopped } from '../../family/regions/condition.js'
+import type { Finding } from '../../family/results/findings.js'
+import { includesCredentials } from '../../family/secrets/credentials.js'
+import type { ListedRegion } from '../model/change-context.js'
+import type { Plan } from '../plan/plan.js'
+import { regionNames } from '../plan/stages.js'
+import type { RunGoals } from './build-goals.js'
+import { type RegionGoal, wasStopped } from './goal.js'
+import type { HsmWriter } from './hsm-writer.js'
+import type { Leases } from './leases.js'
+import type { Retries } from './retries.js'
+
+/**
+ * A change that is under way, with everything that its phases share. It lacks the plan's
+ * passwords, which may be placeholders: a phase takes its passwords from its goals.
+ */
+export interface Run
+  extends Pick<Plan, 'family' | 'kind' | 'request' | 'sessions' | 'caller'>,
+    Pick<RunGoals, 'history' | 'firstAdopted'> {
+  /** All Regions of the plan, also those that the change leaves alone. */
+  readonly regions: readonly ListedRegion[]
+  readonly leases: Leases
+  readonly retries: Retries
+  readonly guard: LoginGuard
+  readonly writer: HsmWriter
+  /** The stages in their order, each with one goal for each of its Regions. */
+  readonly stages: readonly (readonly RegionGoal[])[]
+  readonly progress: RunProgress
+}
+
+/** What has happened in a run so far. */
+interface RunProgress {
+  /** For each Region, the stage or undo that has begun there most recently, with its goal there. */
+  readonly begun: Map<RegionName, { stage: StageRun; goal: RegionGoal }>
+  /** The goals whose stages have ended. */
+  readonly ended: RegionGoal[]
+  /**
+   * The Regions that don't need `after-change`: neither `before-change` nor a new secret has reached
+   * them, or it has run since. Their states may still say `stopped`, which is written in advance.
+   */
+  readonly needNoRestart: Set<RegionName>
+  /** The Regions in which `after-change` has succeeded. */
+  readonly restarted: RegionName[]
+  /** The Regions whose applications an undo has started again. */
+  readonly undone: RegionName[]
+  /**
+   * How the last contact with each Region's HSMs ended: with an error, or with null if they all
+   * accepted the applications' password.
+   */
+  readonly lastContact: Map<RegionName, LockstepError | null>
+  /** The clusters on which both alternating users see keys, so that no further listing is needed. */
+  readonly bothSeeKeys: Set<ClusterId>
+  /** What is still wrong with keys, although it hasn't paused the run. */
+  readonly findings: Finding[]
+}
+
+/** A run at one of its stages. A Region's undo is a stage too, with a goal and writer of its own. */
+export interface StageRun extends Run {
+  readonly goals: readonly RegionGoal[]
+  /** The Regions that have dropped out while applications were being started, and why. */
+  readonly failures: Map<RegionGoal, LockstepError>
+}
+
+/** @param accepting the Regions that have accepted their applications' password so far */
+export function newProgress(
+  { family, regions }: Plan,
+  accepting: readonly RegionName[],
+): RunProgress {
+  // Without `before-change`, a person may have stopped any Region's applications.
+  const running = family.settings.hooks['before-change']
+    ? regions.filter((one) => !isStopped(one))
+    : []
+  return {
+    begun: new Map(),
+    ended: [],
+    needNoRestart: new Set(regionNames(running)),
+    restarted: [],
+    undone: [],
+    lastContact: new Map(accepting.map((region) => [region, null])),
+    bothSeeKeys: new Set(),
+    findings: [],
+  }
+}
+
+/** Returns a run's next stage, and notes that it has begun. */
+export function beginStage(run: Run, goals: readonly RegionGoal[], writer = run.writer): StageRun {
+  const stage = { ...run, goals, writer, failures: new Map() }
+  for (const goal of goals) run.progress.begun.set(goal.region.name, { stage, goal })
+  return stage
+}
+
+/** Does some work, and reports it to the operator as a phase. */
+export async function inPhase<T>(
+  { family }: Pick<Run, 'family'>,
+  scope: PhaseScope,
+  work: () => Promise<T>,
+): Promise<T> {
+  family.operator.report({ type: 'phase-started', ...scope })
+  const { wasInterrupted } = family.operator
+  const result = await work().catch((error) => {
+    // Ctrl-C ends a hook even while the run holds that signal back.
+    const isCanceled =
+      family.operator.signal.aborted || family.operator.wasInterrupted !== wasInterrupted
+    family.operator.report({
+      type: 'phase-failed',
+      isCanceled,
+      ...scope,
+    })
+    throw error
+  })
+  family.operator.report({ type: 'phase-ended', ...scope })
+  return result
+}
+
+/**
+ * Does a phase in these Regions at once, except in those that have dropped out of the stage. An
+ * error makes only its own Region drop out, so that it can't keep another Region stopped.
+ * @param scope how to report the phase, or null not to report it
+ */
+export async function inEachRegion(
+  stage: StageRun,
+  goals: readonly RegionGoal[],
+  scope: PhaseScope | null,
+  work: (goal: RegionGoal) => Promise<void>,
+): Promise<void> {
+  const remaining = goals.filter((goal) => !stage.failures.has(goal))
+  async function workOn(goal: RegionGoal): Promise<void> {
+    const error = await orError(work(goal))
+    if (error === undefined) return
+    stage.failures.set(goal, error)
+    throw error
+  }
+  const workOnAll = () => waitForAll(remaining.map(workOn))
+  if (remaining.length > 0) await orError(scope ? inPhase(stage, scope, workOnAll) : workOnAll())
+}
+
+/**
+ * Tells whether a Region's password is being changed, by this run or by an earlier run that didn't
+ * finish.
+ */
+export function isBeingChanged({ before, published, credentials }: RegionGoal): boolean {
+  return before.changing !== null || !includesCredentials(published, credentials)
+}
+
+/** Tells whether this run or an earlier one may have sent a write to a Region. */
+export function mayBeWritten({ writer }: StageRun, goal: RegionGoal): boolean {
+  const targets = [
+    ...goal.listings.map(({ target }) => target),
+    ...goal.clusters.flatMap((cluster) => cluster.targets),
+  ]
+  const isSent = targets.some((target) =>
+    goal.credentials.some(({ user }) => writer.hasSent(target, user)),
+  )
+  return isSent || wasStopped(goal)
+}

@@ -1,0 +1,132 @@
+import { LockstepError, orError, waitForAll } from '../../core/errors/errors.js'
+import { requireDistinctAddresses } from '../../core/model/cluster.js'
+import {
+  type ActiveClusterWithState,
+  activeClustersWithState,
+  changeableClusters,
+} from '../../family/regions/targets.js'
+import { isKnown } from '../../family/state/history.js'
+import { HsmFailure } from '../../hsm/api/hsm-client.js'
+import { regionNames } from '../plan/stages.js'
+import { type RegionGoal, wasStopped } from './goal.js'
+import { KEEP_TRYING_MS, TRY_BRIEFLY_MS } from './retries.js'
+import { inPhase, type Run, type StageRun } from './run.js'
+
+/** Asks AWS again which HSMs a stage has, and returns the clusters on which to set the password. */
+type Relist = (stage: StageRun) => Promise<readonly ActiveClusterWithState[]>
+
+/**
+ * Sets the stage's passwords on every HSM of its Regions, and verifies them by logins. If a command
+ * gets no answer, it tries once more on new sessions. After a write, that is much faster than an
+ * undo, which must wait until the first write can't arrive anymore.
+ */
+export function setPasswords(
+  stage: StageRun,
+  clusters: readonly ActiveClusterWithState[] = clustersOf(stage.goals),
+  relist: Relist = refreshClusters,
+): Promise<void> {
+  const { family, leases, kind } = stage
+  return inPhase(stage, { phase: 'set' }, async () => {
+    const failure = await orError(setUntilVerified(stage, clusters, relist))
+    if (failure === undefined) return
+    const isUrgent = kind.hasApplications && !family.operator.signal.aborted
+    const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
+    if (!isUnanswered || !isUrgent) throw failure
+
+    const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
+    family.operator.report({ type: 'warning', message })
+    await setUntilVerified(stage, await reconnect(stage, relist), relist)
+  })
+}
+
+/** Tells whether a session's connection has ended or fallen silent, so that a new one may work. */
+function hasLostConnection(error: LockstepError): boolean {
+  return error instanceof HsmFailure && ['disconnected', 'not-responding'].includes(error.kind)
+}
+
+async function setUntilVerified(
+  stage: StageRun,
+  clusters: readonly ActiveClusterWithState[],
+  relist: Relist,
+): Promise<void> {
+  // AWS may add or replace an HSM at any time, from a backup that may have the old password. So
+  // repeat until AWS lists no HSM that is unverified.
+  let listed = clusters
+  do {
+    await stage.writer.setClusters(listed)
+    listed = await relist(stage)
+  } while (stage.writer.unverifiedTargets(listed).length > 0)
+}
+
+/**
+ * Replaces all sessions after one has broken, since the same cause may have hit the others. Returns
+ * the clusters on which to set the password. The fault may be with the source of `syncUser`, so the
+ * run goes on without it.
+ */
+export async function reconnect(
+  stage: StageRun,
+  relist: Relist = refreshClusters,
+): Promise<readonly ActiveClusterWithState[]> {
+  const { goals, leases, sessions, writer, progress } = stage
+  // These Regions count as working again only once they have accepted a login.
+  for (const region of [...regionNames(goals), ...writer.sourcesOf(clustersOf(goals))])
+    progress.lastContact.delete(region)
+  await leases.recordInFlightWrites(regionNames(goals))
+  await sessions.close()
+  const clusters = await relist(stage)
+  writer.stopCopying()
+  await writer.logInAdmins(clusters)
+  return clusters
+}
+
+/**
+ * Asks AWS again which HSMs the stage's Regions have, and updates and returns the goals' `clusters`.
+ * @throws {LockstepError} `CLUSTER_UNUSABLE` if a change could miss an HSM, or AWS's error
+ */
+export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWithState[]> {
+  const { family, request, sessions, goals, retries } = stage
+  await waitForAll(
+    goals.map(async (goal) => {
+      const { region } = goal
+      // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
+      const limitMs = goals.every((one) => canGoBack(stage, one)) ? TRY_BRIEFLY_MS : KEEP_TRYING_MS
+      const list = () => family.listClusters(region.name)
+      region.clusters = await retries.keepTrying(region.name, list, { limitMs })
+      goal.clusters = changeableClusters(
+        family.settings,
+        region,
+        sessions.client.utility,
+        request.skip,
+      )
+    }),
+  )
+  requireDistinctAddresses(stage.regions.flatMap(({ region }) => region.clusters))
+  return clustersOf(goals)
+}
+
+/** Tells whether a Region's applications were running with passwords that the state has. */
+function canGoBack({ history }: Run, goal: RegionGoal): boolean {
+  const isStored = goal.publishedId !== null && goal.published.every((one) => isKnown(history, one))
+  return isStored && !wasStopped(goal) && !goal.wasRefusing
+}
+
+/**
+ * Returns a goal's clusters with the HSMs that are active now, whatever else AWS is doing to them.
+ * If AWS doesn't answer, or lists no active HSM, a cluster keeps the HSMs that it had.
+ */
+export async function listActiveClusters(
+  { family, request, sessions }: Run,
+  { region, clusters: known }: RegionGoal,
+): Promise<readonly ActiveClusterWithState[]> {
+  const clusters = await orError(family.listClusters(region.name))
+  if (clusters instanceof LockstepError) return known
+  const { utility } = sessions.client
+  const listed = { clusters, state: region.state }
+  const active = activeClustersWithState(family.settings, listed, utility, request.skip)
+  return known.map((old) => active.find(({ clusterId }) => clusterId === old.clusterId) ?? old)
+}
+
+/** Returns the clusters of these Regions that have HSMs. */
+export function clustersOf(goals: readonly RegionGoal[]): ActiveClusterWithState[] {
+  return goals.flatMap(({ clusters }) => clusters)
+}

@@ -1,0 +1,240 @@
+// How a run records its progress in the Regions' states, in the order of its phases. (The leases and
+// refused logins write there too.) Each write uses up a version of the state's secret, and AWS
+// allows about 100 versions a day.
+
+import { type LockstepError, waitForAll } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import { isoTime } from '../../core/io/clock.js'
+import { hsmIdsOf } from '../../core/model/cluster.js'
+import { ForeignText } from '../../core/text/printable.js'
+import { historyOf } from '../../family/regions/region.js'
+import { isUpToDate } from '../../family/regions/status.js'
+import { type Changing, type RegionState, setUserRecord } from '../../family/state/document.js'
+import {
+  desiredGeneration,
+  generationWith,
+  hasCredential,
+  hasSameDecision,
+  isKnown,
+  isPending,
+  mergeHistories,
+  pruneHistory,
+} from '../../family/state/history.js'
+import { forgetRefusal } from '../../family/state/refusals.js'
+import type { InactiveUser } from '../plan/inactive-user.js'
+import { regionNames } from '../plan/stages.js'
+import type { RegionGoal } from './goal.js'
+import type { Run, StageRun } from './run.js'
+
+/**
+ * Writes the decision to the Regions of the later stages, which makes them pending. Otherwise they
+ * would look skipped after a kill, and no scheduled job would resume the change.
+ */
+export async function recordDecision(run: Run): Promise<void> {
+  const later = run.stages.slice(1).flat()
+  const outdated = later.filter(
+    ({ before, publishedId }) =>
+      !hasSameDecision(before, run.history) || before.lastPublished !== publishedId,
+  )
+  await updateEach(run, outdated, (draft, goal) => storeDecision(draft, run, goal))
+}
+
+/**
+ * Writes the decision and `changing` to the stage's states, and marks the passwords that will be
+ * set as unknown.
+ */
+export function recordBegin(stage: StageRun): Promise<void> {
+  return updateEach(stage, stage.goals, (draft, goal) => beginChange(draft, stage, goal))
+}
+
+/**
+ * Records that these Regions' applications, which were left running at first, are about to stop.
+ */
+export function recordStop(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  return updateEach(stage, goals, (draft, goal) => {
+    draft.changing = changingTo(goal, { stopped: true })
+  })
+}
+
+/** Records the password that a started cluster has accepted for the inactive alternating user. */
+export function recordInactive(
+  stage: StageRun,
+  goal: RegionGoal,
+  { cluster, credential }: InactiveUser,
+): Promise<void> {
+  return updateEach(stage, [goal], (draft) => {
+    const verified = cluster.isWhole ? generationWith(draft, [credential]) : undefined
+    setUserRecord(draft, cluster.clusterId, credential.user, {
+      generation: verified?.id ?? null,
+      refused: [],
+    })
+  })
+}
+
+/**
+ * Records that a Region's secrets are about to be written. If this run is killed then, `stopped`
+ * makes the next run restart the applications. Admins have no applications to restart.
+ */
+export function recordPublish(stage: StageRun, goal: RegionGoal): Promise<void> {
+  const stopped = stage.kind.hasApplications
+  if (stopped) stage.retries.enable([goal.region.name])
+  return updateEach(stage, [goal], (draft) => {
+    draft.lastPublished = goal.generation.id
+    draft.changing = changingTo(goal, { stopped })
+  })
+}
+
+/**
+ * Records that `after-change` has run, and which clusters were verified. The Region then no longer
+ * counts as stopped, so a failover leaves it alone.
+ */
+export function recordRestart(stage: StageRun, goal: RegionGoal): Promise<void> {
+  return updateEach(stage, [goal], (draft) => {
+    markVerified(draft, stage, goal)
+    if (!goal.isUnstored) draft.lastPublished = goal.generation.id
+    draft.changing = changingTo(goal, { stopped: false })
+  })
+}
+
+/** Writes what was seen in these Regions, and ends the change there. */
+export function recordEnd(stage: StageRun, goals: readonly RegionGoal[]): Promise<void> {
+  const ending = goals.filter((goal) => hasGotDesired(stage, goal))
+  const endedAt = endOfDecision(stage, regionNames(ending))
+  return updateEach(stage, goals, (draft, goal) => {
+    markEnded(draft, stage, endedAt)
+    markVerified(draft, stage, goal)
+    if (!goal.isUnstored) draft.lastPublished = goal.generation.id
+    draft.changing = null
+    // After an undo or a failover, the Region may still wait for the rotation. Keep its history and
+    // its count of attempts until then.
+    if (isPending(draft)) return
+    draft.attempts = 0
+
+    // `admin-state` is never pruned, so it fills a secret's 64 KB after about 120 rotations.
+    if (!stage.kind.keepsAllGenerations) pruneHistory(draft)
+  })
+}
+
+/**
+ * Releases the leases. In a Region whose change hasn't ended, the same write records the error and
+ * which clusters were verified. If the decision has ended, it tells every Region so.
+ * @param pause the error that paused the run, if any
+ * @returns the errors of the Regions that couldn't be written
+ */
+export function recordRelease(
+  run: Run,
+  pause: LockstepError | null,
+): Promise<Map<RegionName, LockstepError>> {
+  const endedAt = endOfDecision(run)
+  return run.leases.release((draft, region) => {
+    markEnded(draft, run, endedAt)
+    const begun = run.progress.begun.get(region)
+    if (begun === undefined || draft.changing === null) return
+    const { stage, goal } = begun
+    draft.changing.error = pause ? new ForeignText(pause.code) : undefined
+    // A write whose answer was lost may have marked applications as stopped that nothing has touched.
+    if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
+      draft.changing.stopped = false
+    // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
+    // person, and stops a repair (see `credentialsSetByHand`). So don't mark any while the applications
+    // still have a password from before lockstep.
+    if (goal.published.every((credential) => isKnown(run.history, credential)))
+      markVerified(draft, stage, goal)
+  })
+}
+
+/**
+ * Returns when the run's decision has ended, or undefined while a Region lacks it or is left out.
+ * @param ending the Regions that have just got it, although their states don't say so yet
+ */
+function endOfDecision(
+  { family, regions, history }: Run,
+  ending: readonly RegionName[] = [],
+): string | undefined {
+  const read = regions.map(({ region }) => region)
+  const recorded = mergeHistories([history, historyOf(read)]).decisions.at(-1)?.endedAt
+  const reached = read.filter(
+    (one) => ending.includes(one.name) || isUpToDate(family, one, history),
+  )
+  const isEverywhere = reached.length === family.settings.regions.length
+  return recorded ?? (isEverywhere ? isoTime(family.clock.now()) : undefined)
+}
+
+/** Tells whether a stage has verified the desired generation on all HSMs of a Region. */
+function hasGotDesired({ writer, history }: StageRun, goal: RegionGoal): boolean {
+  if (goal.isUnstored || goal.generation.id !== desiredGeneration(history)?.id) return false
+  return goal.clusters.every(
+    ({ isWhole, targets }) => isWhole && writer.verifiedAt(targets) !== null,
+  )
+}
+
+function markEnded(draft: RegionState, { history }: Run, endedAt: string | undefined): void {
+  const last = draft.decisions.at(-1)
+  if (last && endedAt && hasSameDecision(draft, history)) last.endedAt = endedAt
+}
+
+/** Returns the state's `changing` for a Region that is on its way to a goal. */
+function changingTo(goal: RegionGoal, { stopped }: Pick<Changing, 'stopped'>): Changing {
+  return { kind: goal.changingKind, generation: goal.generation.id, stopped }
+}
+
+/** A write of the state fails by itself if the lease is lost, so it's always safe to repeat. */
+async function updateEach(
+  { retries }: Run,
+  goals: readonly RegionGoal[],
+  change: (draft: RegionState, goal: RegionGoal) => void,
+): Promise<void> {
+  await waitForAll(
+    goals.map((goal) =>
+      retries.keepTrying(goal.region.name, () =>
+        goal.region.state.update((draft) => change(draft, goal)),
+      ),
+    ),
+  )
+}
+
+function storeDecision(draft: RegionState, { history }: Run, goal: RegionGoal): void {
+  draft.generations = history.generations
+  draft.decisions = history.decisions
+  draft.lastPublished = goal.publishedId
+}
+
+function beginChange(draft: RegionState, run: Run, goal: RegionGoal): void {
+  const { writer, history, firstAdopted } = run
+  storeDecision(draft, run, goal)
+  if (goal.published.every((credential) => hasCredential(firstAdopted, credential)))
+    draft.lastPublished ??= firstAdopted?.id ?? null
+  draft.changing = changingTo(goal, { stopped: goal.stops })
+  // Record which passwords the clusters have just accepted. With `alternate`, a rollback can then
+  // return to a user whose applications are still logged in, and so block a write.
+  for (const { clusterId } of goal.region.clusters) {
+    for (const credential of goal.accepted.filter((one) => one.clusterId === clusterId)) {
+      const generation = generationWith(history, [credential])?.id ?? null
+      setUserRecord(draft, clusterId, credential.user, { generation })
+    }
+  }
+  writer.markUnknown(draft, goal)
+  for (const { cluster, credential } of goal.inactiveToSet)
+    setUserRecord(draft, cluster.clusterId, credential.user, { generation: null })
+}
+
+function markVerified(draft: RegionState, { writer, history }: StageRun, goal: RegionGoal): void {
+  if (goal.isUnstored) return
+  const generation = goal.generation.id
+  // Forget all refusals only if the desired generation was set. After an undo, the new password's
+  // refusals must stay, or each further run could add a failed login.
+  const forgotten = generation === desiredGeneration(history)?.id ? { refused: [] } : {}
+  for (const { clusterId, targets, isWhole } of goal.clusters) {
+    const verifiedAt = writer.verifiedAt(targets)
+    if (verifiedAt === null) continue
+    for (const credential of goal.credentials) forgetRefusal(draft, clusterId, credential)
+    // A skipped HSM may have any password, so its cluster stays unknown.
+    if (!isWhole) continue
+    for (const { user } of goal.credentials) {
+      const record = setUserRecord(draft, clusterId, user, { generation, ...forgotten })
+      record.verifiedAt = isoTime(verifiedAt)
+      record.hsms = hsmIdsOf(targets)
+      record.approvedBy = writer.approvedBy(targets)
+    }
+  }
+}

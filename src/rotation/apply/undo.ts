@@ -1,0 +1,189 @@
+// After a stage has failed, this gets its applications running again with the password that they
+// had. Whatever made the stage fail may still be there, so an undo needs as little as possible.
+
+import { LockstepError, orError } from '../../core/errors/errors.js'
+import type { RegionName } from '../../core/ids.js'
+import type { Credential } from '../../core/model/password.js'
+import { isStopped } from '../../family/regions/condition.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import {
+  credentialsOf,
+  fillsAllSlots,
+  includesCredentials,
+} from '../../family/secrets/credentials.js'
+import { fallbackGeneration, generationById, isKnown } from '../../family/state/history.js'
+import { HsmFailure } from '../../hsm/api/hsm-client.js'
+import type { Target } from '../../hsm/api/target.js'
+import { safeFrom } from '../plan/in-flight-writes.js'
+import { regionNames } from '../plan/stages.js'
+import { startApplications } from './applications.js'
+import type { RegionGoal } from './goal.js'
+import { wasStopped } from './goal.js'
+import { HsmWriter } from './hsm-writer.js'
+import { TRY_BRIEFLY_MS } from './retries.js'
+import { beginStage, mayBeWritten, type StageRun } from './run.js'
+import { listActiveClusters, reconnect, setPasswords } from './set-passwords.js'
+import { recordBegin, recordEnd } from './state-writes.js'
+import { awaitInFlightWrites } from './waits.js'
+
+/**
+ * Undoes a failed stage in each Region where that is allowed, one Region after the other.
+ * @throws {LockstepError} `failure` unless every Region of the stage works again, or `IN_USE` if
+ * another run takes over during the undo
+ */
+export async function undoOrThrow(stage: StageRun, failure: LockstepError): Promise<void> {
+  const { goals, errors } = await prepareUndo(stage)
+  const { code, text: message } = failure
+  if (goals.length > 0) stage.family.operator.report({ type: 'undo-started', code, message })
+  for (const goal of goals) {
+    const error = await orError(undo(stage, goal))
+    if (error) errors.push(error)
+  }
+  const takeover = errors.find((error) => error.code === 'IN_USE')
+  if (takeover) throw takeover
+  const further = errors.find((error) => error.message !== failure.message)
+  if (further) {
+    const both = message.withDetails(
+      `When lockstep tried to undo the stage, there was another error: ${further.text.headline}`,
+      ...further.text.details,
+    )
+    throw new LockstepError(code, both, failure.remedy ?? further.remedy)
+  }
+  if (errors.length > 0 || goals.length < stage.goals.length) throw failure
+}
+
+/**
+ * Returns the goals that bring a failed stage's Regions back to their applications' passwords, and
+ * the errors of the Regions that are left out because their leases couldn't be confirmed.
+ */
+async function prepareUndo(
+  stage: StageRun,
+): Promise<{ goals: RegionGoal[]; errors: LockstepError[] }> {
+  const { family, leases } = stage
+  const allowed = stage.goals
+    .filter(isStopped)
+    .flatMap((goal) => undoGoalOf(stage, goal) ?? restartGoalOf(stage, goal) ?? [])
+  async function secure(region: RegionName): Promise<void> {
+    await leases.confirm([region])
+    await leases.recordInFlightWrites([region])
+  }
+  const results = await Promise.all(regionNames(allowed).map((region) => orError(secure(region))))
+  const errors = results.filter((result) => result !== undefined)
+  const goals = allowed.filter((_, index) => results[index] === undefined)
+  // Without a secret, all Regions may get their password from one place. So once an HSM may have
+  // the new password, none goes back alone.
+  const stopped = stage.goals.filter(isStopped)
+  const isBound =
+    family.settings.secret === undefined && stopped.some((goal) => mayBeWritten(stage, goal))
+  if (isBound && goals.length < stopped.length) return { goals: [], errors }
+
+  // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
+  function readyAt({ region, credentials }: RegionGoal): number {
+    return safeFrom(stage, region.state.document, credentials)
+  }
+  return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
+}
+
+/** Returns the goal that restores one Region's old password, or null if that isn't allowed. */
+function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): RegionGoal | null {
+  const { document } = goal.region.state
+  const generation = wasStopped(goal)
+    ? fallbackGeneration(document)
+    : generationById(history, document.lastPublished)
+  if (generation === undefined) return null
+  const credentials = credentialsOf(family.settings, generation)
+  const isSame = generation.id === goal.generation.id
+
+  // An undo must neither replace a password that a person has set, nor start applications whose
+  // password didn't work before the stage. If the stage was setting the old password in a Region
+  // that an earlier run had stopped, an undo would only repeat what has just failed.
+  const wasTried = goal.listings.length === 0 || goal.published.length === credentials.length
+  const canReturn = wasStopped(goal)
+    ? !isSame && goal.published.every((credential) => isKnown(history, credential))
+    : wasTried && !goal.wasRefusing && includesCredentials(credentials, goal.published)
+  if (!canReturn || !fillsAllSlots(family.settings, credentials)) return null
+
+  function mayHaveChanged(target: Target, credential: Credential): boolean {
+    // An earlier run may have written to any target.
+    if (wasStopped(goal)) return true
+    if (isSame) return false
+    // An HSM that has joined since the plan may be a copy of one that has got a write.
+    const isNew = !goal.listings.some((listing) => listing.target.id === target.id)
+    const written = isNew ? goal.clusters.flatMap(({ targets }) => targets) : [target]
+    return written.some((one) => writer.hasSent(one, credential.user))
+  }
+  const needsOnlyLogin = (target: Target, credential: Credential) =>
+    !mayHaveChanged(target, credential)
+  return { ...goal, generation, credentials, stops: true, needsOnlyLogin, inactiveToSet: [] }
+}
+
+/** If no HSM has changed, applications can start again even though the state lacks their password. */
+function restartGoalOf(stage: StageRun, goal: RegionGoal): RegionGoal | null {
+  if (goal.wasRefusing || mayBeWritten(stage, goal)) return null
+  return { ...goal, isUnstored: true, credentials: goal.published, needsOnlyLogin: () => true }
+}
+
+/**
+ * Sets the old password again wherever it may have been replaced, and starts the applications. If
+ * the login afterward fails, they keep running, but the Region's change stays unfinished.
+ *
+ * If a write may still arrive, the undo first waits for up to `response-timeout` plus 20 seconds.
+ * That happens after two writes in a row got no answer, or one after a signal. ECS kills a task two
+ * minutes after SIGTERM, so the undo may never get past this wait.
+ */
+async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
+  const { family, sessions, guard, leases, retries, progress } = failed
+  // `changing` keeps the new generation during this wait, so that a failover needn't wait too.
+  await awaitInFlightWrites(failed, [goal])
+
+  const writer = new HsmWriter(family, [goal], sessions, guard, leases, retries)
+  writer.stopCopying()
+  const stage = beginStage(failed, [goal], writer)
+  async function relist(): Promise<ActiveClusterWithState[]> {
+    goal.clusters = await listActiveClusters(stage, goal)
+    return changedTargets(goal)
+  }
+  const needsWrite = changedTargets(goal).length > 0
+  if (needsWrite) {
+    // The failure may have broken a session.
+    const [clusters] = await Promise.all([relist(), sessions.close()])
+    await recordBegin(stage)
+    await retries.keepTrying(
+      goal.region.name,
+      async (isRepeated) =>
+        setPasswords(stage, isRepeated ? await reconnect(stage, relist) : clusters, relist),
+      {
+        limitMs: TRY_BRIEFLY_MS,
+        mayPass: (error) => error instanceof HsmFailure && error.kind === 'unreachable',
+      },
+    )
+  }
+
+  // If nothing was written, don't even read secrets that had this password when the run began.
+  const isIntact =
+    !needsWrite &&
+    !wasStopped(goal) &&
+    goal.region.secrets.every((secret) => secret.hasOneOf(goal.credentials))
+  await startApplications(stage, isIntact || goal.isUnstored ? [] : [goal])
+  if (progress.needNoRestart.has(goal.region.name)) progress.undone.push(goal.region.name)
+  const [error] = stage.failures.values()
+  if (error) throw error
+  await recordEnd(stage, [goal])
+}
+
+/**
+ * Narrows an undo's clusters to the targets that need a write. A session fails if any of its HSMs
+ * is gone, so it must not include the others.
+ */
+function changedTargets({
+  clusters,
+  credentials,
+  needsOnlyLogin,
+}: RegionGoal): ActiveClusterWithState[] {
+  return clusters.flatMap((cluster) => {
+    const [first, ...others] = cluster.targets.filter((target) =>
+      credentials.some((credential) => !needsOnlyLogin(target, credential)),
+    )
+    return first ? [{ ...cluster, targets: [first, ...others] }] : []
+  })
+}

@@ -1,0 +1,73 @@
+// Lets a command plan the changes of several families, and ask one question about all of them.
+
+import { isDeepStrictEqual } from 'node:util'
+import { LockstepError, orError, withoutErrors } from '../core/errors/errors.js'
+import type { Skip } from '../core/model/skip.js'
+import type { Families } from '../family/context/families.js'
+import type { OpenFamily } from '../family/context/family.js'
+import type { ChangeRequest, ChangeResult, PlanSummary } from './model/change.js'
+import { askAndApply, type PlannedChange, planChange, resultOfUnappliedPlan } from './run-change.js'
+
+/** The plans of one command. */
+export interface JointPlan {
+  /** The plan, or the error that came before it, of each family that needs a change. */
+  readonly byFamily: ReadonlyMap<OpenFamily, PlannedChange | LockstepError>
+  /** In the order of the families. */
+  readonly summaries: readonly PlanSummary[]
+  /** Whether a family may have to wait for others before its plan is applied. */
+  readonly takesTurns: boolean
+}
+
+/**
+ * Plans every family's change. No session stays open, since the families may have to take turns.
+ * @param planOne returns null for a family that needs no change
+ */
+export async function planJointly(
+  families: Families,
+  planOne: (family: OpenFamily, skip: Skip) => Promise<PlannedChange | null>,
+): Promise<JointPlan> {
+  const byFamily = new Map<OpenFamily, PlannedChange | LockstepError>()
+  await families.readEach(async (family, skip) => {
+    const plan = await orError(planOne(family, skip))
+    if (plan !== null) byFamily.set(family, plan)
+    if (!(plan instanceof LockstepError)) await plan?.sessions.close()
+  })
+  const plans = withoutErrors(families.opened.flatMap((family) => byFamily.get(family) ?? []))
+  const summaries = plans.map(({ summary }) => summary)
+  return { byFamily, summaries, takesTurns: families.names.length > 1 }
+}
+
+/** Asks one question, if there is any plan, and returns whether to apply the plans. */
+export async function confirmJointly(
+  { summaries }: JointPlan,
+  { confirm, dryRun }: ChangeRequest,
+): Promise<boolean> {
+  return summaries.length > 0 && (await confirm(summaries)) && !dryRun
+}
+
+/**
+ * Applies one family's part, if the joint plan was confirmed. The family may have changed while it
+ * waited for its turn. So it's planned again, and a person is asked again if that plan differs.
+ * @returns null if the family needs no change
+ * @throws {LockstepError} as `runChange` does
+ */
+export async function applyInTurn(
+  { byFamily, takesTurns }: JointPlan,
+  family: OpenFamily,
+  isConfirmed: boolean,
+  own: Pick<ChangeRequest, 'blockerElsewhere'> = {},
+): Promise<ChangeResult | null> {
+  const plan = byFamily.get(family)
+  if (plan === undefined) return null
+  if (plan instanceof LockstepError) throw plan
+  if (!isConfirmed || plan.blocker) return resultOfUnappliedPlan(plan)
+  const latest = takesTurns
+    ? await planChange(family, plan.kind, { ...plan.request, ...own })
+    : plan
+  return askAndApply(latest, { isConfirmed: isSamePlan(latest.summary, plan.summary) })
+}
+
+/** A wait doesn't count, because it gets shorter. */
+function isSamePlan(a: PlanSummary, b: PlanSummary): boolean {
+  return isDeepStrictEqual({ ...a, wait: null }, { ...b, wait: null })
+}

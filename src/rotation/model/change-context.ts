@@ -1,0 +1,151 @@
+// What a kind of change goes by, and what it chooses.
+
+import type { ClusterId, RegionName } from '../../core/ids.js'
+import type { Credential } from '../../core/model/password.js'
+import type { Skip } from '../../core/model/skip.js'
+import { ForeignText } from '../../core/text/printable.js'
+import type { OpenFamily } from '../../family/context/family.js'
+import type { GivenCredential, UserSource } from '../../family/context/given-passwords.js'
+import type { LoginGuard } from '../../family/logins/login-guard.js'
+import type { Condition } from '../../family/regions/condition.js'
+import { CONDITIONS, conditionOf } from '../../family/regions/condition.js'
+import type { Region } from '../../family/regions/region.js'
+import { historyOf, losesPassword } from '../../family/regions/region.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import {
+  type Decision,
+  type Generation,
+  type RegionState,
+  storedReason,
+} from '../../family/state/document.js'
+import { desiredGeneration, type History, withDecision } from '../../family/state/history.js'
+import type { UserListing } from '../../hsm/api/hsm-client.js'
+import type { SessionPool } from '../../hsm/api/session-pool.js'
+import type { ChangeRequest } from './change.js'
+
+/** A Region with its clusters that have HSMs, and the lists of users that were read from them. */
+export interface ListedRegion {
+  readonly region: Region
+  readonly clusters: readonly ActiveClusterWithState[]
+  readonly listings: readonly UserListing[]
+  /** Set once every target has accepted the applications' passwords, after these listings. */
+  readonly contact?: 'accepted' | undefined
+}
+
+/** What a kind of change has to go by. */
+export interface Situation {
+  readonly family: OpenFamily
+  readonly request: ChangeRequest & { readonly skip: Skip }
+  /** The Regions that take part. Their `listings` are empty until the plan has examined them. */
+  readonly regions: readonly ListedRegion[]
+  /** Each Region's `inFlight` as the plan expects it to be once the lease is taken. */
+  readonly inFlight: ReadonlyMap<RegionName, RegionState['inFlight']>
+  /** The ARN with which the command has signed in. Empty until the plan has asked AWS. */
+  readonly caller: string
+}
+
+/** The situation of a run that has the leases, and may log in. */
+export interface LoginSituation extends Situation {
+  readonly sessions: SessionPool
+  readonly guard: LoginGuard
+}
+
+/** Where the passwords of `--current-password` and `--new-password` come from. */
+export interface PasswordSources {
+  readonly current: readonly UserSource[]
+  readonly next: readonly UserSource[]
+}
+
+/**
+ * The passwords of `--current-password` and `--new-password`. A plan is made before any prompt, so it
+ * has random passwords (placeholders) in their place, which are never set or stored.
+ */
+export interface GivenPasswords {
+  readonly current: readonly GivenCredential[]
+  readonly next: readonly Credential[]
+}
+
+/** A current password that may be stored. */
+export interface ConfirmedCredential extends Credential {
+  /** Set if the state should record that this whole cluster has the password. */
+  readonly clusterId?: ClusterId
+}
+
+/** What a change sets, and what it adds to the history. */
+export interface Choice {
+  /** The merged history of all Regions, with this change's generations and decisions added. */
+  readonly history: History
+  /** The generation to set in each Region. A Region without one isn't examined or changed. */
+  readonly byRegion: ReadonlyMap<RegionName, Generation>
+  /** The generation that this change has made from the applications' current passwords, if any. */
+  readonly adopted: Generation | undefined
+}
+
+/** Returns the merged history of the Regions, as it's stored. */
+export function storedHistory({ regions }: Situation): History {
+  return historyOf(regions.map(({ region }) => region))
+}
+
+/** Adds a decision of this run's caller to a history. See `withDecision`. */
+export function withOwnDecision(
+  { family, request, caller }: Situation,
+  history: History,
+  generation: Generation,
+  decision: Pick<Decision, 'kind' | 'previous'>,
+): History {
+  // A rotation adopts the current password only on its way, so its reason isn't the adoption's.
+  const reason = decision.kind === 'adopt' ? undefined : storedReason(request.reason)
+  return withDecision(
+    history,
+    generation,
+    { ...decision, by: new ForeignText(caller), reason },
+    family.clock.now(),
+  )
+}
+
+/** Returns the choice that gives every Region the generation of a history's last decision. */
+export function desiredEverywhere(
+  { regions }: Situation,
+  history: History,
+  adopted?: Generation,
+): Choice {
+  const desired = desiredGeneration(history)
+  const byRegion = new Map(desired && regions.map(({ region }) => [region.name, desired]))
+  return { history, byRegion, adopted }
+}
+
+/** Returns the choice of a change that has no password to set, and that `requireReady` refuses. */
+export function nothingToSet(situation: Situation): Choice {
+  return { history: storedHistory(situation), byRegion: new Map(), adopted: undefined }
+}
+
+/** The part of a plan or a run that says which family it changes, and without which HSMs. */
+export type ChangeScope = Pick<Situation, 'family' | 'request'>
+
+/**
+ * Returns a Region's condition as a change sees it, from the state and the users that were listed.
+ * @param credentials what the applications have, if not what the Region has published
+ */
+export function conditionInChange(
+  { family, request }: ChangeScope,
+  { region, listings, contact }: ListedRegion,
+  credentials?: readonly Credential[],
+): Condition {
+  const seen = { listings, contact, skip: request.skip, credentials }
+  return conditionOf(family.settings, region, seen)
+}
+
+/**
+ * Tells whether applications that have the `current` passwords must stop before `next` is set. With
+ * `alternate`, we have to trust the secret or `--current-password` about which user they have. If
+ * they really use the other one, they must stop although this returns false.
+ */
+export function mustStop(
+  scope: ChangeScope,
+  listed: ListedRegion,
+  current: readonly Credential[],
+  next: readonly Credential[],
+): boolean {
+  const { isDown } = CONDITIONS[conditionInChange(scope, listed, current)]
+  return isDown || losesPassword(listed.region, current, next)
+}

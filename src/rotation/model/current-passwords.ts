@@ -1,0 +1,192 @@
+// What several kinds of change need to know about the passwords that users have now. A Region
+// has "published" the passwords that its applications get: see `publishedCredentials`.
+
+import { LockstepError, Message } from '../../core/errors/errors.js'
+import type { Step } from '../../core/errors/step.js'
+import { rerunStep } from '../../core/io/io.js'
+import { MistypedPassword } from '../../core/io/reprompt.js'
+import { formatCluster } from '../../core/model/cluster.js'
+import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import type { Credential } from '../../core/model/password.js'
+import { formatList } from '../../core/text/format.js'
+import {
+  matchUsers,
+  typedCredentials,
+  type UserPasswordFlag,
+  type UserSource,
+} from '../../family/context/given-passwords.js'
+import {
+  clearRefusal,
+  describeFailedLogins,
+  type FailedLogin,
+  hasRefused,
+} from '../../family/logins/login.js'
+import { keepPasswordSetByHand } from '../../family/next-step/change-steps.js'
+import { credentialsSetByHand, publishedCredentials } from '../../family/regions/region.js'
+import type { ActiveClusterWithState } from '../../family/regions/targets.js'
+import {
+  credentialFor,
+  credentialsOf,
+  includesCredential,
+  oneForEachSlot,
+  slotsOf,
+} from '../../family/secrets/credentials.js'
+import { rulesOfLastDecision } from '../../family/state/decisions.js'
+import type { Generation } from '../../family/state/document.js'
+import { desiredGeneration, generationById, hasCredential } from '../../family/state/history.js'
+import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
+import {
+  type GivenPasswords,
+  type LoginSituation,
+  type Situation,
+  storedHistory,
+} from './change-context.js'
+import { inputsOf } from './remedies.js'
+
+/** Returns the passwords that the Regions have published, in the order of the Regions. */
+export function publishedInSituation({ family, regions }: Situation): Credential[] {
+  return regions.flatMap(({ region }) => publishedCredentials(family.settings, region))
+}
+
+/**
+ * Returns the passwords that applications use: those that a person has given, or else those that are
+ * published, or else those of `generationInUse`.
+ */
+export function credentialsInUse(situation: Situation, given: readonly Credential[]): Credential[] {
+  const { settings } = situation.family
+  const stored = credentialsOf(settings, generationInUse(situation))
+  return oneForEachSlot(settings, [...given, ...publishedInSituation(situation), ...stored])
+}
+
+/** Returns the family's users, without the inactive user of `alternate`. */
+export function usersInUse(
+  situation: Situation,
+  given: readonly Credential[],
+): readonly HsmUserRef[] {
+  const { alternate, users } = situation.family.settings
+  return alternate ? [credentialsInUse(situation, given)[0]?.user ?? users[0]] : users
+}
+
+/**
+ * Returns the generation that applications have. Usually that is the desired generation. But if the
+ * last rotation or rollback hasn't reached the applications of any Region, they still use the
+ * generation before it.
+ */
+export function generationInUse(situation: Situation): Generation | undefined {
+  const history = storedHistory(situation)
+  const desired = desiredGeneration(history)
+  const hasEndedSomewhere = situation.regions.some(({ region }) => {
+    const { lastPublished, changing } = region.state.document
+    return changing === null && lastPublished === desired?.id
+  })
+  const isPublished = publishedInSituation(situation).some((credential) =>
+    hasCredential(desired, credential),
+  )
+  if (hasEndedSomewhere || isPublished || rulesOfLastDecision(history).isInEffectAtOnce)
+    return desired
+  return generationById(history, history.decisions.at(-1)?.previous)
+}
+
+/**
+ * Matches each `--current-password` with its user.
+ * @throws {LockstepError} `USAGE`
+ */
+export function currentSources(
+  situation: Situation,
+  flags: readonly UserPasswordFlag[],
+): UserSource[] {
+  const { users } = situation.family.settings
+  return matchUsers('--current-password', flags, users, usersInUse(situation, []))
+}
+
+/**
+ * Throws if a change would overwrite a password that lockstep didn't put in a secret. A person may
+ * have set that password after a leak, and the leaked one would come back. So a person must say which
+ * is right, with `--current-password`. No login is tried, since the user may be locked on the HSMs.
+ * @param change what the error calls the change
+ * @param toSet the passwords that would be set
+ * @throws {LockstepError} `PASSWORD_UNKNOWN`
+ */
+export function requireNotSetByHand(
+  situation: Situation,
+  given: GivenPasswords,
+  change: string,
+  toSet: readonly Credential[],
+): void {
+  const { family, regions } = situation
+  const { settings } = family
+  const history = storedHistory(situation)
+  const undecided = slotsOf(settings).filter((slot) => !credentialFor(slot, given.current))
+  for (const { region } of regions) {
+    const credential = credentialsSetByHand(settings, region, history).find(
+      (one) =>
+        !includesCredential(toSet, one) && undecided.some((slot) => credentialFor(slot, [one])),
+    )
+    if (credential === undefined) continue
+    throw new LockstepError(
+      'PASSWORD_UNKNOWN',
+      new Message(
+        `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
+        `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
+      ),
+      keepPasswordSetByHand(inputsOf(situation)),
+    )
+  }
+}
+
+/**
+ * Tries a current password on one cluster after the other. If no HSM accepts it, and a person has
+ * typed it, the new refusals are removed, so that a typo isn't stored.
+ * @returns null if any HSM accepts it, or else what has failed
+ */
+export async function tryCurrentPassword(
+  { guard }: LoginSituation,
+  given: GivenPasswords,
+  clusters: readonly ActiveClusterWithState[],
+  credential: Credential,
+): Promise<Message | null> {
+  const untried = clusters.filter((cluster) => !hasRefused(cluster, credential))
+  const failures: FailedLogin[] = []
+  for (const cluster of clusters) {
+    const result = await guard.tryPassword(cluster, credential)
+    if (result.accepted.length > 0) return null
+    failures.push(...result.failures)
+  }
+  if (wasTyped(given, credential))
+    for (const cluster of untried) await clearRefusal(cluster, credential)
+  const where = formatList(clusters.map(formatCluster))
+  return describeFailedLogins(where, credential.user, failures, 'the current password')
+}
+
+/**
+ * Returns the error for a current password that was refused.
+ * @param otherWay how to go on without that password
+ */
+export function currentRefusedError(
+  { family, regions }: Situation,
+  given: GivenPasswords,
+  credential: Credential,
+  message: Message,
+  otherWay: Step | null,
+): LockstepError {
+  const listings = regions.flatMap((region) => region.listings)
+  if (isLockedEverywhere(listings, credential.user)) {
+    const lock = `Failed logins have locked ${credential.user.name} on every cluster, so its password can't be tested.`
+    return new LockstepError('LOGIN_REFUSED', message, lock).withRemedy(otherWay)
+  }
+  const isTyped = wasTyped(given, credential)
+  const again = isTyped
+    ? rerunStep(family.operator, 'Type the password again')
+    : rerunStep(family.operator, 'Try the same password once more', { retry: true })
+  const Refusal = isTyped ? MistypedPassword : LockstepError
+  const warning = 'Check the password, since about five failed logins lock a user.'
+  // A person has had a second try by then, so a command that needs no further one is better.
+  return new Refusal('LOGIN_REFUSED', message, warning)
+    .withRemedy(otherWay)
+    .withRemedy(otherWay?.command ? null : again)
+}
+
+/** Tells whether a person has typed this current password at a prompt. */
+export function wasTyped(given: GivenPasswords, credential: Credential): boolean {
+  return includesCredential(typedCredentials(given.current), credential)
+}

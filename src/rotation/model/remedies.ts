@@ -1,0 +1,70 @@
+// The remedies of the errors that several kinds of change share.
+
+import type { Step } from '../../core/errors/step.js'
+import type { RegionName } from '../../core/ids.js'
+import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import {
+  canRotate,
+  keepPasswordSetByHand,
+  rotate,
+  typeCurrentPassword,
+  typeNewPassword,
+} from '../../family/next-step/change-steps.js'
+import { type RunFacts, type StepInputs, stepInputs } from '../../family/next-step/facts.js'
+import { nextStep } from '../../family/next-step/next-step.js'
+import type { RegionsByName } from '../../family/regions/region.js'
+import type { Situation } from './change-context.js'
+
+/** A Region that doesn't answer, or whose cluster can't be changed. */
+export interface UnusableRegion {
+  readonly name: RegionName
+  /** Whether it's unreachable, or has no active HSM. */
+  readonly mayBeLost: boolean
+  /** Whether any other Region has no blocker. */
+  readonly hasOthers: boolean
+}
+
+/**
+ * Returns the usual way past an unusable Region. It's never `--skip`: that Region may be down, and the
+ * change would then stop the Regions that are left.
+ */
+export function failOverIfLost(situation: Situation, unusable: UnusableRegion): Step | null {
+  const { name, mayBeLost, hasOthers } = unusable
+  const seen = new Map([[name, { contact: 'unreachable' } as const]])
+  return hasOthers && mayBeLost ? familyStep(situation, { seen }) : null
+}
+
+/** Returns the family's next step, for an error that it covers. */
+export function familyStep(situation: Situation, facts?: RunFacts): Step | null {
+  return nextStep(situation.family, regionsByName(situation), situation.request.skip, facts)
+}
+
+/** Returns the step for a person's password that no HSM accepts. */
+export function stepForRefusedPassword(
+  situation: Situation,
+  user: HsmUserRef,
+  instruction: string,
+): Step | null {
+  const inputs = inputsOf(situation)
+  if (!canRotate(inputs)) return keepPasswordSetByHand(inputs)
+  return (
+    typeNewPassword(inputs, user, instruction) ?? rotate(inputs, 'If no password works, rotate:')
+  )
+}
+
+/** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
+export function stepForUnknownPassword(situation: Situation, user: HsmUserRef): Step {
+  const inputs = inputsOf(situation)
+  const typed = typeCurrentPassword(inputs, user, 'If you know the password, type it:')
+  if (!canRotate(inputs)) return typed
+  return { ...typed, alternative: rotate(inputs, "If you don't know the password, rotate:") }
+}
+
+/** Returns what the steps in `advice/` need to know about a change's family. */
+export function inputsOf(situation: Situation): StepInputs {
+  return stepInputs(situation.family, regionsByName(situation), situation.request.skip)
+}
+
+function regionsByName({ regions }: Situation): RegionsByName {
+  return new Map(regions.map(({ region }) => [region.name, region]))
+}

@@ -1,0 +1,260 @@
+import assert from 'node:assert/strict'
+import {
+  LockstepError,
+  Message,
+  orError,
+  Quotation,
+  throwIfInterrupted,
+} from '../core/errors/errors.js'
+import type { Step } from '../core/errors/step.js'
+import type { Operator } from '../core/io/io.js'
+import { inactiveError, inactiveHsms } from '../core/model/active.js'
+import type { Cluster } from '../core/model/cluster.js'
+import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
+import { type Credential, generatePassword } from '../core/model/password.js'
+import { Skip } from '../core/model/skip.js'
+import type { CommandResult, HsmClient, HsmSession } from '../hsm/api/hsm-client.js'
+import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
+import { queryData } from '../hsm/cloudhsm-cli/commands.js'
+import { typedUser } from '../hsm/cloudhsm-cli/list-users.js'
+import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
+import { CmuSession } from '../hsm/cmu/session.js'
+import { isBusyResult } from '../hsm/driver/busy.js'
+import { describeMissingOrLocked } from '../hsm/users/listed-users.js'
+import { type Lab, Skipped } from './assumption.js'
+
+/** A command with these options is sent at once. */
+export const SEND = { beforeSend: async () => undefined }
+
+export const NO_CLONE = 'no second --cluster names a clone'
+
+/** A cluster, and perhaps its clone. */
+export type TestClusters = readonly [Cluster, ...Cluster[]]
+
+/** Something that a test needs, and that lockstep must not do by itself. */
+export interface ManualStep extends Step {
+  /** The arguments of `lockstep-sim fault` that do the same on the simulator, if it differs there. */
+  readonly fault?: string
+}
+
+/** What the tests of HSMs need from outside. A replay of a report replaces all of it. */
+export interface Surroundings {
+  client: HsmClient
+  /** Replaces `client` by one that has read the host's client config again. */
+  reloadClient(): Promise<void>
+  /** Tells whether an HSM of the target accepts no connections from this host. */
+  isCutOff(target: Target): Promise<boolean>
+  readonly operator: Operator
+  adminOf(target: Target): Promise<Credential>
+  /** Returns the clusters as AWS lists them now. */
+  readClusters(): Promise<TestClusters>
+  /** Shows a step, and returns whether the person has taken it. */
+  askPerson(step: ManualStep): Promise<boolean>
+}
+
+/** Makes the throwaway users of one test through lockstep's own drivers, and changes no other user. */
+export class HsmLab implements Lab {
+  readonly chores: Step[] = []
+  readonly #sessions: HsmSession[] = []
+  readonly #deferred: (() => Promise<void>)[] = []
+  #userCount = 0
+  #adminError: LockstepError | null = null
+
+  /** @param prefix begins the names of this lab's users. `cleanUp` deletes every user that has it. */
+  constructor(
+    readonly surroundings: Surroundings,
+    public clusters: TestClusters,
+    readonly prefix: string,
+  ) {}
+
+  get targets(): Target[] {
+    return this.clusters.flatMap((one) => activeTargets(this.surroundings.client.utility, one))
+  }
+
+  /** Most tests run here: on the first cluster, or with CMU on its first HSM. */
+  get target(): Target {
+    const [target] = this.targets
+    if (target === undefined) throw new Skipped('no HSM is ACTIVE')
+    return target
+  }
+
+  /** Returns the first target of the clone, and skips the test if there is none. */
+  get clone(): Target {
+    const clone = this.targets.find(({ clusterId }) => clusterId !== this.target.clusterId)
+    if (clone === undefined) throw new Skipped(NO_CLONE)
+    return clone
+  }
+
+  /** Starts the utility, which runs until `reset` or `cleanUp`. */
+  async open(targets = [this.target]): Promise<HsmSession> {
+    const { client, operator } = this.surroundings
+    throwIfInterrupted(operator.signal)
+    const session = await client.open(targets, operator.signal)
+    this.#sessions.push(session)
+    return session
+  }
+
+  /**
+   * Starts the utility, and logs the admin in.
+   * @throws {LockstepError} `ADMIN_REFUSED`, and from then on without trying again
+   */
+  async openAsAdmin(targets = [this.target]): Promise<HsmSession> {
+    if (this.#adminError) throw this.#adminError
+    const session = await this.open(targets)
+    for (const target of targets) {
+      const { user, password } = await this.surroundings.adminOf(target)
+      const answer = await session.login(target, user, password, SEND)
+      if (answer.kind === 'refused' && answer.reason === 'login-refused') {
+        this.#adminError = new LockstepError(
+          'ADMIN_REFUSED',
+          new Message(
+            `the login of ${user.name} failed on ${formatTarget(target)}`,
+            new Quotation(answer.text),
+          ),
+          'Check the password before you try again, because about five failed logins lock the admin.',
+        )
+        throw this.#adminError
+      }
+      requireDone(answer)
+    }
+    return session
+  }
+
+  /** Checks that the admin can act alone everywhere, so that no user is created that it couldn't delete. */
+  async requireAdminEverywhere(): Promise<void> {
+    for (const target of this.targets) {
+      const { user } = await this.surroundings.adminOf(target)
+      const session = await this.open([target])
+      const users = await session.listUsers(target)
+      const fault = describeMissingOrLocked([{ target, users }], user)
+      if (fault) throw new LockstepError('ADMIN_REFUSED', fault, 'Name another admin with --admin.')
+      const { change, replicate } = await session.quorum(target)
+      if (findUser(users, user)?.mfa || change > 1 || replicate > 1) {
+        throw new LockstepError(
+          'APPROVAL_NEEDED',
+          `${user.name} needs signatures on ${formatTarget(target)}`,
+          'Use a cluster without a quorum, and an admin without MFA.',
+        )
+      }
+    }
+    for (const target of this.targets) await this.openAsAdmin([target])
+  }
+
+  /** Creates a user with a random password on `target`. */
+  async createUser(admin: HsmSession, type: 'CU' | 'CO' = 'CU'): Promise<Credential> {
+    this.#userCount += 1
+    const user = { type, name: `${this.prefix}${this.#userCount}` }
+    const password = generatePassword()
+    requireDone(await admin.createUser(this.target, user, password, SEND))
+    return { user, password }
+  }
+
+  /** Logs in and out, and tells whether that worked. It throws if the HSMs give no verdict. */
+  async accepts(
+    session: HsmSession,
+    { user, password }: Credential,
+    target = this.target,
+  ): Promise<boolean> {
+    const answer = await session.login(target, user, password, SEND)
+    if (answer.kind === 'refused' && answer.reason === 'login-refused') return false
+    requireDone(answer)
+    await session.logout()
+    return true
+  }
+
+  /** Ends all sessions, and reads AWS's list of HSMs again. */
+  async reset(): Promise<void> {
+    await this.#closeSessions()
+    this.clusters = await this.surroundings.readClusters()
+  }
+
+  /** Adds work that `cleanUp` does before it deletes the users. It may run twice. */
+  defer(work: () => Promise<void>): void {
+    this.#deferred.push(work)
+  }
+
+  async cleanUp(cause?: LockstepError): Promise<void> {
+    // A test creates a user before anything else.
+    if (this.#userCount === 0) return this.#closeSessions()
+    // If AWS doesn't answer, its earlier list will do.
+    await orError(this.reset())
+    const doubts: Error[] = []
+    const deletions = this.targets.map((target) => () => this.#deleteUsers(target))
+    for (const work of [...this.#deferred, ...deletions]) {
+      // A user who is logged in can't be deleted, so each part ends its sessions.
+      const once = () => work().finally(() => this.#closeSessions())
+      await once()
+        .catch(once)
+        .catch((error) => doubts.push(error))
+    }
+    // An HSM that is joining or degraded keeps its copy, and a command without an answer may arrive later.
+    for (const cluster of this.clusters)
+      doubts.push(...inactiveHsms(cluster, Skip.NOTHING).map((hsm) => inactiveError(cluster, hsm)))
+    if (cause?.code === 'HSM_UNREACHABLE') doubts.push(cause)
+
+    const [doubt] = doubts
+    if (doubt === undefined) return
+    throw new LockstepError(
+      'WRITE_FAILED',
+      new Message(
+        'test users may be left',
+        ...(doubt instanceof LockstepError ? doubt.text.lines : [doubt.message]),
+      ),
+      `Delete any users named ${this.prefix}*, or the whole test cluster. If such a user owns keys, set its password, and log in as that user to delete them first.`,
+    )
+  }
+
+  async #closeSessions(): Promise<void> {
+    for (const session of this.#sessions.splice(0)) await session.close()
+  }
+
+  async #deleteUsers(target: Target): Promise<void> {
+    const admin = await this.openAsAdmin([target])
+    for (const user of await this.#listOwnUsers(admin, target))
+      await deleteUser(admin, target, user)
+    if ((await this.#listOwnUsers(admin, target)).length > 0)
+      throw new Error(`${formatTarget(target)} still lists them.`)
+  }
+
+  async #listOwnUsers(session: HsmSession, target: Target): Promise<HsmUserRef[]> {
+    return (await session.listUsers(target)).filter(({ name }) => name.startsWith(this.prefix))
+  }
+}
+
+/** Logs in, or throws. */
+export async function logInToLab(
+  session: HsmSession,
+  target: Target,
+  { user, password }: Credential,
+): Promise<void> {
+  requireDone(await session.login(target, user, password, SEND))
+}
+
+/** Throws the utility's words unless a step has succeeded. */
+export function requireDone(answer: CommandResult): void {
+  if (answer.kind === 'done') return
+  const message = new Message('the utility reported an error', new Quotation(answer.text))
+  throw new LockstepError(answer.kind === 'unknown' ? 'HSM_UNREACHABLE' : 'WRITE_FAILED', message)
+}
+
+/** Fails the test if the HSMs have rejected a command. A busy or lost HSM leaves the question open. */
+export function assertDone(answer: CommandResult): void {
+  if (answer.kind === 'unknown' || isBusyResult(answer)) requireDone(answer)
+  assert.deepEqual(answer, { kind: 'done' })
+}
+
+/** Runs a command of CloudHSM CLI that only the selftest sends, so that its driver has no method for it. */
+export function runCli(session: HsmSession, target: Target, command: string): Promise<unknown> {
+  const { dialog } = session as CliSession
+  return dialog.run([target], () => queryData(dialog, target, command))
+}
+
+async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): Promise<void> {
+  if (admin instanceof CmuSession) await admin.servers.query(`deleteUser ${user.type} ${user.name}`)
+  else
+    await runCli(
+      admin,
+      target,
+      `user delete --username ${user.name} --role ${typedUser(user).role}`,
+    )
+}

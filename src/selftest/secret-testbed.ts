@@ -1,0 +1,162 @@
+import { randomUUID } from 'node:crypto'
+import {
+  CreateSecretCommand,
+  DeleteSecretCommand,
+  PutResourcePolicyCommand,
+  RemoveRegionsFromReplicationCommand,
+  type SecretsManagerClient,
+  StopReplicationToReplicaCommand,
+} from '@aws-sdk/client-secrets-manager'
+import type { Aws, AwsScope } from '../aws/aws.js'
+import { awsError } from '../aws/errors.js'
+import { AwsSecret } from '../aws/secret.js'
+import { hasCode, LockstepError, orError } from '../core/errors/errors.js'
+import { formatList } from '../core/text/format.js'
+import { type Lab, Skipped } from './assumption.js'
+
+/** The names of all test secrets begin with this. */
+export const SECRET_PREFIX = 'lockstep-selftest/'
+
+/** lockstep's promises assume that reads lag no longer. */
+const READ_LAG_MS = 5_000
+/** AWS doesn't say how long it takes until a new replica or policy has effect. */
+const PROPAGATION_MS = 60_000
+/** Others have measured 40 to 90 s. */
+const REPLICA_REMOVAL_MS = 120_000
+
+const DENY_PUTS = JSON.stringify({
+  Version: '2012-10-17',
+  Statement: [
+    { Effect: 'Deny', Principal: '*', Action: 'secretsmanager:PutSecretValue', Resource: '*' },
+  ],
+})
+
+/** A Region for the secrets, and perhaps another for their replicas. */
+export type TestRegions = readonly [AwsScope, ...AwsScope[]]
+
+/** Makes the throwaway secrets of one test, and touches no others. */
+export class SecretLab implements Lab {
+  /** A secret is added before the request that creates it, since its answer may get lost. */
+  readonly created = new Set<AwsSecret>()
+
+  /** @param wait gives AWS time to become consistent */
+  constructor(
+    readonly aws: Aws,
+    private readonly regions: TestRegions,
+    private readonly wait: (ms: number) => Promise<void>,
+  ) {}
+
+  /** Creates an empty secret. */
+  async create(region = this.regions[0].region, name = newName()): Promise<AwsSecret> {
+    const secret = new AwsSecret(this.aws, { ...this.regions[0], region }, name)
+    await this.#create(secret)
+    await this.wait(READ_LAG_MS)
+    return secret
+  }
+
+  /** Creates a secret with the text `first`, and its replica. */
+  async createReplicated(): Promise<{ primary: AwsSecret; replica: AwsSecret }> {
+    const [scope, second] = this.regions
+    if (second === undefined) throw new Skipped('no second --region was given')
+    const { region } = second
+    const primary = new AwsSecret(this.aws, scope, newName())
+    await this.#create(primary, { SecretString: 'first', AddReplicaRegions: [{ Region: region }] })
+    const replica = new AwsSecret(this.aws, { ...scope, region }, primary.name)
+    this.created.add(replica)
+    await this.wait(PROPAGATION_MS)
+    return { primary, replica }
+  }
+
+  /** Makes a replica a secret of its own. */
+  async promote(replica: AwsSecret): Promise<void> {
+    const command = new StopReplicationToReplicaCommand({ SecretId: replica.name })
+    await this.#call(replica, 'StopReplicationToReplica', (client) => client.send(command))
+    await this.wait(REPLICA_REMOVAL_MS)
+  }
+
+  /** Gives a secret a policy that denies `PutSecretValue` to everyone. */
+  async denyWrites(secret: AwsSecret): Promise<void> {
+    const command = new PutResourcePolicyCommand({
+      SecretId: secret.name,
+      ResourcePolicy: DENY_PUTS,
+    })
+    await this.#call(secret, 'PutResourcePolicy', (client) => client.send(command))
+    await this.wait(PROPAGATION_MS)
+  }
+
+  /** Returns the text of AWSCURRENT, once every earlier write must be visible. */
+  async textOf(secret: AwsSecret): Promise<string | undefined> {
+    await this.wait(READ_LAG_MS)
+    return (await secret.read())?.text.reveal()
+  }
+
+  /** Deletes the secrets without a recovery window, and a primary before its former replica. */
+  async cleanUp(): Promise<void> {
+    for (const secret of this.created) {
+      const error = await orError(this.#delete(secret).catch(() => this.#deleteWithReplica(secret)))
+      if (error) {
+        const left = formatList([...this.created].map(({ label }) => label))
+        throw new LockstepError(error.code, error.text, `Delete ${left}.`)
+      }
+      this.created.delete(secret)
+    }
+  }
+
+  async #create(
+    secret: AwsSecret,
+    input: Partial<CreateSecretCommand['input']> = {},
+  ): Promise<void> {
+    const command = new CreateSecretCommand({ ...input, Name: secret.name })
+    this.created.add(secret)
+    await this.#call(secret, 'CreateSecret', (client) => client.send(command)).catch((error) => {
+      if (hasCode(error, 'AWS_DENIED', 'AWS_SIGN_IN_FAILED')) this.created.delete(secret)
+      throw error
+    })
+  }
+
+  #delete(secret: AwsSecret): Promise<void> {
+    const command = new DeleteSecretCommand({
+      SecretId: secret.name,
+      ForceDeleteWithoutRecovery: true,
+    })
+    return this.#call(secret, 'DeleteSecret', (client) =>
+      client.send(command).catch((error) => {
+        if (error.name !== 'ResourceNotFoundException') throw error
+      }),
+    )
+  }
+
+  /** AWS deletes no secret that still lists a replica. */
+  async #deleteWithReplica(secret: AwsSecret): Promise<void> {
+    const { replicas } = await this.aws.uninterrupted(() => secret.describe())
+    if (replicas.length > 0) {
+      const command = new RemoveRegionsFromReplicationCommand({
+        SecretId: secret.name,
+        RemoveReplicaRegions: replicas.map(({ region }) => region),
+      })
+      // This may fail for a replica that was just promoted. That one leaves the list by itself.
+      await orError(
+        this.#call(secret, 'RemoveRegionsFromReplication', (client) => client.send(command)),
+      )
+      await this.wait(REPLICA_REMOVAL_MS)
+    }
+    await this.#delete(secret)
+  }
+
+  /** Sends a request that no signal cuts short, so that the lab knows what it has to delete. */
+  async #call(
+    { name, scope }: AwsSecret,
+    action: string,
+    send: (client: SecretsManagerClient) => Promise<unknown>,
+  ): Promise<void> {
+    try {
+      await this.aws.uninterrupted(async () => send(await this.aws.secretsManager(scope)))
+    } catch (error) {
+      throw awsError(error, `${action} of ${name}`, scope)
+    }
+  }
+}
+
+function newName(): string {
+  return SECRET_PREFIX + randomUUID()
+}

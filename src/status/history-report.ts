@@ -1,0 +1,34 @@
+import { type LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
+import type { RegionName } from '../core/ids.js'
+import type { Skip } from '../core/model/skip.js'
+import type { OpenFamily } from '../family/context/family.js'
+import type { HistoryEntry } from '../family/regions/history-entries.js'
+import { readStatus } from './status-report.js'
+
+/** The result of the `history` command. */
+export interface HistoryReport {
+  readonly family: string
+  /** Newest first. */
+  readonly history: readonly HistoryEntry[]
+  /** The Regions whose states it doesn't cover. One that is `unknown` has an `error`. */
+  readonly leftOut: readonly {
+    readonly region: RegionName
+    readonly state: 'lost' | 'skipped' | 'unknown'
+    readonly error: LockstepError | null
+  }[]
+}
+
+/**
+ * Reads a family's history from its Regions' states. It connects to no HSM.
+ * @throws {LockstepError} `USAGE` for a wrong `skip`, `INTERRUPTED`, or a Region's error if none can be read
+ */
+export async function readHistory(family: OpenFamily, skip?: Skip): Promise<HistoryReport> {
+  const { history, regions } = await readStatus(family, skip)
+  throwIfInterrupted(family.operator.signal)
+  const leftOut = regions.flatMap(({ region, state, error }) =>
+    state === 'lost' || state === 'skipped' || state === 'unknown' ? { region, state, error } : [],
+  )
+  const error = leftOut.find((one) => one.error)?.error
+  if (error && leftOut.length === regions.length) throw error
+  return { family: family.settings.name, history, leftOut }
+}

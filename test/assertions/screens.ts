@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import type { Block } from '../../src/cli/render/blocks.js'
+import { drawLines } from '../../src/cli/render/lines.js'
+import type { CommandName, FlagValues } from '../../src/core/errors/command.js'
+import { formatCommand, isCommand, LockstepCommand } from '../../src/core/errors/command.js'
+import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import type { Step } from '../../src/core/errors/step.js'
+import { stepLines } from '../../src/core/errors/step.js'
+import { projectPath } from '../harness/project.js'
+
+/** Returns a screen as a pipe gets it. */
+export function textOf(lines: readonly Block[]): string {
+  return drawLines(lines, NO_REPEATED_FLAGS).join('\n')
+}
+
+/**
+ * Compares a screen with its file in `fixtures/screens`, such as `plan.txt`. With
+ * `UPDATE_SCREENS=1`, it writes the file instead. Jest's own snapshots would end up in `dist`.
+ */
+export function expectScreen(file: string, screen: string | readonly Block[]): void {
+  const path = projectPath('fixtures/screens', file)
+  const text = `${(typeof screen === 'string' ? screen : textOf(screen)).trimEnd()}\n`
+  if (process.env['UPDATE_SCREENS']) {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, text)
+  }
+  // The random scenarios use this file outside jest, where its `expect` can't be loaded.
+  assert.equal(text, readFileSync(path, 'utf8'))
+}
+
+/** Returns the commands of a step, or those among a screen's lines. */
+export function commandsIn(shown: readonly Block[] | Step | null): string[] {
+  const lines = shown === null || 'instruction' in shown ? stepLines(shown) : shown
+  return lines.filter(isCommand).map((command) => formatCommand(command, NO_REPEATED_FLAGS))
+}
+
+/** Returns a step as a pipe gets it. */
+export function stepText(step: Step | null | undefined): string {
+  return textOf(stepLines(step ?? null))
+}
+
+/** Stands for `Operator.rerun` outside the real program. It prints as `lockstep again`. */
+export function again(added: FlagValues = {}): LockstepCommand {
+  return new LockstepCommand('again' as CommandName, added)
+}
+
+/**
+ * Checks that what a terminal of 80 columns shows from `verdict` on fits its 24 rows, with the shell's
+ * prompt, and has at most 70 words outside its table.
+ */
+export function expectAtAGlance(shown: string, verdict: RegExp): void {
+  assert.match(shown, verdict)
+  const screen = shown.slice(shown.search(verdict))
+  const words = screen.replace(/^(FAMILY|REGION) .*(\n.+)*/m, '').match(/\S*\w\S*/g) ?? []
+  assert.ok(screen.split('\n').length < 24, screen)
+  assert.ok(words.length <= 70, `${words.length} words in:\n${screen}`)
+}

@@ -1,0 +1,150 @@
+// What lockstep stores must stay readable. See CONTRIBUTING.md.
+import { readdirSync, readFileSync } from 'node:fs'
+import { describe, expect, test } from '@jest/globals'
+import * as z from 'zod'
+import { recordIn } from '../../src/cli/output-files.js'
+import { renderDrillPage } from '../../src/cli/views/drill-page.js'
+import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { sha256Hex } from '../../src/core/sha256.js'
+import { Secret } from '../../src/core/text/secret.js'
+import { recordRun, runsOf } from '../../src/dr/record/record.js'
+import {
+  type DrillRecord,
+  parseRecord,
+  RECORD_FORMAT,
+  recordSchema,
+} from '../../src/dr/record/record-schema.js'
+import { unchanged } from '../../src/family/results/command-result.js'
+import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
+import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
+import { errorOf } from '../assertions/errors.js'
+import { stepText } from '../assertions/screens.js'
+import { projectPath } from '../harness/project.js'
+import { ADMIN_STATE, AP, EU, STATE, US, USER } from '../world/layout.js'
+import { failOverOne } from '../world/recovery.js'
+import { rotated, World } from '../world/world.js'
+
+const FIXTURES = readdirSync(projectPath('fixtures/formats'))
+
+test.each([
+  ['state', STATE_FORMAT, stateSchema],
+  ['record', RECORD_FORMAT, recordSchema],
+] as const)("the %s's schema is that of format %d, and each format has an example", (name, format, schema) => {
+  const published = readFileSync(projectPath(`docs/formats/${name}-${format}.schema.json`), 'utf8')
+  expect(z.toJSONSchema(schema, { io: 'input' })).toEqual(JSON.parse(published))
+  for (let each = 1; each <= format; each++) expect(FIXTURES).toContain(`${name}-${each}.json`)
+})
+
+describe('a state', () => {
+  test.each(
+    FIXTURES.filter((file) => file.startsWith('state-')),
+  )('like %s is resumed', async (file) => {
+    const world = new World({
+      clusters: [{ region: US, hsms: 2 }],
+      secrets: 'none',
+      users: ['app_crypto'],
+    })
+    world.cloud.write(US, STATE, fixture(file))
+    expect((await world.change('resume')).outcome).toBe('done')
+    expect(world.hsms.accept('app_crypto', new Secret('TEST-second-2'))).toBe(true)
+  })
+
+  test.each([
+    'repair',
+    'rotate',
+    'rollback',
+    'failover',
+  ] as const)('of a newer format says to upgrade, and "%s --take-over" leaves it alone', async (name) => {
+    const world = await rotated()
+    const newer = writeNewer(world, STATE)
+    const { code, remedy } = await errorOf(world.change(name, { takeOver: true }))
+    expect([code, stepText(remedy)]).toEqual(['STATE_UNUSABLE', expect.stringContaining('Upgrade')])
+    expect(stepText(remedy)).toMatch(/put-secret-value .*'\{\}'/)
+    expect(stepText(remedy)).not.toContain('--take-over')
+    expect([world.cloud.read(EU, STATE), world.calls.hsmWrites]).toEqual([newer, []])
+  })
+
+  test("of a newer format isn't replaced by the admins' rotation, or a run that was under way", async () => {
+    const world = await rotated({ secondAdmin: true })
+    let newer = ''
+    world.calls.at({ name: 'setPassword', region: US }, () => {
+      newer = writeNewer(world, STATE)
+    })
+    await errorOf(world.change('rotate'))
+    writeNewer(world, ADMIN_STATE)
+    const request = { confirm: world.confirm, takeOver: true }
+    const { remedy } = await errorOf(world.run((family) => rotateAdmins(family, request)))
+    expect(stepText(remedy)).not.toContain('put-secret-value')
+    expect([STATE, ADMIN_STATE].map((name) => world.cloud.read(EU, name))).toEqual([newer, newer])
+  })
+
+  test("of a newer format doesn't keep a failover from repairing another Region", async () => {
+    const world = await rotated()
+    writeNewer(world, STATE)
+    world.hsms.lock(USER, US)
+    await world.run((family) => failOverOne(family, { lost: [AP], confirm: world.confirm }))
+    expect(world.works(US)).toBe(true)
+  })
+
+  test('with a forged format is repaired once it has been emptied', async () => {
+    const world = await rotated()
+    writeNewer(world, STATE)
+    world.cloud.write(EU, STATE, '{}')
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect(world.state(EU)?.decisions).toEqual(world.state(US)?.decisions)
+  })
+})
+
+describe('a record', () => {
+  test.each(
+    FIXTURES.filter((file) => file.startsWith('record-')),
+  )('like %s can be added to', (file) => {
+    const record = readRecord(fixture(file))
+    const page = renderDrillPage(withAnotherRun(record))
+    expect(readRecord(page).earlier).toHaveLength(record.earlier.length + 1)
+  })
+
+  test('that is damaged anywhere is either refused, or can still be added to and shown', () => {
+    const text = fixture(`record-${RECORD_FORMAT}.json`)
+    const values = [...text.matchAll(/(?<=": )("[^\n]*"|[\w.]+|\[\])(?=,?\n)/g)]
+    const results = values.flatMap(({ index, 0: value }) =>
+      ['1', '"x"', 'null', '{}'].map((other) =>
+        parseRecord(JSON.parse(text.slice(0, index) + other + text.slice(index + value.length))),
+      ),
+    )
+    const accepted = results.filter((result) => typeof result !== 'string')
+    expect(accepted.length).toBeLessThan(results.length / 2)
+    for (const record of accepted) readRecord(renderDrillPage(withAnotherRun(record)))
+  })
+
+  test('of a newer format is recognized, and not added to', () => {
+    expect(parseRecord(recordIn('{"format":2}') ?? {})).toContain('newer lockstep')
+  })
+})
+
+function withAnotherRun(record: DrillRecord): DrillRecord {
+  const runs = runsOf(record)
+  const endings = [unchanged('payments', 'done')]
+  return recordRun(runs, runs[0] ?? record, [], endings, NO_REPEATED_FLAGS)
+}
+
+function fixture(file: string): string {
+  return readFileSync(projectPath('fixtures/formats', file), 'utf8')
+}
+
+function readRecord(text: string): DrillRecord {
+  const record = parseRecord(recordIn(text) ?? {})
+  if (typeof record === 'string') throw new Error(`the file ${record}`)
+  return record
+}
+
+/** Writes a state in eu-west-1 as a later release might, and returns its text. */
+function writeNewer(world: World, name: string): string {
+  const text = JSON.stringify({ format: STATE_FORMAT + 1, passwords: [] })
+  const { ARN } = world.cloud.send(EU, 'DescribeSecret', { SecretId: name }) as { ARN: string }
+  const read = () =>
+    world.cloud.send(EU, 'GetSecretValue', { SecretId: name }) as { VersionId: string }
+  const ClientRequestToken = sha256Hex(world.cloud.read(EU, name) === null ? ARN : read().VersionId)
+  world.cloud.send(EU, 'PutSecretValue', { SecretId: name, SecretString: text, ClientRequestToken })
+  return text
+}

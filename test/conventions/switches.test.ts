@@ -1,0 +1,297 @@
+// Runs lockstep with the other values of the simulator's switches, and fails if one isn't run.
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
+import { afterAll, expect, test } from '@jest/globals'
+import { generateX25519Identity } from 'age-encryption'
+import { parse } from 'yaml'
+import { findUser, type HsmUser } from '../../src/core/model/hsm-user.js'
+import { SWITCHES, type Switches } from '../../src/simulator/switches.js'
+import { run } from '../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
+import { accessTo, fleetFixture, simulate } from '../harness/simulator.js'
+import {
+  ADMIN,
+  APP,
+  DONE,
+  failureOf,
+  fastForward,
+  idsOf,
+  lastHsm,
+  NEW,
+  OLD,
+  SEND,
+  startFleet,
+} from '../hsm/fleet.js'
+import { FAILS_WITH } from '../selftest/fails-with.js'
+
+type Behaviour = Partial<Switches>
+
+/** The switches that other tests run lockstep with, besides the selftest's `FAILS_WITH`. */
+const ELSEWHERE: Record<string, (keyof Switches)[]> = {
+  'client-config/own-host.test.ts': ['ownerCertificateChecked'],
+  'hsm/programs.test.ts': ['cliConfigOption'],
+  'hsm/sessions.test.ts': ['tokenLimit', 'cliConfigInHelp', 'cliLostInHsmInfo'],
+  'scenarios/random-layout.ts': [
+    'syncUserExisting',
+    'syncUserMatches',
+    'syncUserOntoLoggedIn',
+    'syncResetsFailures',
+    'addedHsmUsers',
+    'cliPartialFailure',
+  ],
+  'rotation/change.test.ts': ['sharedUserSeesUsers', 'secretVersionsOverQuota', 'promotedListedMs'],
+}
+
+/** What the tests of this file are run with. */
+const tested: Behaviour[] = []
+
+afterAll(runUtilitiesInProcess())
+
+test('lockstep is run with every other value of every switch', () => {
+  const behaviours = [...tested, ...Object.values(FAILS_WITH)]
+  const notRun = (Object.keys(SWITCHES) as (keyof Switches)[]).filter((name) => {
+    if (Object.values(ELSEWHERE).flat().includes(name)) return false
+    const byDefault = SWITCHES[name].parse(undefined)
+    const values = new Set([byDefault, ...behaviours.map((one) => one?.[name] ?? byDefault)])
+    const type = SWITCHES[name].unwrap()
+    return values.size < ('options' in type ? type.options.length : 2)
+  })
+  expect(notRun).toEqual([])
+})
+
+for (const [utility, variant] of [
+  ['cmu', {}],
+  [
+    'cmu',
+    {
+      promptStyle: 'wide',
+      successLines: false,
+      syncUserWording: 'sibling',
+      createUserWording: 'sentence',
+    },
+  ],
+  [
+    'cmu',
+    {
+      promptStyle: 'spaced',
+      e2eLines: false,
+      ignoringE2eLine: true,
+      modeText: 'E2E',
+      cautionWording: 'cav',
+      cautionBlankLine: true,
+    },
+  ],
+  ['cloudhsm-cli', {}],
+  [
+    'cloudhsm-cli',
+    {
+      cliPromptStream: 'stdout',
+      cliLineEditor: 'asks-cursor',
+      cliTwoLoginsPrompt: 'default',
+      cliSerialNumbers: 'equal',
+      cliWrongPasswordCounts: 'one-hsm',
+      cliLogNoise: 1,
+    },
+  ],
+  [
+    'cloudhsm-cli',
+    { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' },
+  ],
+] as const) {
+  testWith(variant, `${utility} changes, creates and replicates users`, async (behaviour) => {
+    const { a, b, open, openAsAdmin, changed } = await startFleet(utility, { behaviour })
+    const admin = await openAsAdmin(a, b)
+    expect(await admin.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
+    expect(await changed()).toEqual(idsOf(a))
+
+    const added = { type: 'CU', name: 'added' } as const
+    expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
+    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'failed' })
+    expect(findUser(await admin.listUsers(b), added)).toBeUndefined()
+    expect(
+      await admin.replicate(a, b, findUser(await admin.listUsers(a), added) as HsmUser, SEND),
+    ).toEqual(DONE)
+    expect(await changed('CU:added')).toEqual(idsOf(a, b))
+
+    const user = await open([a])
+    expect(await user.login(a, APP, NEW, SEND)).toEqual(DONE)
+    expect(await admin.setPassword(a, APP, OLD, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'user-logged-in',
+    })
+    await user.logout()
+    expect(await admin.setPassword(a, APP, OLD, SEND)).toEqual(DONE)
+  })
+}
+
+for (const [utility, variant, fault, kind] of [
+  ['cmu', { unreachableEndsUtility: false }, 'unreachable', 'unreachable'],
+  ['cmu', { connectTimeoutMs: 5000 }, 'silent', 'disconnected'],
+  ['cloudhsm-cli', { cliUnreachable: 'fail' }, 'unreachable', 'unreachable'],
+  ['cloudhsm-cli', { cliTimeoutMs: 5000 }, 'silent', 'not-responding'],
+] as const) {
+  testWith(variant, `an HSM that is ${fault} gets ${utility} no session`, async (behaviour) => {
+    const { sim, a, b, open } = await startFleet(utility, { behaviour })
+    await sim.fault(fault, '--hsm', lastHsm(b))
+    const failure = await fastForward(() => failureOf(open([a, b])))
+    expect(failure).toMatchObject({ kind, where: { clusterId: b.clusterId } })
+  })
+}
+
+testWith({ cliAnswersBeforeJoin: 2 }, 'HSMs that join late are waited for', async (behaviour) => {
+  const { a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', { behaviour })
+  await (await openAsAdmin(a)).setPassword(a, APP, NEW, SEND)
+  expect(await changed()).toEqual(idsOf(a))
+})
+
+testWith(
+  { tokenSeconds: 100, cliTokenNumbers: 'plain' },
+  'the time that a quorum token has left is read',
+  async (behaviour) => {
+    const { a, openAsAdmin } = await startFleet('cloudhsm-cli', { behaviour })
+    const { leftMs } = await (await openAsAdmin(a)).requestApproval(a, 'change', ADMIN)
+    expect(leftMs).toBeLessThanOrEqual(100_000)
+  },
+)
+
+testWith(
+  { syncUserOfficers: 'same', syncRefusalLine: false },
+  'a rotation sets the password where syncUser fails between two admins',
+  async (behaviour) => {
+    const admin = { admin: 'second_officer', 'admin-password': 'command:echo TEST-officer-2' }
+    const destinations = [{ cluster: 'eu-west-1/cluster-bbbbbbbbbbb', ...admin }]
+    await using host = await openHost('cmu-two-regions.yaml', behaviour, {
+      utility: 'cmu',
+      destinations,
+    })
+    expect((await host.rotate()).exitCode).toBe(0)
+    expect(await host.changed()).toEqual([true, true, true, true, true])
+    const { hsms } = await host.sim.state({ counters: true })
+    expect(hsms.slice(3).map(({ operations }) => operations?.change)).toEqual([1, 1])
+  },
+)
+
+testWith(
+  { provisionMs: 3_600_000, startingClusterState: 'UPDATE_IN_PROGRESS' },
+  'a rotation changes nothing while a cold cluster is being started',
+  async (behaviour) => {
+    const ClusterId = 'cluster-ccccccccccc'
+    await using host = await openHost('drill.yaml', behaviour, {
+      cold: [`ap-southeast-2/${ClusterId}`],
+    })
+    const aws = new CloudHSMV2(accessTo(host.sim, 'ap-southeast-2'))
+    await aws.createHsm({ ClusterId, AvailabilityZone: 'ap-southeast-2a' })
+    const { exitCode, stderr } = await host.rotate()
+    expect([exitCode, stderr]).toEqual([3, expect.stringContaining('is CREATE_IN_PROGRESS')])
+    expect(await host.changed()).not.toContain(true)
+  },
+)
+
+testWith(
+  { cliQuorumsNeedLogin: true },
+  'doctor quotes the utility, and blames no connection',
+  async (behaviour) => {
+    await using host = await openHost('two-regions.yaml', behaviour, {})
+    const { exitCode, stdout } = await host.doctor()
+    expect([exitCode, stdout]).toEqual([
+      6,
+      expect.stringMatching(/unexpected output.*must be logged in/s),
+    ])
+  },
+)
+
+testWith(
+  { posesAsAws: true },
+  "a real state isn't kept in the folder of a simulated one",
+  async (behaviour) => {
+    const stateKey = `command:echo ${await generateX25519Identity()}`
+    await using host = await openHost('drill.yaml', behaviour, {
+      state: 'file:state',
+      'state-key': stateKey,
+    })
+    expect((await host.rotate()).exitCode).toBe(0)
+    expect(await readdir(join(host.sim.dir, 'state'))).not.toContain('simulated')
+  },
+)
+
+testWith(
+  { cliCopyKeepsReference: false },
+  'keys sync recognizes its copies, and a second sync makes no more',
+  async (behaviour) => {
+    await using host = await openHostWithMissingKey(behaviour)
+    for (const line of ['keys:sync -y', 'keys:sync -y --from eu-west-1', 'keys:sync -y'])
+      expect((await host.run(line)).exitCode).toBe(0)
+    const copies = host.sim
+      .keys()
+      .map((keys) => keys.filter(({ attributes }) => attributes['label'] === 'new'))
+    expect(copies.map(({ length }) => length)).toEqual([1, 1, 1, 1, 1])
+  },
+)
+
+testWith(
+  { cliCopyKeepsShares: false },
+  'keys sync notices the lost share, and a second sync repairs it',
+  async (behaviour) => {
+    await using host = await openHostWithMissingKey(behaviour)
+    const exitCodes = []
+    for (const line of ['keys:sync -y', 'keys:sync -y', 'check'])
+      exitCodes.push((await host.run(line)).exitCode)
+    expect(exitCodes).toEqual([6, 0, 0])
+  },
+)
+
+/** Declares a test that gets these switches, and counts them as run. */
+function testWith(
+  behaviour: Behaviour,
+  fact: string,
+  body: (behaviour: Behaviour) => Promise<void>,
+): void {
+  tested.push(behaviour)
+  test(`with ${JSON.stringify(behaviour)}, ${fact}`, () => body(behaviour))
+}
+
+/** Applications have switched to app_b, and only the source has a key that app_a shares with app_b. */
+async function openHostWithMissingKey(behaviour: Behaviour) {
+  const key = { label: 'new', type: 'aes', owner: 'app_a', sharedWith: ['app_b'] }
+  const settings = { users: ['app_a', 'app_b'], alternate: true, secret: 'hsm/payments' }
+  const host = await openHost('alternate.yaml', behaviour, settings, [key])
+  expect((await host.rotate()).exitCode).toBe(0)
+  return host
+}
+
+/**
+ * Starts a sample fleet, and points this process at it. `settings` are keys of its family, and only
+ * the source has `sourceKeys`.
+ */
+async function openHost(
+  sample: string,
+  behaviour: Behaviour,
+  settings: object,
+  sourceKeys: object[] = [],
+) {
+  const fleet = parse(await readFile(fleetFixture(sample), 'utf8'))
+  fleet.families[0].clusters[0].keys = sourceKeys
+  const sim = await simulate({ ...fleet, behaviour })
+  const payments = {
+    source: 'us-east-1/cluster-aaaaaaaaaaa',
+    destinations: ['eu-west-1/cluster-bbbbbbbbbbb'],
+    users: ['app_crypto'],
+    'admin-password': 'secretsmanager:hsm-admin/payments',
+    state: 'secretsmanager:lockstep/payments',
+    secret: 'hsm/payments/{user}',
+    ...settings,
+  }
+  const file = join(sim.dir, 'lockstep.yaml')
+  await writeFile(file, JSON.stringify({ families: { payments } }))
+  Object.assign(process.env, sim.env, { NEW: NEW.reveal() })
+  return {
+    sim,
+    run: (line: string) => run(`${line} --file`, file),
+    doctor: () => run('doctor --file', file),
+    rotate: () => run('rotate:start -y --new-password env:NEW --file', file),
+    changed: async () =>
+      (await sim.check('CU:app_crypto', NEW.reveal())).hsms.map(({ match }) => match),
+    [Symbol.asyncDispose]: sim.stop,
+  }
+}

@@ -1,0 +1,208 @@
+import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import nock from 'nock'
+import type { Aws } from '../../src/aws/aws.js'
+import { describeClusters } from '../../src/aws/cloudhsm.js'
+import { openAws } from '../../src/aws/open-aws.js'
+import { renderClusters } from '../../src/cli/views/clusters.js'
+import { parseClusterRef } from '../../src/core/model/cluster.js'
+import { chooseClusters, type NamedClusters } from '../../src/discovery/choose-clusters.js'
+import { discoverClusters, searchProfiles } from '../../src/discovery/discover.js'
+import { errorOf } from '../assertions/errors.js'
+import { expectScreen } from '../assertions/screens.js'
+import { at, useAwsEnvironment } from '../aws/stand-ins.js'
+import { RecordingOperator } from '../harness/io.js'
+import { skipping } from '../harness/skip.js'
+import { cloudHsm, coldClone, fixture, serve } from './fixture-regions.js'
+
+const [US, EU] = [at('us-east-1'), at('eu-west-1')]
+const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
+useAwsEnvironment()
+let operator: RecordingOperator
+let aws: Aws
+
+beforeEach(() => {
+  operator = new RecordingOperator()
+  aws = openAws(operator)
+})
+afterEach(() => nock.cleanAll())
+afterAll(() => nock.restore())
+
+function named(...refs: string[]): NamedClusters {
+  return { aws, operator, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
+}
+
+/** Returns `ab` for cluster-aaaaaaaaaaa and cluster-bbbbbbbbbbb. */
+function letters(clusters: readonly { clusterId: string }[]): string {
+  return clusters.map(({ clusterId }) => clusterId.at(-1)).join('')
+}
+
+describe("one Region's list", () => {
+  const ClusterId = 'cluster-aaaaaaaaaaa'
+
+  test('all pages are read, past an empty one and an error that is retried', async () => {
+    process.env['AWS_MAX_ATTEMPTS'] = '2'
+    cloudHsm()
+      .post('/')
+      .reply(200, { Clusters: [{ ClusterId }], NextToken: 'two' })
+    cloudHsm().post('/', /two/).reply(503, {})
+    cloudHsm().post('/', /two/).reply(200, { Clusters: [], NextToken: 'three' })
+    cloudHsm()
+      .post('/', /three/)
+      .reply(200, { Clusters: [{ ClusterId: 'cluster-bbbbbbbbbbb' }] })
+    expect(letters(await describeClusters(aws, US))).toBe('ab')
+  })
+
+  test.each([
+    ['CloudHsmAccessDeniedException', 'AWS_DENIED', 400],
+    ['ExpiredTokenException', 'AWS_SIGN_IN_FAILED', 400],
+    ['UnrecognizedClientException', 'AWS_SIGN_IN_FAILED', 400],
+    ['ThrottlingException', 'AWS_FAILED', 400],
+    ['CloudHsmInternalFailureException', 'AWS_UNREACHABLE', 500],
+  ])("%s on a later page is %s, with AWS's words", async (__type, code, status) => {
+    cloudHsm()
+      .post('/')
+      .reply(200, { Clusters: [{ ClusterId }], NextToken: 'two' })
+    cloudHsm().post('/').reply(status, { __type, Message: 'Our words' })
+    expect(await errorOf(describeClusters(aws, US))).toMatchObject({
+      code,
+      message: expect.stringContaining(`${__type}: Our words`),
+    })
+  })
+
+  test.each([
+    ['no JSON', 'SECRET'],
+    ['no list', {}],
+    ['a path as an ID', { Clusters: [{ ClusterId: '../etc' }] }],
+    [
+      'a name as an address',
+      { Clusters: [{ ClusterId, Hsms: [{ HsmId: 'hsm-aaaaaaaaaaa', EniIp: 'example.com' }] }] },
+    ],
+  ])('a response with %s is an error', async (_, body) => {
+    cloudHsm().post('/').reply(200, body)
+    expect(await errorOf(describeClusters(aws, US))).toMatchObject({
+      code: 'AWS_FAILED',
+      message: expect.not.stringContaining('SECRET'),
+    })
+  })
+
+  test('deleted clusters and HSMs are ignored, and unknown states are kept', async () => {
+    const Hsms = ['DELETED', 'DELETE_IN_PROGRESS', 'NEW'].map((State, index) => ({
+      State,
+      HsmId: `hsm-aaaaaaaaaa${index + 2}`,
+    }))
+    cloudHsm()
+      .post('/')
+      .reply(200, {
+        Clusters: [
+          { ClusterId, Hsms },
+          { ClusterId: 'cluster-bbbbbbbbbbb', State: 'DELETED' },
+        ],
+      })
+    expect(await describeClusters(aws, US)).toMatchObject([
+      { hsms: [{ state: 'NEW' }], leavingHsmIds: ['hsm-aaaaaaaaaa3'] },
+    ])
+  })
+})
+
+describe('a search', () => {
+  test.each([
+    ['two-regions-one-family', [2]],
+    ['copied-backup-no-certificates', [2]],
+    ['same-source-backup', [2]],
+    ['parent-deleted', [2]],
+    ['siblings-of-different-backups', [2]],
+    ['purged-backup', [1, 1]],
+    ['unrelated', [1, 1]],
+    ['lineage-against-certificates', [1, 1]],
+    ['three-regions-mixed', [2, 1]],
+  ])('the clones of %s form groups of %j', async (name, sizes) => {
+    serve(name)
+    const { groups } = await searchProfiles(aws, {})
+    expect(groups.map(({ clusters }) => clusters.length)).toEqual(sizes)
+  })
+
+  test('a clone is found in a Region that is newer than lockstep', async () => {
+    serve(undefined, { 'eu-east-9': coldClone() })
+    const { groups } = await searchProfiles(aws, {})
+    expect(groups.map(({ clusters }) => letters(clusters))).toEqual(['adb'])
+  })
+
+  test("a Region that isn't enabled or lacks CloudHSM fails only if it's named", async () => {
+    serve(undefined, {
+      'af-south-1': { error: 'UnrecognizedClientException' },
+      'eu-east-9': { error: 'InternalFailure' },
+    })
+    expect((await discoverClusters(aws, { from: [US] })).failures).toEqual([])
+    const from = [at('af-south-1'), at('eu-east-9')]
+    expect((await discoverClusters(aws, { from })).failures).toMatchObject(from)
+  })
+
+  test('credentials that all Regions reject are an error, and not an empty list', async () => {
+    const rejects = { error: 'UnrecognizedClientException' }
+    serve(undefined, { 'us-east-1': rejects, 'eu-west-1': rejects })
+    expect((await errorOf(searchProfiles(aws, {}))).code).toBe('AWS_SIGN_IN_FAILED')
+  })
+
+  test("clusters count even if their backups can't be listed", async () => {
+    serve(undefined, { 'eu-west-1': { backupsError: 'AccessDeniedException' } })
+    const { clusters, failures } = await searchProfiles(aws, {})
+    expect([letters(clusters), failures]).toMatchObject(['ba', [{ error: { code: 'AWS_DENIED' } }]])
+  })
+
+  test("an origin in a Region that wasn't searched is named", async () => {
+    serve()
+    const { unseenOrigins } = await searchProfiles(aws, { regions: [EU.region] })
+    expect(unseenOrigins).toMatchObject([{ message: expect.stringContaining(A) }])
+  })
+
+  test('an origin in another account is named with that account', async () => {
+    const shared = fixture()['eu-west-1']?.Backups ?? []
+    serve(undefined, { 'us-east-1': { Clusters: [] }, 'eu-west-1': { Backups: [], shared } })
+    const { unseenOrigins } = await searchProfiles(aws, {})
+    expect(unseenOrigins).toMatchObject([{ message: expect.stringMatching(`${A}.*111122223333`) }])
+  })
+
+  test("an origin that was deleted isn't reported", async () => {
+    serve(undefined, { 'us-east-1': { Clusters: [] } })
+    expect((await searchProfiles(aws, {})).unseenOrigins).toEqual([])
+  })
+
+  test("clusters list shows the groups and the gaps, and escapes AWS's text", async () => {
+    const denies = { error: 'AccessDeniedException' }
+    const odd = coldClone({ HsmType: 'hsm\n\u001b[2J', TagList: [{ Key: 'Name', Value: '$(id)' }] })
+    serve('three-regions-mixed', { 'us-west-1': denies, 'us-west-2': denies, 'eu-north-1': odd })
+    expectScreen('clusters-list.txt', renderClusters(await searchProfiles(aws, {}), true))
+  })
+})
+
+describe('--cluster', () => {
+  test.each([
+    ['no cluster stands for the only group of clones', [], 'ab', 'd'],
+    ['one cluster is the source of its clones', ['cluster-bbbbbbbbbbb'], 'ba', 'd'],
+    ['several clusters stand only for themselves', [B, A], 'ba', ''],
+  ])('%s', async (_, refs, running, cold) => {
+    serve(undefined, { 'eu-north-1': coldClone() })
+    const chosen = await chooseClusters(named(...refs))
+    expect([letters(chosen.clusters), letters(chosen.cold)]).toEqual([running, cold])
+  })
+
+  test.each([
+    ['a choice between unrelated clusters', [], [], 'USAGE'],
+    ['a pair with different certificates', [A, B], [], 'NOT_A_CLONE'],
+    ['a cluster in the wrong Region', ['eu-west-1/cluster-aaaaaaaaaaa'], [], 'CLUSTER_NOT_FOUND'],
+    ['a cluster whose Region fails', ['us-west-2/cluster-ddddddddddd'], [], 'AWS_UNREACHABLE'],
+    ['skipping an unknown HSM', [A], ['hsm-zzzzzzzzzzz'], 'USAGE'],
+    ["skipping a cluster's last HSM", [A], ['hsm-aaaaaaaaaa2', 'hsm-aaaaaaaaaa3'], 'USAGE'],
+    ['skipping the only named cluster', [A], ['us-east-1'], 'CLUSTER_UNUSABLE'],
+  ])('%s is refused', async (_, refs, skip, code) => {
+    serve('unrelated', { 'us-west-2': { error: 'InternalFailure' } })
+    expect((await errorOf(chooseClusters(named(...refs), skipping(...skip)))).code).toBe(code)
+  })
+
+  test("a skipped Region isn't called, and one that fails gets a warning", async () => {
+    const called = serve(undefined, { 'us-west-2': { error: 'InternalFailure' } })
+    await chooseClusters(named(B), skipping('us-east-1'))
+    expect(called).toEqual(new Set(['eu-west-1', 'us-west-2']))
+    expect(operator.warnings).toEqual([expect.stringContaining('us-west-2')])
+  })
+})

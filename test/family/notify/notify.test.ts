@@ -1,0 +1,221 @@
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
+import { Outbox } from '../../../src/cli/outbox.js'
+import { TerminalOperator } from '../../../src/cli/terminal/terminal-io.js'
+import { failureNotice } from '../../../src/cli/views/command-result.js'
+import { LockstepCommand } from '../../../src/core/errors/command.js'
+import { Message } from '../../../src/core/errors/errors.js'
+import { type Clock, systemClock } from '../../../src/core/io/clock.js'
+import { openFamily } from '../../../src/family/context/family.js'
+import { notify } from '../../../src/family/notify/notify.js'
+import type { FamilySettings } from '../../../src/family/settings/settings.js'
+import { parseSettings } from '../../../src/family/settings/settings-file.js'
+import { TakenOver } from '../../../src/family/state/stored-state.js'
+import { errorOf } from '../../assertions/errors.js'
+import { listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from '../../aws/stand-ins.js'
+import { RecordingOperator } from '../../harness/io.js'
+import { simulate } from '../../harness/simulator.js'
+import { skipping } from '../../harness/skip.js'
+
+const ACCOUNT = '111122223333'
+const OTHER_ACCOUNT = '444455556666'
+const TEXT = 'SIMULATOR lockstep repair payments: paused\n<!channel>\\x07'
+
+const posted: unknown[] = []
+/** The webhook answers with the status that its path begins with. */
+const webhook = await listenOnLoopback(
+  createServer(async (request, response) => {
+    posted.push(await json(request))
+    response.writeHead(Number(request.url?.split('/')[1]), { location: '/200' }).end()
+  }),
+)
+const users = [{ type: 'CO', name: 'admin', password: 'TEST-officer-1' }]
+const fleet = await simulate({
+  version: 1,
+  families: [
+    { name: 'a', users, clusters: [{ region: 'us-east-1', hsms: 1 }] },
+    { name: 'b', users, clusters: [{ region: 'eu-west-1', hsms: 1, account: OTHER_ACCOUNT }] },
+  ],
+  secrets: [{ region: 'eu-west-1', name: 'slack', value: `${webhook.url}/200` }],
+})
+const home = useAwsEnvironment()
+let earlierMessages = 0
+
+beforeEach(async () => {
+  Object.assign(process.env, fleet.env, { AWS_MAX_ATTEMPTS: '1' })
+  posted.length = 0
+  earlierMessages = (await fleet.state()).messages?.length ?? 0
+})
+afterEach(() => fleet.fault('region-lost', '--off'))
+afterAll(async () => {
+  webhook[Symbol.dispose]()
+  await fleet.stop()
+})
+
+test("a topic's name gets one message, in the account of the family's role", async () => {
+  const keys = { 'role-arn': `arn:aws:iam::${OTHER_ACCOUNT}:role/rotate` }
+  expect(await send(['sns:{family}'], { keys })).toEqual([])
+  expect(await published()).toMatchObject([
+    {
+      to: `arn:aws:sns:us-east-1:${OTHER_ACCOUNT}:payments`,
+      subject: 'SIMULATOR lockstep repair payments: paused',
+      attributes: { outcome: 'paused' },
+    },
+  ])
+})
+
+test("the next Region's topic and secret stand in for those that don't answer", async () => {
+  await fleet.fault('region-lost', '--region=us-east-1', '--fast')
+  expect(await send(['sns:ops', 'webhook:secretsmanager:slack'])).toEqual([])
+  expect(await published()).toMatchObject([{ region: 'eu-west-1' }])
+  expect(posted).toMatchObject([{ text: TEXT.replace('<', '&lt;') }])
+})
+
+test("a topic's ARN in a skipped Region gets a warning instead of a call", async () => {
+  const topics = ['us-east-1', 'eu-west-1'].map(
+    (region) => `sns:arn:aws:sns:${region}:${ACCOUNT}:ops`,
+  )
+  expect(await send(topics, { skip: ['us-east-1'] })).toHaveLength(1)
+  expect(await published()).toMatchObject([{ region: 'eu-west-1' }])
+})
+
+test("a command gets the message, but not the admin's password", async () => {
+  process.env['ADMIN'] = 'TEST-officer-1'
+  await send(['command:cat > json; printf %s "$LOCKSTEP_TEXT$ADMIN" > text'], {
+    keys: { 'admin-password': 'env:ADMIN' },
+  })
+  expect(await readFile(home.path('text'), 'utf8')).toBe(TEXT)
+  expect(JSON.parse(await readFile(home.path('json'), 'utf8'))).toEqual({
+    text: TEXT,
+    family: 'payments',
+    command: 'repair',
+    outcome: 'paused',
+    code: 'WRITE_FAILED',
+    severity: 'critical',
+    simulated: true,
+    at: expect.any(String),
+  })
+})
+
+test('a receiver that fails causes a warning without its URL, command or output', async () => {
+  process.env['NO_URL'] = 'TOKEN'
+  const receivers = [
+    `webhook:${webhook.url}/500/TOKEN`,
+    `webhook:${webhook.url}/307/TOKEN`,
+    'webhook:http://127.0.0.1:1/TOKEN',
+    'webhook:env:NO_URL',
+    'command:echo TOKEN; exit 1',
+  ]
+  const warnings = await send(receivers)
+  expect(warnings).toHaveLength(receivers.length)
+  expect(warnings.join()).not.toContain('TOKEN')
+})
+
+test('a receiver that hangs is given up', async () => {
+  using unreachable = await listenOnLoopback(createServer())
+  const clock = {
+    now: Date.now,
+    wait: async () => void (await once(unreachable.server, 'request')),
+  }
+  expect(await send([`webhook:${unreachable.url}`], { clock })).toEqual([
+    expect.stringContaining('no answer'),
+  ])
+})
+
+test('a webhook is reached through the proxy, with the CA bundle', async () => {
+  using proxy = await startAwsBehindProxy(home.path('ca.pem'), 'me:pass')
+  process.env['HTTPS_PROXY'] = `http://me:pass@127.0.0.1:${proxy.proxyPort}`
+  process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
+  expect(await send(['webhook:https://portal.sso.us-east-2.amazonaws.com/hook'])).toEqual([])
+  expect(proxy.tunnels).toHaveLength(1)
+})
+
+test('only the family whose approvers must sign is notified of that', async () => {
+  const operator = new TerminalOperator(new AbortController().signal)
+  const outbox = new Outbox(operator, 'rotate start')
+  const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
+  for (const name of ['payments', 'billing'])
+    outbox.addFamily(openFamily({ ...settings, name }, operator), [])
+  const commands = [new LockstepCommand('approve', {}, ['requests'])]
+  operator.emit('event', {
+    family: 'billing',
+    type: 'signatures-needed',
+    message: new Message('Sign.'),
+    commands,
+  })
+  await outbox.flush()
+  expect(posted).toMatchObject([
+    { family: 'billing', outcome: 'signatures-needed', text: expect.stringContaining('approve') },
+  ])
+})
+
+test.each([
+  'https://example.com/TOKEN',
+  'webhook:https://me:TOKEN@example.com',
+  'sns:TOKEN.fifo',
+])('the receiver %s is refused, and not repeated', async (receiver) => {
+  const error = await errorOf(send([receiver]))
+  expect(error.code).toBe('SETTINGS_INVALID')
+  expect(JSON.stringify(error)).not.toContain('TOKEN')
+})
+
+test.each([
+  ['paused', 'HOOK_FAILED', true, 'critical'],
+  ['paused', 'INTERRUPTED', false, 'critical'],
+  ['paused', 'PAUSE_REQUESTED', false, 'info'],
+  ['failed', 'ADMIN_REFUSED', false, 'critical'],
+  ['failed', 'ADMIN_REFUSED', true, 'info'],
+  ['failed', 'IN_USE', false, 'info'],
+  ['blocked', null, false, 'critical'],
+  ['done', null, false, 'info'],
+] as const)('a run that is %s with %s (at a terminal: %s) is %s', async (outcome, code, isWatched, severity) => {
+  const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
+  const family = openFamily(settings, new RecordingOperator())
+  await notify(family, { command: 'repair', excluded: [], isWatched }, { outcome, code, lines: [] })
+  expect(posted).toMatchObject([{ severity }])
+})
+
+test('a job that was taken over is critical, unlike one that has lost a race', async () => {
+  const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
+  const family = openFamily(settings, new RecordingOperator())
+  const notice = failureNotice(new TakenOver('IN_USE', 'taken over').withRemedy('Look.'))
+  await notify(
+    family,
+    { command: 'rotate start', excluded: [], isWatched: false },
+    { ...notice, lines: [] },
+  )
+  expect(posted).toMatchObject([{ code: 'IN_USE', severity: 'critical' }])
+})
+
+/** Notifies of a pause, and returns the warnings. */
+async function send(
+  receivers: string[],
+  { keys, skip = [], clock = systemClock }: { keys?: object; skip?: string[]; clock?: Clock } = {},
+): Promise<string[]> {
+  const operator = new RecordingOperator()
+  await notify(
+    openFamily(settingsWith({ notify: receivers, ...keys }), operator, { services: { clock } }),
+    { command: 'repair', excluded: skipping(...skip).regions, isWatched: false },
+    { outcome: 'paused', code: 'WRITE_FAILED', lines: ['<!channel>\u0007'] },
+  )
+  return operator.warnings
+}
+
+async function published() {
+  return (await fleet.state()).messages?.slice(earlierMessages)
+}
+
+function settingsWith(keys: object): FamilySettings {
+  const payments = {
+    source: 'us-east-1/cluster-aaaaaaaaaaa',
+    cold: ['eu-west-1'],
+    users: ['app_crypto'],
+    state: 'file:state',
+    ...keys,
+  }
+  const file = parseSettings(JSON.stringify({ families: { payments } }), home.path('lockstep.yaml'))
+  return file.family()
+}

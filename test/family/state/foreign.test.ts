@@ -1,0 +1,166 @@
+// A state belongs to the clusters whose certificate it records.
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../../src/check/check-family.js'
+import { Secret } from '../../../src/core/text/secret.js'
+import { getPassword } from '../../../src/password-delivery/get-password.js'
+import { rotateAdmins } from '../../../src/rotation/kinds/admins.js'
+import { readStatus } from '../../../src/status/status-report.js'
+import { errorOf } from '../../assertions/errors.js'
+import { commandsIn } from '../../assertions/screens.js'
+import { runOnFleet } from '../../harness/in-process-command.js'
+import { runUtilitiesInProcess } from '../../harness/in-process-utilities.js'
+import { simulate } from '../../harness/simulator.js'
+import { A, ADMIN_STATE, AP, B, C, EU, STATE, US, USER } from '../../world/layout.js'
+import { failOverOne } from '../../world/recovery.js'
+import { rotated, type World } from '../../world/world.js'
+
+const FOREIGN = 'belongs to other clusters'
+const OTHER_CERTIFICATE = '0'.repeat(64)
+const WITH_BACKUPS = { clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] }
+
+afterAll(runUtilitiesInProcess())
+
+describe('a test cluster and production in one account', () => {
+  const env = { OLD: 'TEST-old-1', ADMIN: 'TEST-officer-1' }
+  const users = [
+    { type: 'CO', name: 'admin', password: env.ADMIN },
+    { type: 'CU', name: 'app', password: env.OLD },
+    { type: 'CU', name: 'batch', password: env.OLD },
+  ]
+  const families = [A, B].map((clusterId) => ({
+    name: clusterId,
+    users,
+    clusters: [{ clusterId, region: US, hsms: 1 }],
+  }))
+  const INIT = `init pay --user app --yes --region ${US}`
+
+  test("no command uses the test's state for production", async () => {
+    await using fleet = await simulate({ version: 1, families })
+    const run = (line: string) =>
+      runOnFleet({ cwd: fleet.dir, env: { ...fleet.env, ...env } }, line)
+    const change = '--yes --admin-password env:ADMIN'
+    await run(`${INIT} --cluster ${A}`)
+    await run(`${INIT} --cluster ${B} --file test.yaml`)
+    await run(`rotate:start ${change} --file test.yaml`)
+
+    for (const line of [
+      `${INIT} --cluster ${A} --file new.yaml`,
+      'init pay --yes',
+      'doctor',
+      'status',
+      'check',
+      'password:get --to file:password',
+      'keys:sync --yes',
+      `repair ${change} --take-over --current-password env:OLD`,
+      `rotate:start ${change} --take-over`,
+      `rotate:start ${change} --due`,
+      `dr:failback ${change}`,
+      `users:set-password ${change} --user batch --password env:OLD`,
+    ]) {
+      const { exitCode, stdout, stderr } = await run(line)
+      expect(`${line}: ${exitCode}`).toMatch(/: [36]$/)
+      expect(stdout + stderr).toContain(FOREIGN)
+      expect(stdout + stderr).not.toMatch(/lockstep (repair|rotate)/)
+    }
+    const { hsms } = await fleet.check('CU:app', env.OLD)
+    expect(hsms.map(({ match }) => match)).toEqual([true, false])
+  })
+
+  test("init takes the clusters that the file doesn't have yet", async () => {
+    await using fleet = await simulate({ version: 1, families })
+    const host = { cwd: fleet.dir, env: fleet.env }
+    await runOnFleet(host, `${INIT} --cluster ${A}`)
+    await runOnFleet(host, INIT.replace('pay', 'trial'))
+    expect(await readFile(join(fleet.dir, 'lockstep.yaml'), 'utf8')).toContain(B)
+  })
+})
+
+test("a Region that has only backups records its clones' certificate, and is held to it", async () => {
+  const world = await rotated(WITH_BACKUPS)
+  expect(world.state(EU)?.certificate).toMatch(/^\w{64}$/)
+  makeForeign(world, EU)
+  expect((await errorOf(world.change('repair', { takeOver: true }))).message).toContain(FOREIGN)
+})
+
+test("a foreign state isn't merged, and another Region's trouble leads to no repair", async () => {
+  const world = await rotated()
+  makeForeign(world, EU)
+  world.overwriteSecret(US, new Secret('TEST-by-hand'))
+  for (const { next, history } of [await world.run(readStatus), await world.run(checkFamily)]) {
+    expect(commandsIn(next)).toEqual([])
+    expect(JSON.stringify(history)).not.toContain('stranger')
+  }
+})
+
+test('a failover only warns, and keeps the histories apart', async () => {
+  const world = await rotated()
+  makeForeign(world, EU)
+  world.hsms.lock(USER)
+  const { next } = await failOver(world)
+  expect(commandsIn(next)).toEqual([`lockstep dr failover payments --lost ${US}`])
+  expect((await failOver(world)).outcome).toBe('done')
+  expect(world.events.filter(({ type }) => type === 'warning')).toHaveLength(1)
+  expect([world.works(EU), world.works(AP)]).toEqual([true, true])
+  expect(JSON.stringify(world.state(AP)?.decisions)).not.toContain('stranger')
+  expect(world.state(EU)?.certificate).toBe(OTHER_CERTIFICATE)
+})
+
+test('a foreign admin-state stops everything that reads it, except a failover', async () => {
+  const world = await rotated({ secondAdmin: true })
+  const rotate = () =>
+    world.run((family) => rotateAdmins(family, { confirm: world.confirm, takeOver: true }))
+  await rotate()
+  makeForeign(world, EU, ADMIN_STATE)
+  const get = () => world.run((family) => getPassword(family, { admin: true, region: EU }))
+  for (const command of [rotate, get, () => world.change('rotate')])
+    expect((await errorOf(command())).message).toContain(FOREIGN)
+  world.hsms.lock(USER, EU)
+  await failOver(world)
+  expect(world.works(EU)).toBe(true)
+})
+
+test.each([
+  US,
+  EU,
+])("password get fails in %s of an account without the family's cluster, unless a hook runs it", async (region) => {
+  const world = await rotated(WITH_BACKUPS)
+  const get = (env = {}) => world.run((family) => getPassword(family, { region }, env))
+  const { generation } = await get()
+  world.settings = { ...world.settings, members: [{ ...world.settings.members[0], clusterId: C }] }
+  expect((await errorOf(get())).code).toBe('CLUSTER_NOT_FOUND')
+  const inOtherHook = { LOCKSTEP_FAMILY: 'other', LOCKSTEP_GENERATION: generation }
+  expect((await errorOf(get(inOtherHook))).code).toBe('CLUSTER_NOT_FOUND')
+  expect(await get({ LOCKSTEP_GENERATION: generation })).toMatchObject({ generation })
+})
+
+test("password get works while CloudHSM's API doesn't answer", async () => {
+  const world = await rotated()
+  world.calls.at({ name: 'DescribeClusters' }, 'drop-before')
+  const { password } = await world.run((family) => getPassword(family, {}, {}))
+  expect(world.hsms.accept(USER, password)).toBe(true)
+})
+
+test("without a secret, a failover doesn't set a foreign state's password", async () => {
+  const world = await rotated({ secrets: 'none' })
+  const own = new Secret('TEST-production')
+  makeForeign(world, EU)
+  world.hsms.setPassword(USER, own, EU)
+  expect([(await failOver(world)).outcome, world.hsms.accept(USER, own, EU)]).toEqual([
+    'partial',
+    true,
+  ])
+})
+
+/** Gives a state another certificate, and one more decision. */
+function makeForeign(world: World, region: string, name = STATE): void {
+  const state = JSON.parse(world.cloud.read(region, name) ?? '')
+  const at = new Date(world.time.now() + 1000).toISOString()
+  state.decisions.push({ ...state.decisions.at(-1), at, by: 'stranger' })
+  world.cloud.write(region, name, JSON.stringify({ ...state, certificate: OTHER_CERTIFICATE }))
+}
+
+function failOver(world: World) {
+  return world.run((family) => failOverOne(family, { lost: [US], confirm: world.confirm }))
+}

@@ -1,0 +1,189 @@
+import { execFileSync } from 'node:child_process'
+import { sign } from 'node:crypto'
+import { mkdir, readdir, readFile, symlink, unlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { beforeEach, describe, expect, test } from '@jest/globals'
+import { renderRequest } from '../../../src/cli/views/signing-request.js'
+import { systemClock } from '../../../src/core/io/clock.js'
+import { runShell } from '../../../src/core/os/shell.js'
+import { sha256 } from '../../../src/core/sha256.js'
+import { approveRequests } from '../../../src/hsm/approvals/approve.js'
+import { SignatureCollector } from '../../../src/hsm/approvals/collector.js'
+import { codeOf, pathsOf, type SigningRequest } from '../../../src/hsm/approvals/folder.js'
+import { withApprovals } from '../../../src/hsm/approvals/session.js'
+import type { Signer } from '../../../src/hsm/approvals/signers.js'
+import { errorOf } from '../../assertions/errors.js'
+import { expectScreen } from '../../assertions/screens.js'
+import { RecordingOperator } from '../../harness/io.js'
+import { tempFolders } from '../../harness/temp-folder.js'
+import { lockstepOnScreen } from '../../harness/terminal.js'
+import { keysOf } from '../../world/signers.js'
+import { APP, idsOf, NEW, OLD, SEND, startFleet } from '../fleet.js'
+
+const newFolder = tempFolders()
+const { privateKey, publicKey } = keysOf('alice')
+const RECORD = Buffer.from([0, 1, 0, 3, 7])
+const SIGNATURE = sign('sha256', RECORD, privateKey)
+const REQUEST: SigningRequest = {
+  kind: 'quorum',
+  purpose: 'CO:admin wants to create CU:app on cluster-aaaaaaaaaaa (us-east-1).',
+  expiresAt: '2126-12-02T03:25:00.000Z',
+  token: RECORD.toString('base64'),
+}
+let folder: string
+let key: string
+let operator: RecordingOperator
+
+beforeEach(async () => {
+  folder = await newFolder()
+  key = join(await newFolder(), 'alice.key')
+  await writeFile(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
+  operator = new RecordingOperator(['TEST-passphrase'])
+})
+
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+] as const)("a person signs %s's own tokens, with the operator's codes, and no file is left", async (utility) => {
+  const keys = { password: OLD.reveal(), quorumKey: publicKey, mfaKey: publicKey }
+  const users = ['alice', 'bob'].map((name) => ({ type: 'CO', name, ...keys }))
+  const { client, b, changed } = await startFleet(utility, { users, cluster: { quorum: 2 } })
+  const codes: string[] = []
+  const collector = collectorOf(() => approve(async (request) => codes.push(codeOf(request)) > 0))
+  const session = await withApprovals(client, collector).open([b], operator.signal)
+  try {
+    await session.login(b, { type: 'CO', name: 'alice' }, OLD, SEND)
+    await session.prepareWrites?.(b)
+    await session.setPassword(b, APP, NEW, SEND)
+  } finally {
+    await session.close()
+  }
+  expect(await changed()).toEqual(idsOf(b))
+  expect(operator.events.filter(({ type }) => type === 'signatures-needed')).toMatchObject(
+    codes.map((code) => ({ message: { headline: expect.stringContaining(code) } })),
+  )
+  expect(await readdir(folder)).toEqual([])
+})
+
+test.each([
+  'cat',
+  'base64',
+])('a command gets the digest, and may print its signature as %s does', async (program) => {
+  await writeFile(join(folder, 'signature'), SIGNATURE)
+  const signed = await collect(alice('command', `cd ${folder}; cat > digest; ${program} signature`))
+  expect([signed, await readFile(join(folder, 'digest'))]).toEqual([[SIGNATURE], sha256(RECORD)])
+})
+
+test("an encrypted key's passphrase is asked for once", async () => {
+  const encryption = { cipher: 'aes-256-cbc', passphrase: 'TEST-passphrase' }
+  await writeFile(key, privateKey.export({ type: 'pkcs8', format: 'pem', ...encryption }))
+  const [signer, collector] = [alice('file', key), collectorOf()]
+  await collect(signer, collector)
+  expect(await collect(signer, collector)).toEqual([SIGNATURE])
+  expect(operator.questions).toHaveLength(1)
+})
+
+test.each<[string, (path: string) => unknown]>([
+  [
+    "another token's signature",
+    (path) => writeFile(path, sign('sha256', Buffer.of(1), privateKey).toString('base64')),
+  ],
+  ['a pipe', (path) => execFileSync('mkfifo', [path])],
+  [
+    'a link',
+    async (path) => {
+      await writeFile(`${key}.sig`, SIGNATURE.toString('base64'))
+      await symlink(`${key}.sig`, path)
+    },
+  ],
+])('%s in the folder gets a warning, and the person can still sign', async (_, plant) => {
+  const { answer } = pathsOf(folder, 'alice', REQUEST)
+  await plant(answer)
+  const collector = collectorOf(() => unlink(answer).then(() => approve()))
+  expect(await collect(alice('dir', folder), collector)).toEqual([SIGNATURE])
+  expect(operator.warnings).toHaveLength(1)
+})
+
+describe('approve', () => {
+  test('the command signs after a yes on the terminal', async () => {
+    await plantRequest({})
+    const screen = lockstepOnScreen(['approve', folder, '--as', 'alice', '--key', key])
+    await screen.until(/Sign it\?/)
+    screen.type('y\r')
+    expect(await screen.ended).toBe(0)
+    const answer = await readFile(pathsOf(folder, 'alice', REQUEST).answer, 'utf8')
+    expect(Buffer.from(answer, 'base64')).toEqual(SIGNATURE)
+  })
+
+  test('a request says that a signature allows any one change, and a no writes nothing', async () => {
+    await plantRequest({})
+    await approve(async (request) => {
+      expectScreen('approve.txt', renderRequest(request))
+      return false
+    })
+    expect(await readdir(folder)).toHaveLength(1)
+  })
+
+  test.each<[string, object]>([
+    ['a token for changing the quorum', { token: Buffer.from([0, 1, 0, 4]).toString('base64') }],
+    [
+      'a token for a key',
+      { token: jsonToken({ service: 'key-usage', approval_data: REQUEST.token }) },
+    ],
+    [
+      'a bare digest as a quorum token',
+      { token: jsonToken({ token: sha256(RECORD).toString('base64') }) },
+    ],
+    ['a quorum token as MFA', { kind: 'mfa' }],
+    ['an expired request', { expiresAt: '2020-01-01T00:00:00Z' }],
+    ['a request for another key', { publicKey: 'another' }],
+  ])("%s isn't signed", async (_, change) => {
+    await plantRequest(change)
+    expect((await errorOf(approve())).code).toBe('FILE_UNUSABLE')
+    expect(await readdir(folder)).toHaveLength(1)
+  })
+
+  test("other people's requests and stray files are passed over", async () => {
+    await plantRequest({})
+    await plantRequest({ purpose: 'another' }, 'alice_b')
+    await mkdir(join(folder, 'alice-folder.json'))
+    expect(await approve()).toEqual([pathsOf(folder, 'alice', REQUEST).answer])
+  })
+})
+
+function alice(kind: Signer['kind'], value: string): Signer {
+  return { name: 'alice', publicKey, kind, value }
+}
+
+/** Returns a collector for which `meanwhile` takes the place of each pause between two looks at the folder. */
+function collectorOf(meanwhile?: () => Promise<unknown>): SignatureCollector {
+  async function wait(ms: number, signal?: AbortSignal): Promise<void> {
+    await (ms < 1_000 ? meanwhile?.() : systemClock.wait(60_000, signal))
+  }
+  const person = alice('dir', folder)
+  const signers = {
+    approvers: [person, { ...alice('file', key), name: 'bob' }],
+    adminMfa: [person],
+  }
+  return new SignatureCollector(signers, { now: Date.now, wait }, operator, runShell)
+}
+
+async function collect(signer: Signer, collector = collectorOf()) {
+  const { kind, purpose, expiresAt } = REQUEST
+  const token = { file: RECORD, digests: [sha256(RECORD)] }
+  const need = { kind, count: 1, signers: [signer] }
+  return (await collector.collect(need, purpose, token, Date.parse(expiresAt)))?.get('alice')
+}
+
+function approve(confirm = async (_: SigningRequest) => true): Promise<string[]> {
+  return approveRequests(folder, { name: 'Alice', key, confirm }, operator)
+}
+
+function plantRequest(change: object, name = 'alice'): Promise<void> {
+  const request = { ...REQUEST, publicKey, ...change }
+  return writeFile(pathsOf(folder, name, request).request, JSON.stringify(request))
+}
+
+function jsonToken(document: object): string {
+  return Buffer.from(JSON.stringify(document)).toString('base64')
+}

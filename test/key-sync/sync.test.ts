@@ -1,0 +1,367 @@
+import { describe, expect, test } from '@jest/globals'
+import { checkFamily } from '../../src/check/check-family.js'
+import { renderEndings } from '../../src/cli/views/command-result.js'
+import { KEYS_VIEW, renderKeyPlan } from '../../src/cli/views/keys.js'
+import type { Skip } from '../../src/core/model/skip.js'
+import { Secret } from '../../src/core/text/secret.js'
+import type { Finding } from '../../src/family/results/findings.js'
+import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/key-sync/sync-keys.js'
+import { errorOf } from '../assertions/errors.js'
+import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
+import { skipping } from '../harness/skip.js'
+import { callNumbers } from '../world/each-call.js'
+import { ADMIN_SECRET, AP, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
+import { alone } from '../world/recovery.js'
+import { rotated, World } from '../world/world.js'
+
+const LABELS = ['aes', 'pair', 'pair']
+
+function startSync(
+  world: World,
+  { skip, ...request }: Partial<KeySyncRequest> & { skip?: Skip } = {},
+) {
+  const defaults = { from: [], to: [], dryRun: false, confirm: async () => true }
+  return world.start(async (family) => {
+    const [result] = await syncKeys(await alone(family, skip), { ...defaults, ...request })
+    return result as KeySync
+  })
+}
+
+function sync(...args: Parameters<typeof startSync>): Promise<KeySync> {
+  return startSync(...args).result()
+}
+
+/** Returns a rotated world in which only one Region has the keys of `LABELS`. */
+async function withNewKeys(region = US, layout?: Layout): Promise<World> {
+  const world = await rotated(layout)
+  world.hsms.makeKey(region, 'aes')
+  world.hsms.makeKey(region, 'pair', { isPair: true })
+  return world
+}
+
+function labels(world: World): string[][] {
+  return [US, EU, AP].map((region) => world.hsms.labelsIn(region))
+}
+
+function keyErrors(findings: readonly Finding[]): string[] {
+  return findings
+    .filter(({ severity }) => severity === 'error')
+    .map(({ message }) => String(message))
+}
+
+function isSync(command: string): boolean {
+  return command.includes('keys sync')
+}
+
+describe('keys sync', () => {
+  test('copies secret keys and both halves of a pair, with neither an admin nor a lease', async () => {
+    const world = await withNewKeys()
+    const revision = world.state(EU)?.revision
+    expect((await sync(world)).outcome).toBe('done')
+    expect(labels(world)).toEqual([LABELS, LABELS, LABELS])
+    expect(world.calls.matching({ secret: ADMIN_SECRET })).toEqual([])
+    expect(world.state(EU)?.revision).toBe(revision)
+  })
+
+  test('leaves out the keys of --except, and copies none if that names no key', async () => {
+    const world = await withNewKeys()
+    expect((await errorOf(sync(world, { except: ['piar'] }))).code).toBe('USAGE')
+    expect((await sync(world, { except: ['pair'] })).outcome).toBe('partial')
+    expect(labels(world)).toEqual([LABELS, ['aes'], ['aes']])
+  })
+
+  test('copies only from --from, and only to --to', async () => {
+    const world = await withNewKeys(EU)
+    world.hsms.makeKey(AP, 'other')
+    await sync(world, { from: [EU], to: [US] })
+    expect(labels(world)).toEqual([LABELS, LABELS, ['other']])
+  })
+
+  test.each([
+    ['planned', { dryRun: true }],
+    ['declined', { confirm: async () => false }],
+  ])('copies nothing if it is only %s', async (outcome, request) => {
+    const world = await withNewKeys()
+    expect([(await sync(world, request)).outcome, labels(world)]).toEqual([
+      outcome,
+      [LABELS, [], []],
+    ])
+  })
+
+  test('is finished by running it again, wherever it was killed', async () => {
+    const calm = await withNewKeys(EU)
+    await sync(calm, { from: [EU] })
+    for (const nth of callNumbers(calm)) {
+      const world = await withNewKeys(EU)
+      world.calls.at({}, 'kill-after', nth)
+      await startSync(world, { from: [EU] }).stopped()
+      expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+      expect(labels(world)).toEqual([LABELS, LABELS, LABELS])
+    }
+  })
+
+  test("a key that reaches only some HSMs has failed, doesn't stop the others, and is completed later", async () => {
+    const world = await withNewKeys(EU)
+    world.calls.at({ name: 'replicateKey', region: US }, 'partial')
+    const { outcome, keys } = await sync(world, { from: [EU], to: [US] })
+    expect([outcome, ...keys.map(({ result }) => result)]).toEqual([
+      'partial',
+      'failed',
+      'copied',
+      'copied',
+    ])
+    await sync(world, { from: [EU], to: [US] })
+    expect(world.hsms.labelsIn(US)).toEqual(LABELS)
+  })
+
+  test("a key that the utility calls copied isn't, unless a listing shows it", async () => {
+    const world = await withNewKeys()
+    world.calls.at(
+      { name: 'listKeys', region: EU },
+      () => world.hsms.in(EU)[0]?.hsm.keys.clear(),
+      3,
+    )
+    expect((await sync(world)).outcome).toBe('partial')
+  })
+
+  test("a failure counts even if the listing leaves out the HSM that lacks the key's owner", async () => {
+    const world = await withNewKeys(US, {
+      clusters: [US, EU].map((region) => ({ region, hsms: 2 })),
+      switches: { cliLoginRefusedByOne: 'success' },
+    })
+    world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
+    const { outcome, next } = await sync(world)
+    expect([outcome, stepText(next)]).toEqual(['partial', expect.stringContaining('users list')])
+  })
+
+  test("a cluster that drops its connection doesn't stop the other", async () => {
+    const world = await withNewKeys()
+    world.calls.at({ name: 'replicateKey', region: EU }, 'drop-before')
+    expect(await sync(world)).toMatchObject({
+      outcome: 'partial',
+      error: { code: 'HSM_UNREACHABLE' },
+    })
+    expect(labels(world)).toEqual([LABELS, [], LABELS])
+  })
+
+  test('holds back a key whose label or reference belongs to another key there', async () => {
+    const world = await withNewKeys()
+    world.hsms.makeKey(EU, 'aes', { seed: 'another value' })
+    world.hsms.makeKey(AP, 'same reference', { seed: 'aes' })
+    world.hsms.setAttributes({ 'check-value': '0x123456' }, AP)
+    let plans: readonly KeySync[] = []
+    const result = await sync(world, {
+      async confirm(shown) {
+        plans = shown
+        return true
+      },
+    })
+    expect([result.outcome, labels(world)]).toEqual([
+      'partial',
+      [LABELS, LABELS, ['pair', 'pair', 'same reference']],
+    ])
+    expectScreen('keys-sync.txt', [
+      ...renderKeyPlan(plans),
+      '',
+      ...renderEndings([result], KEYS_VIEW),
+    ])
+  })
+
+  test("copies a second key with a label only for a person, who sees the key's users", async () => {
+    const world = await rotated({
+      users: [USER, 'outsider'],
+      settings: { users: [{ type: 'CU', name: USER }] },
+      keys: [{ label: 'card', type: 'aes', owner: USER }],
+    })
+    world.hsms.makeKey(EU, 'card', { seed: 'twin', sharedWith: ['outsider'] })
+    world.hsms.makeKey(EU, 'other')
+    expect((await sync(world, { from: [EU], yes: true })).outcome).toBe('partial')
+    expect(world.hsms.labelsIn(US)).toEqual(['card', 'other'])
+
+    const plan = await sync(world, { from: [EU], dryRun: true })
+    expect(textOf(renderKeyPlan([plan]))).toMatch(/wouldn't be unique.*\n.*\n *card .* outsider/)
+    expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+    expect(world.hsms.labelsIn(US)).toEqual(['card', 'card', 'other'])
+  })
+
+  test('holds back a key whose label was unique only while a person read the plan', async () => {
+    const world = await rotated()
+    world.hsms.makeKey(US, 'card')
+    async function confirm(): Promise<boolean> {
+      for (const region of [US, EU]) world.hsms.makeKey(region, 'card', { seed: 'twin' })
+      return true
+    }
+    await sync(world, { confirm })
+    expect(world.hsms.labelsIn(EU)).toEqual(['card'])
+  })
+
+  test('names a renamed key, and copies neither it nor the key that has taken its label', async () => {
+    const world = await rotated({ keys: [{ label: 'card', type: 'aes', owner: USER }] })
+    world.hsms.setAttributes({ label: 'old' }, US)
+    world.hsms.makeKey(US, 'card', { seed: 'successor' })
+    const { outcome, findings } = await sync(world)
+    expect([outcome, world.calls.matching({ name: 'replicateKey' })]).toEqual(['partial', []])
+    expect(findings.map(({ code }) => code)).toContain('KEYS_DIFFER')
+  })
+
+  test("doesn't bring two Regions' different keys with one label together in a third", async () => {
+    const world = await rotated()
+    for (const region of [US, EU]) world.hsms.makeKey(region, 'aes', { seed: region })
+    expect((await sync(world, { from: [US, EU] })).outcome).toBe('partial')
+    expect(labels(world)).toEqual([['aes'], ['aes'], ['aes']])
+  })
+
+  test.each<[string, Layout, (world: World) => void]>([
+    ['a key that only a destination has', {}, ({ hsms }) => hsms.makeKey(EU, 'other')],
+    [
+      "a destination's key of an owner outside the family",
+      { users: [USER, 'stranger'], settings: { users: [{ type: 'CU', name: USER }] } },
+      ({ hsms }) => hsms.makeKey(EU, 'other', { owner: 'stranger', sharedWith: [USER] }),
+    ],
+  ])("isn't done if it leaves %s, and names it as check does", async (_, layout, prepare) => {
+    const world = await withNewKeys(US, layout)
+    prepare(world)
+    const synced = await sync(world)
+    const checked = await world.run((family) => checkFamily(family, { keys: true }))
+    expect([synced.outcome, checked.state]).toEqual(['partial', 'not-ready'])
+    expect(keyErrors(synced.findings)).toEqual(keyErrors(checked.findings))
+    expect(commandsIn(synced.next).filter(isSync)).toEqual(commandsIn(checked.next).filter(isSync))
+  })
+
+  test("isn't done while the applications' alternating user sees no key", async () => {
+    const { outcome, findings } = await sync(await rotated({ alternate: true, keys: [] }))
+    expect([outcome, findings[0]?.message.headline]).toEqual([
+      'partial',
+      expect.stringContaining('sees no key'),
+    ])
+  })
+
+  test('logs in as each alternating user for its own keys', async () => {
+    const world = await withNewKeys(US, {
+      alternate: true,
+      switches: { sharedUserSeesUsers: false },
+    })
+    world.hsms.makeKey(US, 'of standby', { owner: INACTIVE })
+    expect((await sync(world)).outcome).toBe('done')
+    expect(world.hsms.labelsIn(EU)).toEqual(['aes', 'of standby', 'pair', 'pair'])
+  })
+
+  test("shares the inactive user's keys with the applications' user, also after it was killed in between", async () => {
+    const world = await withNewKeys(EU, { alternate: true })
+    world.calls.at({ name: 'shareKey' }, 'kill-before')
+    await startSync(world, { from: [EU] }).stopped()
+    expect((await sync(world, { from: [EU] })).outcome).toBe('done')
+    const shares = world.hsms.all.map(({ hsm }) =>
+      [...hsm.keys.values()].flatMap((key) => key.sharedWith),
+    )
+    expect(shares).toEqual(world.hsms.all.map(() => [INACTIVE, INACTIVE]))
+  })
+
+  test("a copy that can't be shared isn't done", async () => {
+    const world = await withNewKeys(EU, { alternate: true })
+    world.calls.at({ name: 'shareKey', region: US }, 'deny')
+    const { outcome, keys } = await sync(world, { from: [EU], to: [US] })
+    const results = keys.map(({ result }) => result)
+    expect([outcome, ...results]).toEqual([
+      'partial',
+      'copied',
+      'copied',
+      'copied',
+      'failed',
+      'shared',
+    ])
+  })
+
+  test("names an owner whose password it lacks, and copies the others' keys", async () => {
+    const settings = { users: [{ type: 'CU', name: USER }] } as const
+    const world = await withNewKeys(US, { users: [USER, 'stranger'], settings })
+    world.hsms.makeKey(US, 'shared', { owner: 'stranger' })
+    world.hsms.shareKeys([USER], US)
+    const { outcome, keys } = await sync(world, { to: [EU] })
+    expect([outcome, world.hsms.labelsIn(EU)]).toEqual(['partial', LABELS])
+    expect(keys.find(({ result }) => result === 'held-back')?.reason).toContain('stranger')
+  })
+
+  test("before the first rotation, it takes the secret's password, and without one it isn't done", async () => {
+    const outcomes = []
+    for (const secrets of ['regional', 'none'] as const)
+      outcomes.push((await sync(new World({ secrets }))).outcome)
+    expect(outcomes).toEqual(['done', 'partial'])
+  })
+
+  test('tries a refused password only once, and names the repair', async () => {
+    const world = await withNewKeys()
+    world.hsms.setPassword(USER, new Secret('another-password'), EU)
+    await sync(world)
+    const { error, next } = await sync(world)
+    expect([error?.code, commandsIn(next)[0]]).toEqual([
+      'LOGIN_REFUSED',
+      'lockstep repair payments',
+    ])
+    expect(world.calls.matching({ outcome: 'login-refused' })).toHaveLength(1)
+  })
+
+  test('uses the new password if a rotation has run while a person read the plan', async () => {
+    const world = await withNewKeys()
+    const asking = startSync(world, { confirm: () => world.time.wait(60_000).then(() => true) })
+    await world.time.pass(10_000)
+    await world.change('rotate')
+    expect((await asking.result()).outcome).toBe('done')
+    expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
+  })
+
+  test('does only what the plan has shown, and what is still right after the answer', async () => {
+    const world = await withNewKeys(US, { alternate: true })
+    async function confirm(): Promise<boolean> {
+      world.hsms.makeKey(US, 'later')
+      world.hsms.makeKey(EU, 'aes', { seed: 'another value' })
+      return true
+    }
+    expect((await sync(world, { confirm })).outcome).toBe('partial')
+    expect(labels(world).slice(1)).toEqual([LABELS, LABELS])
+    expect([...(world.hsms.all[0]?.hsm.keys.values() ?? [])].at(-1)?.sharedWith).toEqual([])
+  })
+
+  test("isn't done if the inactive user is locked, whose keys it then can't see", async () => {
+    const world = await withNewKeys(EU, { alternate: true })
+    world.hsms.lock(USER, EU)
+    const { outcome, next } = await sync(world, { from: [EU] })
+    expect([outcome, stepText(next)]).toEqual(['partial', expect.stringContaining('rotate start')])
+  })
+
+  test("doesn't log in while a Region is changing", async () => {
+    const world = await withNewKeys()
+    world.calls.at({ name: 'setPassword' }, 'kill-after')
+    await world.startChange('rotate').stopped()
+    for (const code of ['IN_USE', 'UNFINISHED_CHANGE']) {
+      const process = startSync(world)
+      expect((await process.result()).error?.code).toBe(code)
+      expect(world.calls.matching({ pid: process.pid, name: 'login' })).toEqual([])
+      await world.time.pass(20 * 60_000)
+    }
+  })
+
+  test('logs out when a lease appears, so that the rotation succeeds', async () => {
+    const world = await rotated({ settings: { waitForLogoutMs: 10_000 } })
+    for (let count = 0; count < 500; count++) world.hsms.makeKey(US, `key-${count}`)
+    const process = startSync(world)
+    await world.time.pass(3000)
+    expect((await world.change('rotate')).outcome).toBe('done')
+    expect(await process.result()).toMatchObject({ outcome: 'failed', error: { code: 'IN_USE' } })
+  })
+
+  test("doesn't call a skipped Region, and isn't done", async () => {
+    const world = await withNewKeys(EU)
+    expect((await sync(world, { from: [EU], skip: skipping(US) })).outcome).toBe('partial')
+    expect([world.calls.matching({ region: US }), world.hsms.labelsIn(AP)]).toEqual([[], LABELS])
+  })
+
+  test('needs CloudHSM CLI, and two running clusters', async () => {
+    expect((await errorOf(sync(await rotated({ utility: 'cmu' })))).code).toBe('USAGE')
+    const clusters = [
+      { region: US, hsms: 1 },
+      { region: EU, hsms: 0 },
+    ]
+    expect((await errorOf(sync(await rotated({ clusters })))).code).toBe('USAGE')
+  })
+})
