@@ -2,7 +2,7 @@ import type { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import type { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import type { SNSClient } from '@aws-sdk/client-sns'
 import type { RegionName } from '../core/ids.js'
-import { shellWord } from '../core/text/format.js'
+import { shellQuote } from '../core/text/format.js'
 
 /**
  * The AWS identity that signs requests. Without a profile, the environment decides, as it does for
@@ -29,7 +29,7 @@ export interface AwsScope extends Identity {
  */
 export interface Aws {
   /** The lost Regions that haven't answered in time, and that this command no longer waits for. */
-  readonly givenUp: Set<RegionName>
+  readonly timedOutRegions: Set<RegionName>
   /** @param retries false for a call that must not be repeated, whatever the profile says */
   cloudHsm(scope: AwsScope, options?: { retries: boolean }): Promise<CloudHSMV2Client>
   secretsManager(scope: AwsScope): Promise<SecretsManagerClient>
@@ -120,6 +120,6 @@ export function asName<Text extends string | undefined>(text: Text): Text | 'unk
  */
 export function awsFlags({ region, profile, roleArn }: AwsScope): string {
   return profile && !roleArn
-    ? `--region ${region} --profile ${shellWord(profile)}`
+    ? `--region ${region} --profile ${shellQuote(profile)}`
     : `--region ${region}`
 }

@@ -5,12 +5,12 @@ import type {
   Cluster as AwsCluster,
   Hsm as AwsHsm,
 } from '@aws-sdk/client-cloudhsm-v2'
-import { cached, distinctBy } from '../core/collections.js'
+import { distinctBy, getOrCreate } from '../core/collections.js'
 import { tryOrNull } from '../core/errors/errors.js'
 import { type EniIp, isClusterId, isHsmId, type RegionName } from '../core/ids.js'
 import { type Cluster, type Hsm, normalizeAddress } from '../core/model/cluster.js'
 import { sha256Hex } from '../core/sha256.js'
-import { foreignText } from '../core/text/printable.js'
+import { sanitizeUntrusted } from '../core/text/printable.js'
 import { accountOf } from './arn.js'
 import { type Aws, type AwsScope, asName } from './aws.js'
 import { awsError, timeoutSignal } from './errors.js'
@@ -109,7 +109,7 @@ function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
     mode: asName(listed.Mode) ?? null,
     // The API accepts a backup's ARN, and might return one.
     sourceBackupId: asName(listed.SourceBackupId?.split('backup/').at(-1)) || null,
-    ...cached(certificates, pem, () => readCertificate(pem)),
+    ...getOrCreate(certificates, pem, () => readCertificate(pem)),
     ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).map(asName).sort() }),
     ...(listed.SecurityGroup && { securityGroup: asName(listed.SecurityGroup) }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
@@ -140,7 +140,7 @@ function readResourceState({
 }: AwsCluster | AwsHsm): Pick<Hsm, 'state' | 'stateMessage'> {
   const state = asName(State) ?? 'UNKNOWN'
   if (state === 'ACTIVE' || !StateMessage) return { state }
-  return { state, stateMessage: foreignText(StateMessage, MAX_STATE_MESSAGE_LENGTH) }
+  return { state, stateMessage: sanitizeUntrusted(StateMessage, MAX_STATE_MESSAGE_LENGTH) }
 }
 
 function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Backup {

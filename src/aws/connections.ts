@@ -1,8 +1,8 @@
 import type { Pluggable } from '@smithy/types'
-import { cached } from '../core/collections.js'
+import { getOrCreate } from '../core/collections.js'
 import type { RegionName } from '../core/ids.js'
 import { isoTime } from '../core/io/clock.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import type { AwsScope } from './aws.js'
 import { RequestTimeout } from './errors.js'
 import { HttpHandler, REQUEST_MS } from './http-handler.js'
@@ -27,15 +27,15 @@ export class Connections {
   readonly #endpoints = new Map<string, 'answered' | Error>()
 
   constructor(
-    private readonly operator: Operator,
-    private readonly givenUp: ReadonlySet<RegionName>,
+    private readonly io: Io,
+    private readonly timedOutRegions: ReadonlySet<RegionName>,
   ) {}
 
   /** Returns the constructor options for an SDK client, except for its credentials. */
   async optionsFor(service: Service, scope: AwsScope) {
     const profile = profileName(scope)
     const endpoint = await findEndpoint(service, scope)
-    const handler = cached(this.#handlers, profile, () => HttpHandler.open(scope, this.operator))
+    const handler = getOrCreate(this.#handlers, profile, () => HttpHandler.open(scope, this.io))
     return {
       profile,
       region: scope.region,
@@ -93,10 +93,10 @@ export class Connections {
     const until = isoTime(Date.now() + ATTEMPTS * REQUEST_MS)
     let isReported = false
     const timer = setTimeout(() => {
-      if (this.#waits.has(what) || this.givenUp.has(region)) return
+      if (this.#waits.has(what) || this.timedOutRegions.has(region)) return
       this.#waits.add(what)
       isReported = true
-      this.operator.report({ type: 'wait-started', what, until })
+      this.io.report({ type: 'wait-started', what, until })
     }, REQUEST_MS)
     try {
       return await call
@@ -104,7 +104,7 @@ export class Connections {
       clearTimeout(timer)
       if (isReported) {
         this.#waits.delete(what)
-        this.operator.report({ type: 'wait-ended', what })
+        this.io.report({ type: 'wait-ended', what })
       }
     }
   }

@@ -2,7 +2,7 @@ import type { MetadataBearer } from '@smithy/types'
 import { ExternalCommand } from '../core/errors/command.js'
 import { type ErrorCode, LockstepError, Message, Quotation } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
-import { formatDuration, shellWord } from '../core/text/format.js'
+import { formatDuration, shellQuote } from '../core/text/format.js'
 import type { AwsScope, Identity } from './aws.js'
 import { ProxyError } from './proxy.js'
 
@@ -122,7 +122,7 @@ export function describeOrigin({ profile, profileFile }: Identity): string {
 
 /** Returns the remedy for credentials that are missing or rejected. */
 export function signInRemedy({ profile }: Identity): Step {
-  const flag = profile === undefined ? '' : ` --profile ${shellWord(profile)}`
+  const flag = profile === undefined ? '' : ` --profile ${shellQuote(profile)}`
   return {
     instruction: 'Test your credentials:',
     command: ExternalCommand.of(`aws sts get-caller-identity${flag}`),

@@ -19,7 +19,7 @@ export const REQUEST_MS = 10_000
  */
 const INTERRUPTIBLE_AFTER_MS = 3_000
 
-/** Has the signal that interrupts requests. It's read anew each time, since a `Shield` replaces it. */
+/** Has the signal that interrupts requests. It's read anew each time, since a `InterruptGuard` replaces it. */
 type Interrupt = { readonly signal: AbortSignal }
 
 /**

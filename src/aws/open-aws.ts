@@ -1,11 +1,11 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
-import { cached } from '../core/collections.js'
+import { getOrCreate } from '../core/collections.js'
 import { LockstepError } from '../core/errors/errors.js'
 import { isRegionName, type RegionName } from '../core/ids.js'
-import { type ShieldedOperator, withShield } from '../core/io/interrupt-guard.js'
-import type { Operator } from '../core/io/io.js'
+import { type GuardedIo, withInterruptGuard } from '../core/io/interrupt-guard.js'
+import type { Io } from '../core/io/io.js'
 import { type Aws, type AwsScope, scopeKey } from './aws.js'
 import { Connections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
@@ -23,25 +23,25 @@ const CALLER_MS = 5_000
 const SIMULATOR_HEADER = 'x-lockstep-simulator'
 
 /** Creates the `Aws` for a run. Does no I/O: most parts of the SDK are loaded at their first use. */
-export function openAws(operator: Operator): Aws {
+export function openAws(io: Io): Aws {
   // Otherwise the SDK warns on stderr that its future versions will need a newer Node.js.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
-  return new SdkAws(withShield(operator))
+  return new SdkAws(withInterruptGuard(io))
 }
 
 class SdkAws implements Aws {
-  readonly givenUp = new Set<RegionName>()
+  readonly timedOutRegions = new Set<RegionName>()
   readonly #connections: Connections
   readonly #signIn: SignIn
   readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
-  constructor(private readonly operator: ShieldedOperator) {
-    this.#connections = new Connections(operator, this.givenUp)
-    this.#signIn = new SignIn(operator, this.#connections, this)
+  constructor(private readonly io: GuardedIo) {
+    this.#connections = new Connections(io, this.timedOutRegions)
+    this.#signIn = new SignIn(io, this.#connections, this)
   }
 
   uninterrupted<T>(work: () => Promise<T>): Promise<T> {
-    return this.operator.shield.during(work)
+    return this.io.interruptGuard.during(work)
   }
 
   async cloudHsm(scope: AwsScope, { retries } = { retries: true }) {
@@ -58,7 +58,7 @@ class SdkAws implements Aws {
     const options = await this.#signedOptions('secrets_manager', scope)
     // The client is cached, because a run makes dozens of these calls, and a new client for each
     // would add a third to their CPU time.
-    return cached(this.#secretsClients, scopeKey(scope), () => {
+    return getOrCreate(this.#secretsClients, scopeKey(scope), () => {
       const client = new SecretsManagerClient(options)
       client.middlewareStack.use(this.#connections.silenceWatcher(scope))
       return client

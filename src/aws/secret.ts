@@ -8,7 +8,7 @@ import {
 import type { LockstepCommand } from '../core/errors/command.js'
 import { ExternalCommand } from '../core/errors/command.js'
 import { LockstepError } from '../core/errors/errors.js'
-import { formatList, shellWord } from '../core/text/format.js'
+import { formatList, shellQuote } from '../core/text/format.js'
 import { encodingsOf, Redactor } from '../core/text/redactor.js'
 import { Secret } from '../core/text/secret.js'
 import { parseArn } from './arn.js'
@@ -203,7 +203,7 @@ export class AwsSecret {
     const words = [command, '--region', region, '--secret-id', id]
     if (this.scope.profile) words.push('--profile', this.scope.profile)
     if (value) words.push('--secret-string', value)
-    return ExternalCommand.of('aws secretsmanager', ...words.map(shellWord))
+    return ExternalCommand.of('aws secretsmanager', ...words.map(shellQuote))
   }
 
   /** Returns the command that makes this secret's replicas in these Regions secrets of their own. */

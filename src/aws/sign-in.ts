@@ -2,8 +2,8 @@ import type { AssumeRoleRequest, ServiceInputTypes, ServiceOutputTypes } from '@
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import pLimit from 'p-limit'
 import { ExternalCommand } from '../core/errors/command.js'
-import { hasCode, LockstepError, Message, orError, Quotation } from '../core/errors/errors.js'
-import type { Operator } from '../core/io/io.js'
+import { catchExpected, hasCode, LockstepError, Message, Quotation } from '../core/errors/errors.js'
+import type { Io } from '../core/io/io.js'
 import { isSessionOf, parseArn } from './arn.js'
 import { type Aws, type AwsScope, findCaller, type Identity } from './aws.js'
 import type { Connections } from './connections.js'
@@ -67,7 +67,7 @@ export class SignIn {
   readonly #mfaTimes = new Map<string, number>()
 
   constructor(
-    private readonly operator: Operator,
+    private readonly io: Io,
     private readonly connections: Connections,
     private readonly aws: Aws,
   ) {}
@@ -75,7 +75,7 @@ export class SignIn {
   /**
    * Returns the credentials of the scope's identity, and signs in again if they expire soon.
    * @throws {LockstepError} `AWS_SIGN_IN_FAILED`, `AWS_UNREACHABLE`, or an error of
-   * `Operator.askSecret`
+   * `Io.askSecret`
    */
   async credentialsFor(scope: AwsScope): Promise<Credentials> {
     const key = sessionKey(scope)
@@ -103,7 +103,8 @@ export class SignIn {
     const needsPerson = !scope.roleArn && this.#mfaTimes.has(profileName(scope))
     // An earlier hook of the stage may have taken long.
     const canSignIn =
-      !needsPerson && !((await orError(this.renewCredentials(scope))) instanceof LockstepError)
+      !needsPerson &&
+      !((await catchExpected(this.renewCredentials(scope))) instanceof LockstepError)
     const credentials = await this.credentialsFor(scope)
     // Some profiles only ever give short credentials. With the profile itself, a hook renews them.
     // That fails with `credential_source = Environment`, because we remove the keys that it needs.
@@ -224,7 +225,7 @@ export class SignIn {
   }
 
   async #askMfaCode(profile: string, device: string): Promise<string> {
-    const answer = await this.#inTurn(() => this.operator.askSecret(`MFA code of ${device}`))
+    const answer = await this.#inTurn(() => this.io.askSecret(`MFA code of ${device}`))
     this.#mfaTimes.set(profile, Date.now())
     const code = answer.reveal().trim()
     // Validate the code here. AWS quotes a malformed code in its error, and the text may be a

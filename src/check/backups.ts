@@ -1,6 +1,6 @@
 import type { AwsScope } from '../aws/aws.js'
 import { type Backup, describeBackups } from '../aws/cloudhsm.js'
-import { waitForAll } from '../core/errors/errors.js'
+import { settleAll } from '../core/errors/errors.js'
 import { type Cluster, formatCluster } from '../core/model/cluster.js'
 import { formatDay } from '../core/text/format.js'
 import type { RegionHealth } from './region-health.js'
@@ -28,7 +28,7 @@ export async function checkBackups(health: RegionHealth): Promise<RestorePoint[]
   const points = (clusters.length > 0 ? clusters : [undefined]).map((cluster) =>
     findRestorePoint(health, cluster),
   )
-  return (await waitForAll(points)).filter((point) => point !== null)
+  return (await settleAll(points)).filter((point) => point !== null)
 }
 
 async function findRestorePoint(

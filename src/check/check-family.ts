@@ -3,13 +3,13 @@
 import { accountOf } from '../aws/arn.js'
 import { findCallers } from '../aws/aws.js'
 import {
+  catchExpected,
   hasCode,
   Listing,
   LockstepError,
   Message,
-  orError,
+  settleAll,
   throwIfInterrupted,
-  waitForAll,
   withoutErrors,
 } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
@@ -22,17 +22,17 @@ import { Skip } from '../core/model/skip.js'
 import { formatDay, formatList } from '../core/text/format.js'
 import { discoverClusters, formatFailures } from '../discovery/discover.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { compareKeys, countKeys } from '../family/keys/compare-keys.js'
 import { reportGaps } from '../family/keys/key-findings.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import type { Condition } from '../family/regions/condition.js'
 import { CONDITIONS, isStopped } from '../family/regions/condition.js'
 import type { HistoryEntry } from '../family/regions/history-entries.js'
-import { askAllRegions, type FamilyReading, regionFrom } from '../family/regions/read-family.js'
+import { type FamilyReading, fetchAllRegions, regionFrom } from '../family/regions/read-family.js'
 import { fetchState, type Region } from '../family/regions/region.js'
 import {
-  describeFamily,
+  computeStatus,
   describeOutage,
   type OutageStatus,
   type Status,
@@ -55,7 +55,7 @@ import { checkBackups, type RestorePoint } from './backups.js'
 import { checkRegion } from './check-region.js'
 import {
   checkedCondition,
-  evidenceOfChecks,
+  observationsOfChecks,
   type RegionCheckOptions,
   type RegionHealth,
   regionsOf,
@@ -138,7 +138,7 @@ export async function checkFamilies(
   families: Families,
   options: Omit<CheckOptions, 'skip'> = {},
 ): Promise<FamilyCheck[]> {
-  function check(family: OpenFamily, skip: Skip): Promise<FamilyCheck> {
+  function check(family: FamilyContext, skip: Skip): Promise<FamilyCheck> {
     return checkFamily(family, { ...options, skip })
   }
 
@@ -156,7 +156,7 @@ export async function checkFamilies(
  * @throws {LockstepError} `USAGE` or `INTERRUPTED`
  */
 export async function checkFamily(
-  family: OpenFamily,
+  family: FamilyContext,
   options: CheckOptions = {},
 ): Promise<FamilyCheck> {
   const results = await runChecks(family, options)
@@ -194,7 +194,7 @@ export async function checkFamily(
       ...(lacksCheckValue ? ['the values of keys that have no check value'] : []),
       ...(options.adminLogin ? [] : ["the admin's password (add --admin-login)"]),
     ],
-    simulated: (await orError(family.aws.isSimulated(settings.members[0]))) === true,
+    simulated: (await catchExpected(family.aws.isSimulated(settings.members[0]))) === true,
     accepted: checked
       .filter((health) => checkedCondition(health) === 'works')
       .flatMap((health) => health.listings.map(({ target }) => target.id)),
@@ -213,39 +213,46 @@ interface CheckResults extends FamilyReading {
 }
 
 /** Runs every check. A new one belongs here, unless a failover should make it too. */
-async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promise<CheckResults> {
-  const { operator } = family
-  throwIfInterrupted(operator.signal)
+async function runChecks(
+  family: FamilyContext,
+  options: RegionCheckOptions,
+): Promise<CheckResults> {
+  const { io } = family
+  throwIfInterrupted(io.signal)
   const shared = new Findings(null)
 
-  const { answers: all, skip } = await askAllRegions(family, options.skip ?? Skip.NOTHING, askFirst)
+  const { answers: all, skip } = await fetchAllRegions(
+    family,
+    options.skip ?? Skip.NOTHING,
+    askFirst,
+  )
   const answers = all.filter(({ name }) => !skip.lost.includes(name))
-  throwIfInterrupted(operator.signal)
+  throwIfInterrupted(io.signal)
   const clusters = withoutErrors(answers.map((answer) => answer.clusters)).flat()
   await shared.tryOrAdd(() => requireClones(clusters))
   await shared.tryOrAdd(() => requireDistinctAddresses(clusters))
-  const checked = await waitForAll(
+  const checked = await settleAll(
     answers.map(({ name, clusters: listed }) =>
       checkRegion(family, name, { ...options, skip, listed, peers: clusters }),
     ),
   )
-  throwIfInterrupted(operator.signal)
+  throwIfInterrupted(io.signal)
 
   const regions = regionsOf(checked)
   const allRegions = new Map<RegionName, Region | LockstepError>(regions)
   // The next step depends on what a lost Region has, if that answers again.
   for (const one of all.filter((answer) => !answers.includes(answer))) {
-    const secrets = await orError(readSecrets(family, one.name))
+    const secrets = await catchExpected(readSecrets(family, one.name))
     allRegions.set(one.name, await regionFrom(family, { ...one, secrets }))
   }
-  const status = describeFamily(family, allRegions, skip)
+  const status = computeStatus(family, allRegions, skip)
   const answering = checked.filter((health) => health.clusters !== null).map(({ name }) => name)
   const [restorePoints] = await Promise.all([
-    waitForAll(checked.map(checkBackups)),
-    waitForAll(checked.map((health) => checkSecrets(health, [...regions.values()]))),
+    settleAll(checked.map(checkBackups)),
+    settleAll(checked.map((health) => checkSecrets(health, [...regions.values()]))),
     shared.tryOrAdd(() => searchClones(family, answering, shared)),
   ])
-  throwIfInterrupted(operator.signal)
+  throwIfInterrupted(io.signal)
   checkKeys(family, checked)
   checkState(family, status, shared)
   compareOtherUsers(family, checked, shared)
@@ -261,10 +268,10 @@ async function runChecks(family: OpenFamily, options: RegionCheckOptions): Promi
 }
 
 /** This state only tells which Regions are lost. `checkRegion` reads it again just before it logs in. */
-async function askFirst(family: OpenFamily, name: RegionName) {
+async function askFirst(family: FamilyContext, name: RegionName) {
   const [clusters, state] = await Promise.all([
-    orError(family.listClusters(name)),
-    orError(fetchState(family, name)),
+    catchExpected(family.listClusters(name)),
+    catchExpected(fetchState(family, name)),
   ])
   return { name, clusters, state }
 }
@@ -277,7 +284,7 @@ function isExpected({ code, region }: Finding, { regions }: Status): boolean {
 }
 
 function stepAfterCheck(
-  family: OpenFamily,
+  family: FamilyContext,
   { allRegions, skip, checked, shared }: CheckResults,
   findings: readonly Finding[],
 ): Step | null {
@@ -285,10 +292,10 @@ function stepAfterCheck(
   const [first, blocker] = [uncured[0], uncured.find(blocksChanges)]
   const again = {
     instruction: 'When you have fixed that, check again:',
-    command: family.operator.rerun?.() ?? family.command('check', { skip: skip.names }),
+    command: family.io.rerun?.() ?? family.command('check', { skip: skip.names }),
   }
   return nextStep(family, allRegions, skip, {
-    seen: evidenceOfChecks(checked),
+    seen: observationsOfChecks(checked),
     needs: [...checked.flatMap((health) => health.findings.needs), ...shared.needs],
     urgentRemedy: blocker ? followedBy(blocker.remedy, again) : null,
     otherRemedy: first ? followedBy(first.remedy, again) : null,
@@ -300,7 +307,7 @@ function stepAfterCheck(
  * clone misses every rotation, and keeps accepting an old password.
  */
 async function searchClones(
-  family: OpenFamily,
+  family: FamilyContext,
   answering: readonly RegionName[],
   findings: Findings,
 ): Promise<void> {
@@ -336,7 +343,7 @@ async function searchClones(
 }
 
 /** Adds each Region's gaps to its findings. `checkRegion` has already reported a user without any key. */
-function checkKeys({ settings }: OpenFamily, checked: readonly RegionHealth[]): void {
+function checkKeys({ settings }: FamilyContext, checked: readonly RegionHealth[]): void {
   const listings = checked.flatMap(({ keys }) => keys)
   const gaps = compareKeys(settings, listings).filter(({ kind }) => kind !== 'keyless')
   for (const { name, findings } of checked)
@@ -346,7 +353,7 @@ function checkKeys({ settings }: OpenFamily, checked: readonly RegionHealth[]): 
     )
 }
 
-function checkState(family: OpenFamily, status: Status, findings: Findings): void {
+function checkState(family: FamilyContext, status: Status, findings: Findings): void {
   const { state, dueAt, isOverdue, regions, outage } = status
   if (outage)
     findings.add('error', 'FAILED_OVER', describeOutage(status.family, outage), {
@@ -382,7 +389,7 @@ function checkState(family: OpenFamily, status: Status, findings: Findings): voi
  * KMS key store.
  */
 function compareOtherUsers(
-  family: OpenFamily,
+  family: FamilyContext,
   checked: readonly RegionHealth[],
   findings: Findings,
 ): void {
@@ -407,7 +414,7 @@ function compareOtherUsers(
 
 /** Adds findings for what the check left out: skipped Regions and HSMs, or all logins. */
 function checkCoverage(
-  family: OpenFamily,
+  family: FamilyContext,
   checked: readonly RegionHealth[],
   skip: Skip,
   findings: Findings,

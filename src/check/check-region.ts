@@ -4,8 +4,8 @@ import { describeSingleHsm } from '../core/model/active.js'
 import type { Cluster } from '../core/model/cluster.js'
 import type { Credential } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
-import { counted, formatMinute } from '../core/text/format.js'
-import type { OpenFamily } from '../family/context/family.js'
+import { formatMinute, pluralize } from '../core/text/format.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { compareKeys, type KeyListing } from '../family/keys/compare-keys.js'
 import { reportGaps } from '../family/keys/key-findings.js'
 import { isPublic } from '../family/keys/keys.js'
@@ -13,7 +13,7 @@ import { noKeysError } from '../family/logins/login.js'
 import { publishedCredentials, readValidState } from '../family/regions/region.js'
 import { startedClusters } from '../family/regions/targets.js'
 import { Findings } from '../family/results/findings.js'
-import { emptySlots } from '../family/secrets/credentials.js'
+import { identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import { readSecrets } from '../family/secrets/published-secret.js'
 import type { FamilySettings } from '../family/settings/settings.js'
 import { countsAsStopped, unlessExpired } from '../family/state/document.js'
@@ -41,7 +41,7 @@ export interface RegionCheckRequest extends RegionCheckOptions {
  * `LockstepError` becomes a finding, and nothing but refusals is written to the state.
  */
 export async function checkRegion(
-  family: OpenFamily,
+  family: FamilyContext,
   name: RegionName,
   request: RegionCheckRequest,
 ): Promise<RegionHealth> {
@@ -50,7 +50,7 @@ export async function checkRegion(
   const { findings } = health
   if (listed instanceof LockstepError) {
     findings.addError(listed)
-    if (listed.code === 'AWS_UNREACHABLE') health.contact = 'unreachable'
+    if (listed.code === 'AWS_UNREACHABLE') health.probe = 'unreachable'
     return health
   }
 
@@ -91,7 +91,7 @@ export function noteCost(
   findings: Findings,
 ): void {
   for (const { region, hsms } of startedClusters(settings, clusters)) {
-    const message = `AWS charges for ${counted(hsms.length, 'HSM')} in ${region} until you delete them`
+    const message = `AWS charges for ${pluralize(hsms.length, 'HSM')} in ${region} until you delete them`
     findings.note('STARTED', message, 'After the failback, delete its HSMs as the runbook shows.')
   }
 }
@@ -153,7 +153,7 @@ function reportKeylessBackup(health: RegionHealth, { created = [] }: RegionCheck
 }
 
 function emptyHealth(
-  family: OpenFamily,
+  family: FamilyContext,
   name: RegionName,
   { listed, skip = Skip.NOTHING }: RegionCheckRequest,
 ): RegionHealth {
@@ -165,7 +165,7 @@ function emptyHealth(
     clusters,
     hsmCount: clusters?.flatMap(({ hsms }) => hsms).length ?? null,
     region: null,
-    contact: undefined,
+    probe: undefined,
     lacksKeys: false,
     listings: [],
     keys: [],
@@ -196,7 +196,7 @@ function describeOtherRun({ document }: StoredState, now: number): string | null
 function reportMissingPasswords(health: RegionHealth, published: readonly Credential[]): void {
   const { name, findings } = health
   const { settings } = health.family
-  for (const [first] of emptySlots(settings, published)) {
+  for (const [first] of identitiesWithoutPassword(settings, published)) {
     const user = first.name
     if (settings.secret === undefined)
       findings.add(

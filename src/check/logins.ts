@@ -1,6 +1,6 @@
 // The logins that `check` and a failover try in one Region, and the findings that follow from them.
 
-import { hasCode, LockstepError, Message, orError } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError, Message } from '../core/errors/errors.js'
 import { rerunStep } from '../core/io/io.js'
 import { formatCluster, hsmIdsOf } from '../core/model/cluster.js'
 import { findUser, type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
@@ -16,7 +16,7 @@ import { type GuardedCluster, LoginGuard, type LoginResult } from '../family/log
 import { readValidState } from '../family/regions/region.js'
 import { type ActiveCluster, activeClusters, requireChangeable } from '../family/regions/targets.js'
 import { watchForChange } from '../family/regions/watch.js'
-import { credentialFor, fillsAllSlots, oneForEachSlot } from '../family/secrets/credentials.js'
+import { credentialFor, hasAllCredentials, onePerIdentity } from '../family/secrets/credentials.js'
 import { findSkippedCluster } from '../family/settings/skip.js'
 import { desiredGeneration, hasCredential, hasUser } from '../family/state/history.js'
 import type { StoredState } from '../family/state/stored-state.js'
@@ -45,7 +45,7 @@ interface LoginContext {
 
 /**
  * Logs in on a Region's clusters in turn, and adds the findings, users and keys to `health`. Its
- * `contact` becomes `accepted` if all clusters accepted a password for every user (with `alternate`,
+ * `probe` becomes `accepted` if all clusters accepted a password for every user (with `alternate`,
  * for one of the two), and `refused` if a login failed.
  * @param state null if it can't be read or written. A refusal couldn't be recorded then, so no
  *   password is tried.
@@ -57,9 +57,9 @@ export async function checkLogins(
   published: readonly Credential[],
   options: RegionCheckOptions,
 ): Promise<void> {
-  const { settings, operator } = health.family
-  const credentials = state ? oneForEachSlot(settings, published) : []
-  const sessions = new SessionPool(client, operator)
+  const { settings, io } = health.family
+  const credentials = state ? onePerIdentity(settings, published) : []
+  const sessions = new SessionPool(client, io)
   const watch = watchForChange(health.family, state && !options.isFailover ? [state] : [])
   const guard = new LoginGuard(health.family, sessions, options.retry ?? false, [], watch)
   const context = { health, options, sessions, guard, credentials }
@@ -75,9 +75,9 @@ export async function checkLogins(
   } finally {
     await sessions.close()
   }
-  const isComplete = fillsAllSlots(settings, credentials) && !verdicts.includes(null)
-  if (verdicts.includes(false)) health.contact ??= 'refused'
-  else if (isComplete && verdicts.length > 0) health.contact ??= 'accepted'
+  const isComplete = hasAllCredentials(settings, credentials) && !verdicts.includes(null)
+  if (verdicts.includes(false)) health.probe ??= 'refused'
+  else if (isComplete && verdicts.length > 0) health.probe ??= 'accepted'
 }
 
 /**
@@ -119,14 +119,14 @@ async function tryCluster(context: LoginContext, cluster: GuardedCluster): Promi
   )
   if (verdict === null) return null
   const unlisted = verdict
-    ? await orError(
+    ? await catchExpected(
         tryInactiveUser(context, cluster).then((inactive) => listKeys(context, cluster, inactive)),
       )
     : undefined
   if (unlisted) findings.addError(unlisted)
   // The last contact decides. `USAGE` says only that the utility can't list keys.
   if (unlisted && unlisted.code !== 'USAGE') return unlisted.code === 'LOGIN_REFUSED' ? false : null
-  const blocker = await orError(checkAdmin(context, cluster))
+  const blocker = await catchExpected(checkAdmin(context, cluster))
   // Missing signers are normally only a note, because the host that runs a repair may have them.
   // With --admin-login they count, because they keep that check from reaching a verdict.
   if (blocker?.code === 'APPROVAL_NEEDED' && !adminLogin) findings.addError(blocker, 'note')
@@ -147,11 +147,11 @@ function withSkipRemedy(
   if (!(error instanceof HsmFailure) || error.code !== 'HSM_UNREACHABLE') return error
   const { hsmIds } = error.where
   if (hsmIds.length === 0 || hsmIds.length === hsmIdsOf(targets).length) {
-    health.contact = 'unreachable'
+    health.probe = 'unreachable'
     return error
   }
   const purpose = "See whether the cluster's other HSMs work"
-  return error.withRemedy(rerunStep(health.family.operator, purpose, { skip: hsmIds }))
+  return error.withRemedy(rerunStep(health.family.io, purpose, { skip: hsmIds }))
 }
 
 async function tryLogins(context: LoginContext, cluster: GuardedCluster): Promise<boolean> {

@@ -1,9 +1,13 @@
 import type { RegionName } from '../core/ids.js'
 import type { Cluster } from '../core/model/cluster.js'
 import type { Skip } from '../core/model/skip.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { KeyListing } from '../family/keys/compare-keys.js'
-import type { Condition, Evidence, EvidenceByRegion } from '../family/regions/condition.js'
+import type {
+  Condition,
+  ObservationsByRegion,
+  RegionObservation,
+} from '../family/regions/condition.js'
 import { conditionOf } from '../family/regions/condition.js'
 import type { Region } from '../family/regions/region.js'
 import type { Findings } from '../family/results/findings.js'
@@ -13,8 +17,8 @@ import type { UserListing } from '../hsm/api/hsm-client.js'
  * The results of checking one Region. `checkRegion` creates this object, and later checks, such as
  * `checkSecrets` and `checkKeys`, add their findings to it.
  */
-export interface RegionHealth extends Evidence {
-  readonly family: OpenFamily
+export interface RegionHealth extends RegionObservation {
+  readonly family: FamilyContext
   readonly name: RegionName
   readonly findings: Findings
   /** The family's clusters in this Region, or null if AWS didn't list them. */
@@ -23,7 +27,7 @@ export interface RegionHealth extends Evidence {
   readonly hsmCount: number | null
   /** Null unless the clusters, a valid state and the secrets could all be read. */
   region: Region | null
-  contact: Evidence['contact']
+  probe: RegionObservation['probe']
   lacksKeys: boolean
   readonly listings: UserListing[]
   readonly keys: KeyListing[]
@@ -60,7 +64,7 @@ export function checkedCondition(health: RegionHealth): Condition {
 }
 
 /** Returns what the checks of these Regions have shown, for choosing the next step. */
-export function evidenceOfChecks(checked: readonly RegionHealth[]): EvidenceByRegion {
+export function observationsOfChecks(checked: readonly RegionHealth[]): ObservationsByRegion {
   return new Map(checked.map((health) => [health.name, health]))
 }
 

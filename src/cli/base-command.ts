@@ -4,17 +4,17 @@ import { openAws } from '../aws/open-aws.js'
 import type { CommandName, FlagValues } from '../core/errors/command.js'
 import { commandsAsText, LockstepCommand } from '../core/errors/command.js'
 import { EXIT, exitCodeOf, hasCode } from '../core/errors/errors.js'
-import { mapRepeatedFlags, variableOf } from '../core/errors/global-flags.js'
+import { mapGlobalFlags, variableOf } from '../core/errors/global-flags.js'
 import type { RegionName } from '../core/ids.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import { Skip } from '../core/model/skip.js'
 import { writeFileAtomically } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
 import { formatJson, printableLines } from '../core/text/printable.js'
 import { Families } from '../family/context/families.js'
-import { type OpenFamily, type OpenOptions, openFamily } from '../family/context/family.js'
-import type { EndingSummary } from '../family/results/command-result.js'
-import { exitCodeFor, overall } from '../family/results/command-result.js'
+import { type FamilyContext, type OpenOptions, openFamily } from '../family/context/family.js'
+import type { ResultSummary } from '../family/results/command-result.js'
+import { aggregateResults, exitCodeFor } from '../family/results/command-result.js'
 import { localSettingsOf } from '../family/settings/settings.js'
 import { readSettingsFile, type SettingsFile } from '../family/settings/settings-file.js'
 import { Transcript } from '../hsm/api/transcript.js'
@@ -30,7 +30,7 @@ import {
 import type { Block } from './render/blocks.js'
 import { problem } from './render/blocks.js'
 import { formatFor } from './render/lines.js'
-import { TerminalOperator } from './terminal/terminal-io.js'
+import { TerminalIo } from './terminal/terminal-io.js'
 import { renderError, reportOf, usageError } from './views/errors.js'
 
 /** One Ctrl-C can arrive twice: from the terminal, and from a wrapper such as `timeout` or `npx`. */
@@ -70,15 +70,13 @@ export abstract class BaseCommand extends Command {
   /** The command as people type it, such as `rotate start`. */
   protected readonly commandName = this.id?.replace(':', ' ') ?? ''
   readonly #stop = new AbortController()
-  protected readonly operator = new TerminalOperator(this.#stop.signal, (added) =>
-    this.rerun(added),
-  )
-  protected readonly outbox = new Outbox(this.operator, this.commandName)
+  protected readonly io = new TerminalIo(this.#stop.signal, (added) => this.rerun(added))
+  protected readonly outbox = new Outbox(this.io, this.commandName)
   /**
    * Shared by all families, so that the operator types an MFA code only once, and lockstep waits
    * only once for a Region that doesn't answer.
    */
-  protected readonly aws = openAws(this.operator)
+  protected readonly aws = openAws(this.io)
   /**
    * The formats that this command can write to `--out`. If the list is empty, `parse` checks
    * neither the file's extension nor whether the file can be written.
@@ -131,20 +129,20 @@ export abstract class BaseCommand extends Command {
     })
     this.#flags = parsed.flags as SharedFlags
     this.#tokens = parsed.raw
-    this.operator.repeated = mapRepeatedFlags((name) => onlyValue(parsed.flags[name]))
+    this.io.repeated = mapGlobalFlags((name) => onlyValue(parsed.flags[name]))
     this.skip = Skip.combine(this.#flags.skip)
-    this.operator.verbose = this.#flags.verbose === true
-    this.operator.isJob = this.#flags.due === true
+    this.io.verbose = this.#flags.verbose === true
+    this.io.isJob = this.#flags.due === true
     this.format = this.#flags.format
     await this.#openFiles(this.#flags)
-    this.operator.expectOutput()
+    this.io.expectOutput()
     for (const signal of SIGNALS) process.on(signal, this.#onSignal)
     return parsed
   }
 
   /** Reads lockstep.yaml, or the file of `--file`. Later calls return the same result. */
   protected readSettings(): Promise<SettingsFile> {
-    this.#settingsFile ??= readSettingsFile(this.operator.repeated.file)
+    this.#settingsFile ??= readSettingsFile(this.io.repeated.file)
     return this.#settingsFile
   }
 
@@ -165,8 +163,8 @@ export abstract class BaseCommand extends Command {
     const families = await Families.open(
       names,
       (name, shared) => {
-        const operator = names.length > 1 ? this.operator.forFamily(name) : this.operator
-        return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, operator)
+        const io = names.length > 1 ? this.io.forFamily(name) : this.io
+        return this.openFamily(name, { ...optionsOf(name), ...shared, isWholeFile }, io)
       },
       skip,
     )
@@ -180,19 +178,19 @@ export abstract class BaseCommand extends Command {
   protected async openFamily(
     name?: string,
     options?: OpenOptions,
-    operator: Operator = this.operator,
-  ): Promise<OpenFamily> {
+    io: Io = this.io,
+  ): Promise<FamilyContext> {
     const settings = (await this.readSettings()).family(name)
     const { transcript, aws } = this
     // In a hook, the flags default to those of the hook's run.
-    const repeated = mapRepeatedFlags(
-      (name) => this.operator.repeated[name] ?? process.env[variableOf(name)],
+    const repeated = mapGlobalFlags(
+      (name) => this.io.repeated[name] ?? process.env[variableOf(name)],
     )
     const shared = { ...repeated, transcript, services: { aws } }
-    return openFamily(settings, operator, { ...shared, ...options })
+    return openFamily(settings, io, { ...shared, ...options })
   }
 
-  /** Returns this run's own command with some flags added. See `Operator.rerun`. */
+  /** Returns this run's own command with some flags added. See `Io.rerun`. */
   protected rerun(added: FlagValues = {}): LockstepCommand | null | undefined {
     if (Object.keys(added).some((name) => !(name in this.ctor.flags))) return null
     if (this.argv.some((word) => MAY_CONTAIN_PASSWORD.test(word))) return undefined
@@ -224,37 +222,37 @@ export abstract class BaseCommand extends Command {
    * @param question null if the plan has a blocker
    */
   protected async confirm(plan: readonly Block[], question: string | null): Promise<boolean> {
-    this.operator.endParagraph()
+    this.io.endParagraph()
     if (this.#flags['dry-run']) {
       this.print(...plan, ...this.#warnOfRoleName(), '')
       return false
     }
-    this.operator.note(...plan, ...this.#warnOfRoleName(), '')
-    return question !== null && (this.#flags.yes || this.operator.askYesNo(question))
+    this.io.note(...plan, ...this.#warnOfRoleName(), '')
+    return question !== null && (this.#flags.yes || this.io.askYesNo(question))
   }
 
   #warnOfRoleName(): Block[] {
     const regions = new Set(this.scopes.flatMap(({ region, roleArn }) => (roleArn ? [] : region)))
-    if (!this.operator.repeated['role-name'] || regions.size === 0) return []
+    if (!this.io.repeated['role-name'] || regions.size === 0) return []
     const text = `--role-name has no effect in ${formatList([...regions])}. Without a role-arn, lockstep uses your own credentials.`
     return [problem('warning', text)]
   }
 
   /** Shows the last screen of a change, and sets the exit code by the worst of its endings. */
   protected async showEnd(
-    endings: readonly EndingSummary[],
+    endings: readonly ResultSummary[],
     screen: readonly Block[],
   ): Promise<void> {
-    await this.operator.endProgress()
-    const whole = overall(endings)
+    await this.io.endProgress()
+    const whole = aggregateResults(endings)
     if (!whole.changed && endings.some(({ outcome }) => outcome === 'declined')) this.cancel()
     // A record that couldn't be written has set the exit code already.
     process.exitCode = exitCodeFor(whole) || process.exitCode
     if (this.#flags['dry-run'] && !process.exitCode)
-      this.operator.note('This was a dry run. No HSM has changed.')
-    if (screen.length > 0) this.operator.endParagraph()
+      this.io.note('This was a dry run. No HSM has changed.')
+    if (screen.length > 0) this.io.endParagraph()
     // If there is nothing but errors, the screen goes where errors go, also with `--json`.
-    if (endings.every(({ error }) => error !== null)) this.operator.note(...screen)
+    if (endings.every(({ error }) => error !== null)) this.io.note(...screen)
     else this.print(...screen)
   }
 
@@ -263,20 +261,20 @@ export abstract class BaseCommand extends Command {
    * isn't 0, so that a script doesn't assume that the work is done.
    */
   protected cancel(): void {
-    if (this.operator.hasBegun) this.operator.note(...this.ctrlCTexts.canceled)
-    else this.operator.note(`Canceled. ${this.unchangedText}`)
+    if (this.io.hasBegun) this.io.note(...this.ctrlCTexts.canceled)
+    else this.io.note(`Canceled. ${this.unchangedText}`)
     process.exitCode = EXIT.nothingChanged
   }
 
   /** Prints the result for people, unless stdout is for JSON. */
   protected print(...lines: Block[]): void {
     if (this.jsonEnabled()) return
-    if (lines.length > 0 && process.stdout.isTTY) this.operator.endParagraph()
-    this.operator.write(process.stdout, formatFor(process.stdout, lines, this.operator.repeated))
+    if (lines.length > 0 && process.stdout.isTTY) this.io.endParagraph()
+    this.io.write(process.stdout, formatFor(process.stdout, lines, this.io.repeated))
   }
 
   override logJson(document: object): void {
-    process.stdout.write(formatJson(document, commandsAsText(this.operator.repeated)))
+    process.stdout.write(formatJson(document, commandsAsText(this.io.repeated)))
   }
 
   /**
@@ -287,12 +285,12 @@ export abstract class BaseCommand extends Command {
     const { out } = this.#flags
     if (out !== undefined) {
       await writeFileAtomically(out, text)
-      this.operator.note(`Wrote ${out}`)
-    } else if (!this.jsonEnabled()) this.operator.write(process.stdout, printableLines(text))
+      this.io.note(`Wrote ${out}`)
+    } else if (!this.jsonEnabled()) this.io.write(process.stdout, printableLines(text))
   }
 
   protected override async catch(error: Error): Promise<void> {
-    await this.operator.endProgress()
+    await this.io.endProgress()
     process.exitCode = exitCodeOf(error)
     if (this.jsonEnabled() || this.#flags.format === 'json')
       this.logJson({ error: reportOf(error) })
@@ -302,8 +300,8 @@ export abstract class BaseCommand extends Command {
     else {
       // Only a command that has a plan could have changed an HSM.
       const isUnchanged = 'dry-run' in this.ctor.flags && process.exitCode === EXIT.nothingChanged
-      this.operator.endParagraph()
-      this.operator.note(...renderError(error, isUnchanged ? 'This run has changed no HSM.' : ''))
+      this.io.endParagraph()
+      this.io.note(...renderError(error, isUnchanged ? 'This run has changed no HSM.' : ''))
     }
   }
 
@@ -312,9 +310,9 @@ export abstract class BaseCommand extends Command {
     await this.outbox.flush()
     this.#writeTranscript()
     this.#transcriptFile?.close()
-    this.operator.removeAllListeners()
+    this.io.removeAllListeners()
     this.#eventsFile?.close()
-    await this.operator.endProgress()
+    await this.io.endProgress()
     for (const signal of SIGNALS) process.off(signal, this.#onSignal)
   }
 
@@ -325,16 +323,16 @@ export abstract class BaseCommand extends Command {
       await requireNoRecord(out)
     }
     if (events !== undefined) {
-      this.#eventsFile = await openLogFile(events, this.operator)
-      this.operator.on('event', (event) => {
-        const replacer = commandsAsText(this.operator.repeated)
+      this.#eventsFile = await openLogFile(events, this.io)
+      this.io.on('event', (event) => {
+        const replacer = commandsAsText(this.io.repeated)
         this.#eventsFile?.append(`${JSON.stringify({ at: new Date(), ...event }, replacer)}\n`)
       })
     }
     if (transcript !== undefined) {
-      this.#transcriptFile = await openLogFile(transcript, this.operator)
+      this.#transcriptFile = await openLogFile(transcript, this.io)
       this.transcript = new Transcript()
-      this.operator.note(`The transcript goes to ${transcript}. Read it before you share it.`)
+      this.io.note(`The transcript goes to ${transcript}. Read it before you share it.`)
     }
   }
 
@@ -349,23 +347,23 @@ export abstract class BaseCommand extends Command {
    * don't count, because a single `systemctl stop` or a closed terminal sends several of them.
    */
   readonly #onSignal = async (signal: NodeJS.Signals): Promise<void> => {
-    const { hasBegun } = this.operator
+    const { hasBegun } = this.io
     if (hasBegun && !this.#stop.signal.aborted) {
       const { canceling } = this.ctrlCTexts
       // The terminal has just printed "^C", without a line break.
       if (signal === 'SIGINT')
-        this.operator.note('', ...canceling, 'To exit now without that, press Ctrl-C again.')
-      else this.operator.note(...canceling)
+        this.io.note('', ...canceling, 'To exit now without that, press Ctrl-C again.')
+      else this.io.note(...canceling)
     }
     this.#stop.abort(signal)
     if (signal !== 'SIGINT') return
     this.#firstCtrlCAt ??= performance.now()
     if (performance.now() - this.#firstCtrlCAt < SAME_CTRL_C_MS) return
-    void this.operator.endProgress()
+    void this.io.endProgress()
     process.exitCode = hasBegun ? EXIT.paused : EXIT.nothingChanged
     this.#writeTranscript()
-    if (hasBegun) this.operator.note('', ...this.ctrlCTexts.exited)
-    await this.operator.endProgress()
+    if (hasBegun) this.io.note('', ...this.ctrlCTexts.exited)
+    await this.io.endProgress()
     process.exit()
   }
 }

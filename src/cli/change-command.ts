@@ -3,10 +3,10 @@ import { rerunStep } from '../core/io/io.js'
 import { formatCluster } from '../core/model/cluster.js'
 import type { FailoverRequest } from '../dr/failover/family-failover.js'
 import type { StartPlan } from '../dr/failover/start-plan.js'
-import type { DrillRecord } from '../dr/record/record-schema.js'
+import type { IncidentRecord } from '../dr/record/record-schema.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
-import type { Ending, Failure } from '../family/results/command-result.js'
+import type { FamilyContext } from '../family/context/family.js'
+import type { CommandResult, FailedResult } from '../family/results/command-result.js'
 import type { AdminPasswordFlag } from '../family/settings/password-source.js'
 import type { SettingsFile } from '../family/settings/settings-file.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../rotation/model/change.js'
@@ -15,8 +15,8 @@ import type { ChangeFlags } from './flags.js'
 import type { RecordedCommand, Recorder } from './recorder.js'
 import { hasTerminal } from './terminal/prompts.js'
 import { changeView } from './views/change-result.js'
-import type { EndingView } from './views/command-result.js'
-import { failureNotice, noticeOf, renderEndings } from './views/command-result.js'
+import type { ResultView } from './views/command-result.js'
+import { failureNotice, noticeOf, renderResults } from './views/command-result.js'
 import { renderPlans } from './views/plan.js'
 import { planHeadline, questionAbout, startAction } from './views/plan-wording.js'
 
@@ -40,7 +40,7 @@ export abstract class ChangeCommand extends BaseCommand {
   ): Promise<Recorder> {
     // Loaded here, because most changes keep no record and should start without it.
     const { Recorder } = await import('./recorder.js')
-    this.#recorder = await Recorder.open(this.operator, { name, flags, skip: this.skip })
+    this.#recorder = await Recorder.open(this.io, { name, flags, skip: this.skip })
     return this.#recorder
   }
 
@@ -48,7 +48,7 @@ export abstract class ChangeCommand extends BaseCommand {
   protected async change(
     name: string | undefined,
     flags: ChangeFlags,
-    run: (family: OpenFamily, request: ChangeRequest) => Promise<ChangeResult>,
+    run: (family: FamilyContext, request: ChangeRequest) => Promise<ChangeResult>,
   ): Promise<ChangeResult> {
     const { families, request } = await this.prepareChange(name, flags)
     const result = await families.single((family, skip) => run(family, { ...request, skip }))
@@ -69,7 +69,7 @@ export abstract class ChangeCommand extends BaseCommand {
         'USAGE',
         'the settings have several families',
         `Name one of these: ${file.names.join(', ')}.`,
-      ).withRemedy(rerunStep(this.operator, 'Or take them all', { all: true }))
+      ).withRemedy(rerunStep(this.io, 'Or take them all', { all: true }))
     const recorded = this.#recorder ? { all, reason, out } : undefined
     const families = await this.openFamilies(
       all ? file.names : [file.family(name).name],
@@ -94,7 +94,7 @@ export abstract class ChangeCommand extends BaseCommand {
       pauseBefore: flags['pause-before'],
       retry: flags.retry,
       takeOver: flags['take-over'],
-      asksPerson: !flags.yes && hasTerminal(),
+      isInteractive: !flags.yes && hasTerminal(),
       confirm: (plans: readonly PlanSummary[], starts: readonly StartPlan[] = []) =>
         this.#confirmPlans(plans, starts, flags),
     }
@@ -106,21 +106,21 @@ export abstract class ChangeCommand extends BaseCommand {
    * family's notification.
    * @returns the record, if the command keeps one
    */
-  protected async finish<Result extends Ending>(
-    endings: readonly (Result | Failure)[],
-    view: EndingView<Result>,
-  ): Promise<DrillRecord | undefined> {
+  protected async finish<Result extends CommandResult>(
+    endings: readonly (Result | FailedResult)[],
+    view: ResultView<Result>,
+  ): Promise<IncidentRecord | undefined> {
     // The record comes first, so that nothing is printed after the next step.
     const record = await this.#recorder?.finish(endings)
-    await this.showEnd(endings, renderEndings(endings, view))
+    await this.showEnd(endings, renderResults(endings, view))
     for (const ending of endings) this.notify(ending, view)
     return record
   }
 
   /** Sends a family's notification, only once. Call it if that shouldn't wait for the other families. */
-  protected notify<Result extends Ending>(
-    ending: Result | Failure,
-    view: EndingView<Result>,
+  protected notify<Result extends CommandResult>(
+    ending: Result | FailedResult,
+    view: ResultView<Result>,
   ): void {
     if (!this.#notified.has(ending.family)) this.outbox.send(noticeOf(ending, view), ending.family)
     this.#notified.add(ending.family)
@@ -129,7 +129,7 @@ export abstract class ChangeCommand extends BaseCommand {
   protected override async catch(error: Error): Promise<void> {
     if (error instanceof LockstepError) await this.#recorder?.fail(error)
     await super.catch(error)
-    const isCanceled = hasCode(error, 'INTERRUPTED') && !this.operator.hasBegun
+    const isCanceled = hasCode(error, 'INTERRUPTED') && !this.io.hasBegun
     if (!isCanceled) this.outbox.send(failureNotice(error))
   }
 
@@ -144,7 +144,7 @@ export abstract class ChangeCommand extends BaseCommand {
     )
     for (const plan of plans) {
       const { family, blocker } = plan
-      if (isConfirmed && !blocker) this.operator.expectChange(plan)
+      if (isConfirmed && !blocker) this.io.expectChange(plan)
       const takesOver = [...plan.takesOver, ...plan.killedRuns]
       this.#recorder?.addPlan(family, planHeadline(plan), isConfirmed && !blocker, takesOver)
     }

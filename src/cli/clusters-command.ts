@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core'
 import { LockstepError } from '../core/errors/errors.js'
 import type { ClusterRef } from '../core/model/cluster.js'
 import type { NamedClusters } from '../discovery/choose-clusters.js'
-import type { OpenFamily, OpenOptions } from '../family/context/family.js'
+import type { FamilyContext, OpenOptions } from '../family/context/family.js'
 import { hasSettingsFile, SETTINGS_FILE } from '../family/settings/settings-file.js'
 import { BaseCommand } from './base-command.js'
 import { clusterFlag, regionFlag } from './flags.js'
@@ -45,7 +45,7 @@ export abstract class ClustersCommand extends BaseCommand {
     name: string | undefined,
     { cluster, profile, file }: ClusterFlags,
     options?: OpenOptions,
-  ): Promise<OpenFamily | NamedClusters> {
+  ): Promise<FamilyContext | NamedClusters> {
     const hasFlags = cluster !== undefined || (profile !== undefined && profile.length > 1)
     const namesFamily = name !== undefined || file !== undefined
     if (hasFlags && namesFamily) {
@@ -57,15 +57,15 @@ export abstract class ClustersCommand extends BaseCommand {
       )
     }
     if (namesFamily || (hasSettingsFile() && !hasFlags)) return this.openFamily(name, options)
-    const { aws, operator } = this
-    return { aws, operator, refs: cluster ?? [], profiles: profile }
+    const { aws, io } = this
+    return { aws, io, refs: cluster ?? [], profiles: profile }
   }
 
   /** Opens every family of lockstep.yaml except `opened`. Without that file, the list is empty. */
   protected async openOtherFamilies(
-    opened: OpenFamily | NamedClusters,
+    opened: FamilyContext | NamedClusters,
     file: string | undefined,
-  ): Promise<OpenFamily[]> {
+  ): Promise<FamilyContext[]> {
     if (!hasSettingsFile(file)) return []
     const own = 'settings' in opened ? opened.settings.name : null
     const names = (await this.readSettings()).names.filter((name) => name !== own)

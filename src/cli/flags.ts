@@ -5,7 +5,7 @@
 import { Args, Flags, type Interfaces } from '@oclif/core'
 import * as z from 'zod'
 import { LockstepError } from '../core/errors/errors.js'
-import { mapRepeatedFlags } from '../core/errors/global-flags.js'
+import { mapGlobalFlags } from '../core/errors/global-flags.js'
 import { isRegionName, type RegionName } from '../core/ids.js'
 import { type ClusterRef, parseClusterRef } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
@@ -30,8 +30,8 @@ export const familiesArg = Args.string({
   ignoreStdin: true,
 })
 
-/** The flags of every command that reads lockstep.yaml. To add one, see `REPEATED_FLAGS`. */
-export const settingsFlags = mapRepeatedFlags((_, { summary, helpValue, form }) =>
+/** The flags of every command that reads lockstep.yaml. To add one, see `GLOBAL_FLAGS`. */
+export const settingsFlags = mapGlobalFlags((_, { summary, helpValue, form }) =>
   Flags.string({
     summary,
     helpValue,

@@ -4,7 +4,7 @@ import { isatty } from 'node:tty'
 import { Config, Errors, type Interfaces, run, settings } from '@oclif/core'
 import { commandsAsText } from '../core/errors/command.js'
 import { EXIT, exitCodeOf, LockstepError } from '../core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../core/errors/global-flags.js'
 import { formatJson } from '../core/text/printable.js'
 import { formatFor } from './render/lines.js'
 import { renderError, reportOf, unknownCommand } from './views/errors.js'
@@ -55,8 +55,8 @@ async function readFamilyNames(): Promise<readonly string[]> {
 function reportError(error: unknown, argv: readonly string[]): void {
   process.exitCode = exitCodeOf(error)
   if (argv.includes('--json'))
-    process.stdout.write(formatJson({ error: reportOf(error) }, commandsAsText(NO_REPEATED_FLAGS)))
-  else process.stderr.write(formatFor(process.stderr, renderError(error), NO_REPEATED_FLAGS))
+    process.stdout.write(formatJson({ error: reportOf(error) }, commandsAsText(NO_GLOBAL_FLAGS)))
+  else process.stderr.write(formatFor(process.stderr, renderError(error), NO_GLOBAL_FLAGS))
 }
 
 function loadConfig(): Promise<Config> {

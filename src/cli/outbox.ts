@@ -1,9 +1,9 @@
 import type { RegionName } from '../core/ids.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { type Notice, notify } from '../family/notify/notify.js'
 import type { Block } from './render/blocks.js'
 import { drawLines } from './render/lines.js'
-import type { TerminalOperator } from './terminal/terminal-io.js'
+import type { TerminalIo } from './terminal/terminal-io.js'
 
 /** A `Notice` whose lines haven't been drawn yet. */
 export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Block[] }
@@ -13,14 +13,14 @@ export type NoticeView = Omit<Notice, 'lines'> & { readonly lines: readonly Bloc
  * approvers must sign, the outbox sends that notification by itself.
  */
 export class Outbox {
-  readonly #runs: { family: OpenFamily; excluded: readonly RegionName[] }[] = []
+  readonly #runs: { family: FamilyContext; excluded: readonly RegionName[] }[] = []
   readonly #pending: Promise<void>[] = []
 
   constructor(
-    private readonly operator: TerminalOperator,
+    private readonly io: TerminalIo,
     private readonly command: string,
   ) {
-    operator.on('event', (event) => {
+    io.on('event', (event) => {
       if (event.type !== 'signatures-needed') return
       const lines = [...event.message.lines, ...event.commands]
       this.send({ outcome: event.type, code: null, lines }, event.family)
@@ -33,17 +33,17 @@ export class Outbox {
    * A family with invalid settings can't be opened, so it never gets here, and notifies nobody.
    * @param excluded the Regions of `--lost` and `--skip`, through which no message is sent
    */
-  addFamily(family: OpenFamily, excluded: readonly RegionName[]): void {
+  addFamily(family: FamilyContext, excluded: readonly RegionName[]): void {
     this.#runs.push({ family, excluded })
   }
 
   /** Starts to notify the receivers of the named family, or of all registered families. */
   send(notice: NoticeView | null, name?: string): void {
     if (notice === null) return
-    const lines = drawLines(notice.lines, this.operator.repeated)
+    const lines = drawLines(notice.lines, this.io.repeated)
     for (const { family, excluded } of this.#runs) {
       if (name !== undefined && name !== family.settings.name) continue
-      const sender = { command: this.command, excluded, isWatched: this.operator.isWatched }
+      const sender = { command: this.command, excluded, isWatched: this.io.isWatched }
       this.#pending.push(notify(family, sender, { ...notice, lines }))
     }
   }

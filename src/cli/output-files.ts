@@ -2,7 +2,7 @@
 import { accessSync, closeSync, constants, openSync, writeFileSync } from 'node:fs'
 import { dirname, extname } from 'node:path'
 import { LockstepError } from '../core/errors/errors.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import { fileError, readText, requireReplaceable } from '../core/os/files.js'
 import { formatList } from '../core/text/format.js'
 import { parseJson } from '../core/text/json.js'
@@ -39,7 +39,7 @@ const OWN_DESCRIPTOR = /^\/dev\/(null|fd\/\d+)$/
  * Opens a log file for appending. A new file gets mode 0600.
  * @throws {LockstepError} `FILE_UNUSABLE`
  */
-export async function openLogFile(path: string, operator: Operator): Promise<LogFile> {
+export async function openLogFile(path: string, io: Io): Promise<LogFile> {
   // Under systemd, stdout and stderr are sockets, which can't be opened again by their paths.
   if (path === '/dev/stdout' || path === '/dev/stderr') {
     const stream = path === '/dev/stdout' ? process.stdout : process.stderr
@@ -53,7 +53,7 @@ export async function openLogFile(path: string, operator: Operator): Promise<Log
         if (!hasFailed) writeFileSync(fd, text)
       } catch (error) {
         hasFailed = true
-        operator.report({ type: 'warning', message: fileError(error, 'write', path).text })
+        io.report({ type: 'warning', message: fileError(error, 'write', path).text })
       }
     },
     close: () => closeSync(fd),

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { extname } from 'node:path'
-import { cached } from '../core/collections.js'
-import { EXIT, LockstepError, Message, orError } from '../core/errors/errors.js'
+import { getOrCreate } from '../core/collections.js'
+import { catchExpected, EXIT, LockstepError, Message } from '../core/errors/errors.js'
 import { isoTime } from '../core/io/clock.js'
 import type { Skip } from '../core/model/skip.js'
 import { readText, writeFileAtomically } from '../core/os/files.js'
@@ -16,15 +16,15 @@ import {
   runsOf,
 } from '../dr/record/record.js'
 import type { RunRecord } from '../dr/record/record-schema.js'
-import { type DrillRecord, parseRecord, type TimelineEntry } from '../dr/record/record-schema.js'
+import { type IncidentRecord, parseRecord, type TimelineEntry } from '../dr/record/record-schema.js'
 import type { Families, FamilyOutcome } from '../family/context/families.js'
 import { readFamily } from '../family/regions/read-family.js'
-import type { Ending } from '../family/results/command-result.js'
-import { Failure, unchanged } from '../family/results/command-result.js'
+import type { CommandResult } from '../family/results/command-result.js'
+import { FailedResult, unchangedResult } from '../family/results/command-result.js'
 import type { ChangeFlags } from './flags.js'
 import { formatOfFile, recordIn, requireOutputPath } from './output-files.js'
 import { Progress } from './terminal/progress.js'
-import type { TerminalOperator } from './terminal/terminal-io.js'
+import type { TerminalIo } from './terminal/terminal-io.js'
 import { renderDrillPage } from './views/drill-page.js'
 import { renderError } from './views/errors.js'
 
@@ -60,16 +60,16 @@ export class Recorder {
    * Checks the file of `--out`, so that a mistake shows before anything changes.
    * @throws {LockstepError} `USAGE`, `FILE_UNUSABLE`
    */
-  static async open(operator: TerminalOperator, command: RecordedCommand): Promise<Recorder> {
+  static async open(io: TerminalIo, command: RecordedCommand): Promise<Recorder> {
     const { out } = command.flags
-    if (out === undefined) return new Recorder(operator, command, [])
+    if (out === undefined) return new Recorder(io, command, [])
     formatOfFile(out, FORMATS)
     await requireOutputPath(out)
-    return new Recorder(operator, command, await readRuns(out))
+    return new Recorder(io, command, await readRuns(out))
   }
 
   private constructor(
-    private readonly operator: TerminalOperator,
+    private readonly io: TerminalIo,
     private readonly command: RecordedCommand,
     private readonly earlier: RunRecord[],
   ) {}
@@ -120,16 +120,16 @@ export class Recorder {
   /**
    * Returns the record with this run, and writes it to `--out`, even if some families have failed.
    */
-  async finish(endings: readonly Ending[]): Promise<DrillRecord> {
+  async finish(endings: readonly CommandResult[]): Promise<IncidentRecord> {
     this.#hasEnded = true
     await this.#saving
     const record = await this.#recordWith(endings)
     const { out, 'dry-run': isDryRun } = this.command.flags
     if (out === undefined || isDryRun) return record
-    const error = await orError(writeRecord(out, record))
+    const error = await catchExpected(writeRecord(out, record))
     // The command has already run. Throwing would give the exit code for "nothing has changed", so
     // only print the error.
-    this.operator.note(...(error ? renderError(error) : [`Wrote ${out}`]))
+    this.io.note(...(error ? renderError(error) : [`Wrote ${out}`]))
     if (error) process.exitCode ||= EXIT.doneWithIssues
     return record
   }
@@ -137,7 +137,7 @@ export class Recorder {
   /** Records that an error has ended the whole command. A mistake in the command line isn't a run. */
   async fail(error: LockstepError): Promise<void> {
     if (this.#families.length > 0 && error.code !== 'USAGE')
-      await this.finish(this.#families.map((family) => new Failure(family, error)))
+      await this.finish(this.#families.map((family) => new FailedResult(family, error)))
   }
 
   /**
@@ -157,14 +157,12 @@ export class Recorder {
     })
     const conflict = conflicts.map(({ result }) => result).find((one) => typeof one === 'string')
     if (conflict === undefined) return
-    const command = this.operator
-      .rerun()
-      ?.withFlags({ out: await nextFileName(out, families.names) })
+    const command = this.io.rerun()?.withFlags({ out: await nextFileName(out, families.names) })
     const instruction = `Use another file for this outage${command ? ':' : '.'}`
     throw new LockstepError('FILE_UNUSABLE', conflict, { instruction, command })
   }
 
-  async #recordWith(endings: readonly Ending[]): Promise<DrillRecord> {
+  async #recordWith(endings: readonly CommandResult[]): Promise<IncidentRecord> {
     const { name, flags, skip } = this.command
     const facts = {
       command: name,
@@ -185,7 +183,7 @@ export class Recorder {
       ({ outcome, host, startedAt }) =>
         outcome !== 'unfinished' || host !== facts.host || startedAt !== facts.startedAt,
     )
-    return recordRun(earlier, facts, callers, endings, this.operator.repeated)
+    return recordRun(earlier, facts, callers, endings, this.io.repeated)
   }
 
   /** Writes in the background, and only once for all entries that come during a write. */
@@ -196,10 +194,10 @@ export class Recorder {
     this.#saving = this.#saving.then(async () => {
       this.#isSaveDue = false
       const record = await this.#recordWith(
-        this.#families.map((family) => unchanged(family, 'paused')),
+        this.#families.map((family) => unchangedResult(family, 'paused')),
       )
       // If the file can't be written, `finish` says so.
-      await orError(writeRecord(out, asUnfinished(record)))
+      await catchExpected(writeRecord(out, asUnfinished(record)))
     })
   }
 
@@ -209,10 +207,10 @@ export class Recorder {
    */
   #followEvents(onlyFamily: string | undefined): void {
     const progresses = new Map<string | null, Progress>()
-    this.operator.on('event', (event) => {
+    this.io.on('event', (event) => {
       const { type } = event
       const family = event.family ?? onlyFamily ?? null
-      const progress = cached(progresses, family, () => new Progress())
+      const progress = getOrCreate(progresses, family, () => new Progress())
       progress.apply(event)
       // The login behind each `verified` has an event of its own.
       if (type === 'verified') return
@@ -236,7 +234,7 @@ async function nextFileName(path: string, families: readonly string[]): Promise<
   }
 }
 
-function writeRecord(path: string, record: DrillRecord): Promise<void> {
+function writeRecord(path: string, record: IncidentRecord): Promise<void> {
   const isPage = formatOfFile(path, FORMATS) === 'html'
   return writeFileAtomically(path, isPage ? renderDrillPage(record) : formatJson(record))
 }

@@ -25,13 +25,13 @@ export default class Approve extends BaseCommand {
     const { args, flags } = await this.parse(Approve)
     if (!hasTerminal()) throw new LockstepError('USAGE', 'approve needs a terminal to ask you')
     const approver = { name: flags.as, key: flags.key, confirm: this.#confirm.bind(this) }
-    const written = await approveRequests(args.folder, approver, this.operator)
+    const written = await approveRequests(args.folder, approver, this.io)
     if (written.length === 0) this.cancel()
     for (const path of written) this.print(new Headline('ok', `Wrote ${path}`))
   }
 
   #confirm(request: SigningRequest): Promise<boolean> {
-    this.operator.note(...renderRequest(request))
-    return this.operator.askYesNo('Sign it?')
+    this.io.note(...renderRequest(request))
+    return this.io.askYesNo('Sign it?')
   }
 }

@@ -64,7 +64,7 @@ export default class Check extends BaseCommand {
     const { args, flags } = await this.parse(Check)
     const chosen = await this.openFamilies(args.family)
     // The check's role can change nothing, so the steps don't repeat it.
-    this.operator.repeated = { ...this.operator.repeated, 'role-name': undefined }
+    this.io.repeated = { ...this.io.repeated, 'role-name': undefined }
     const families = await checkFamilies(chosen, {
       retry: flags.retry,
       keys: flags.keys,
@@ -75,7 +75,7 @@ export default class Check extends BaseCommand {
     const chosenFormat = FORMATS.find((one) => one === this.format)
     const format = chosenFormat ?? (this.jsonEnabled() ? 'json' : 'table')
     const table = renderCheck(report, flags.verbose)
-    const { repeated } = this.operator
+    const { repeated } = this.io
     const documents = {
       table: () => formatFor({}, [`Checked ${formatMinute(report.checkedAt)}`, ...table], repeated),
       json: () => formatJson(report, commandsAsText(repeated)),

@@ -29,7 +29,7 @@ export default class Doctor extends BaseCommand {
     const diagnosis =
       args.family?.length || hasSettingsFile(flags.file)
         ? await diagnoseFamilies(await this.openFamilies(args.family))
-        : await diagnoseHost(this.aws, this.operator, flags.profile)
+        : await diagnoseHost(this.aws, this.io, flags.profile)
     this.print(...renderDiagnosis(diagnosis, flags.verbose))
     if (diagnosis.checks.some(({ code }) => code !== null)) process.exitCode = EXIT.doneWithIssues
     return diagnosis

@@ -65,21 +65,21 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
 
   async run() {
     const { args, flags } = await this.parse(Init)
-    const { aws, operator } = this
+    const { aws, io } = this
     const { name } = args
     const { user: users = [], state, secret, alternate, file, yes } = flags
     const added = await addFamily(
       {
         aws,
-        operator,
+        io,
         refs: flags.cluster ?? [],
         profiles: flags.profile,
         regions: flags.region,
       },
       { name, users, state, secret, alternate, file },
       async (settings) => {
-        const options = { ...operator.repeated, profile: undefined, services: { aws } }
-        const family = openFamily(settings, operator, options)
+        const options = { ...io.repeated, profile: undefined, services: { aws } }
+        const family = openFamily(settings, io, options)
         await requireOwnStates(family)
         await requireKnownUsers(family)
       },
@@ -97,12 +97,12 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     if (!added) await requireOwnStates(family)
     const prepared = await prepareSecrets(family, {
       confirm: async (missing) => {
-        operator.note(...renderMissingSecrets(name, missing), '')
-        return yes || operator.askYesNo('Create them empty?')
+        io.note(...renderMissingSecrets(name, missing), '')
+        return yes || io.askYesNo('Create them empty?')
       },
       offer: (offer) => {
         if (yes || !hasTerminal()) return false
-        operator.note(...renderAdminOffer(offer))
+        io.note(...renderAdminOffer(offer))
         return true
       },
     })

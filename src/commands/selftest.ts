@@ -55,7 +55,7 @@ export default class Selftest extends BaseCommand {
 
   async run(): Promise<SelftestResult | undefined> {
     const { flags } = await this.parse(Selftest)
-    const { aws, operator } = this
+    const { aws, io } = this
     if (flags.out !== undefined) {
       await requireOutputPath(flags.out)
       await requireNoRecord(flags.out)
@@ -67,21 +67,21 @@ export default class Selftest extends BaseCommand {
     }
 
     function askPerson(step: ManualStep): Promise<boolean> {
-      operator.note(...renderManualStep(step, plan))
-      return operator.askYesNo('Have you done that?')
+      io.note(...renderManualStep(step, plan))
+      return io.askYesNo('Have you done that?')
     }
     const total = plan.hsmTests.length + plan.secretTests.length
     const selftest = new SelftestRun(plan, {
       aws,
-      operator,
+      io,
       admin: { type: 'CO', name: flags.admin?.name ?? 'admin' },
       adminPasswords: flags['admin-password'] ?? [],
       askPerson: flags.yes ? null : askPerson,
-      onStart: ({ claim }, position) => operator.showTask(`${claim} (${position} of ${total})`),
-      onEnd: (test) => operator.note(...renderTest(test)),
+      onStart: ({ claim }, position) => io.showTask(`${claim} (${position} of ${total})`),
+      onEnd: (test) => io.note(...renderTest(test)),
     })
     const result = await selftest.run()
-    await operator.endProgress()
+    await io.endProgress()
     process.exitCode = selftestExitCode(result)
     try {
       if (flags.out !== undefined) await this.writeDocument(selftest.recording.format(plan, result))

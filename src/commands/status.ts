@@ -22,7 +22,7 @@ export default class ShowStatus extends BaseCommand {
     const { args, flags } = await this.parse(ShowStatus)
     const report = await readStatusReport(await this.openFamilies(args.family))
     const { families, errors } = report
-    this.operator.note(...errors.flatMap((error) => [...renderError(error), '']))
+    this.io.note(...errors.flatMap((error) => [...renderError(error), '']))
     this.print(...renderStatus(families, flags.verbose))
     const regions = families.flatMap((status) => status.regions)
     if (regions.some(({ state }) => state === 'unknown')) process.exitCode = EXIT.nothingChanged

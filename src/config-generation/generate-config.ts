@@ -16,7 +16,7 @@ import {
 } from '../core/model/cluster.js'
 import type { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
-import { shellWord } from '../core/text/format.js'
+import { shellQuote } from '../core/text/format.js'
 import { chooseAddresses, hostnameOf, isHostname } from '../hsm/client-config/addresses.js'
 import {
   type CliDocument,
@@ -117,14 +117,14 @@ export function stepsToTry(
   path: string,
   { utilityPath, clientConfig }: Installation,
 ): Step[] {
-  const program = shellWord(programPath(config.utility, utilityPath))
+  const program = shellQuote(programPath(config.utility, utilityPath))
   switch (config.utility) {
     case 'cmu':
       return [
-        { instruction: 'Try it with CMU:', command: ExternalCommand.of(program, shellWord(path)) },
+        { instruction: 'Try it with CMU:', command: ExternalCommand.of(program, shellQuote(path)) },
         {
           instruction: 'Use its server IDs in "users sync":',
-          command: ExternalCommand.of(`export ${LOCATIONS.cmu.configVariable}=${shellWord(path)}`),
+          command: ExternalCommand.of(`export ${LOCATIONS.cmu.configVariable}=${shellQuote(path)}`),
         },
       ]
     case 'cloudhsm-cli': {
@@ -134,7 +134,7 @@ export function stepsToTry(
         LOCATIONS[config.utility].config,
         resolve(configPath(config.utility, clientConfig)),
       ]
-      const option = !own.includes(resolve(path)) && `--config ${shellWord(path)}`
+      const option = !own.includes(resolve(path)) && `--config ${shellQuote(path)}`
       const cluster = `--cluster-id ${servers[0]?.clusterId}`
       const command = ExternalCommand.of(program, 'interactive', option, cluster)
       return [{ instruction: 'Try it with CloudHSM CLI:', command }]

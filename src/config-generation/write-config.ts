@@ -9,10 +9,10 @@ import { formatCluster } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { fileError, readText, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
-import { shellWord } from '../core/text/format.js'
+import { shellQuote } from '../core/text/format.js'
 import { printable } from '../core/text/printable.js'
 import { chooseClusters, type NamedClusters } from '../discovery/choose-clusters.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import {
   type HostConfig,
   parseHostConfig,
@@ -61,7 +61,7 @@ export interface ConfigResult extends Omit<GeneratedConfig, 'warnings'> {
  * @throws {LockstepError} `FILE_UNUSABLE`, `CLIENT_CONFIG_UNUSABLE`, and those of `chooseClusters`
  */
 export async function writeConfig(
-  from: OpenFamily | NamedClusters,
+  from: FamilyContext | NamedClusters,
   request: ConfigRequest,
 ): Promise<ConfigResult> {
   const { out, check } = request
@@ -79,14 +79,14 @@ export async function writeConfig(
   })
   if (check) return { ...result, diff }
 
-  throwIfInterrupted(from.operator.signal)
+  throwIfInterrupted(from.io.signal)
   const backup = existing && (await backUp(out))
   await writeFileAtomically(out, newText)
   return { ...result, diff, changed: true, backup }
 }
 
 async function generate(
-  from: OpenFamily | NamedClusters,
+  from: FamilyContext | NamedClusters,
   { base: basePath, utility: flag, skip = Skip.NOTHING }: ConfigRequest,
   existing: HostConfig | null,
 ): Promise<Omit<ConfigResult, 'isNew' | 'diff' | 'changed' | 'backup'>> {
@@ -125,8 +125,8 @@ async function backUp(path: string): Promise<string> {
   for (let number = 2; existsSync(backup); number += 1) backup = `${path}.${number}.bak`
   await copyFile(path, backup, constants.COPYFILE_EXCL).catch((error) => {
     throw fileError(error, 'back up', path).withRemedy({
-      instruction: `If only root can write to that folder, use --base ${shellWord(path)} --out merged.cfg instead. Then install the new file:`,
-      command: ExternalCommand.of(`sudo cp --backup=numbered merged.cfg ${shellWord(path)}`),
+      instruction: `If only root can write to that folder, use --base ${shellQuote(path)} --out merged.cfg instead. Then install the new file:`,
+      command: ExternalCommand.of(`sudo cp --backup=numbered merged.cfg ${shellQuote(path)}`),
     })
   })
   return backup

@@ -2,9 +2,9 @@
 
 import type { Aws } from '../aws/aws.js'
 import { LockstepCommand } from '../core/errors/command.js'
-import { LockstepError, Message, orError, waitForAll } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, Message, settleAll } from '../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import { requireClones } from '../core/model/clones.js'
 import {
   type Cluster,
@@ -14,9 +14,9 @@ import {
   isCold,
 } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
-import { counted } from '../core/text/format.js'
-import type { OpenFamily } from '../family/context/family.js'
-import type { Member } from '../family/settings/settings.js'
+import { pluralize } from '../core/text/format.js'
+import type { FamilyContext } from '../family/context/family.js'
+import type { ClusterSettings } from '../family/settings/settings.js'
 import { includedRegions, requireHsmsLeft, requireKnownHsms } from '../family/settings/skip.js'
 import {
   type Discovery,
@@ -29,7 +29,7 @@ import {
 /** The flags that name clusters without lockstep.yaml, and the services needed to find them. */
 export interface NamedClusters {
   readonly aws: Aws
-  readonly operator: Operator
+  readonly io: Io
   /**
    * With one `--cluster`, use it and its clones. With several, use exactly those. With none, use
    * the only group found.
@@ -39,7 +39,7 @@ export interface NamedClusters {
   /** Limits the search to these Regions and the Regions of `refs`. */
   readonly regions?: readonly RegionName[] | undefined
   /** Without `refs`, these clusters and their clones are chosen only if there are no others. */
-  readonly known?: readonly Member[] | undefined
+  readonly known?: readonly ClusterSettings[] | undefined
 }
 
 /** The clones that a command works on. */
@@ -73,7 +73,7 @@ interface Found {
  *   of the `AWS_` codes
  */
 export async function chooseClusters(
-  from: OpenFamily | NamedClusters,
+  from: FamilyContext | NamedClusters,
   skip = Skip.NOTHING,
 ): Promise<ChosenClusters> {
   const isFamily = 'settings' in from
@@ -97,18 +97,18 @@ export async function chooseClusters(
   return { clusters: [source, ...others], cold, omitted, listed, failures }
 }
 
-async function listFamily(family: OpenFamily, skip: Skip): Promise<Found> {
+async function listFamily(family: FamilyContext, skip: Skip): Promise<Found> {
   const { members } = family.settings
   const regions = includedRegions(family.settings, skip)
-  const listed = (await waitForAll(regions.map((region) => listRegion(family, region)))).flat()
+  const listed = (await settleAll(regions.map((region) => listRegion(family, region)))).flat()
   const clones = members.flatMap((member) =>
     listed.filter(({ clusterId }) => clusterId === member.clusterId),
   )
   return { clones, listed: family.seenClusters() }
 }
 
-async function listRegion(family: OpenFamily, region: RegionName): Promise<readonly Cluster[]> {
-  const clusters = await orError(family.listClusters(region))
+async function listRegion(family: FamilyContext, region: RegionName): Promise<readonly Cluster[]> {
+  const clusters = await catchExpected(family.listClusters(region))
   if (!(clusters instanceof LockstepError)) return clusters
   if (clusters.code !== 'AWS_UNREACHABLE') throw clusters
   throw clusters.withRemedy(
@@ -131,7 +131,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
   if (isExact) return { clones: found, listed: discovery.clusters }
 
   for (const failure of formatFailures(discovery.failures)) {
-    named.operator.report({
+    named.io.report({
       type: 'warning',
       message: failure.withPrefix('The search may have missed some clones: '),
     })
@@ -141,7 +141,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
   const clones = [...new Set([source, ...(group?.clusters ?? [])])]
   for (const { clusterId, message } of discovery.unseenOrigins) {
     if (clones.some((clone) => clone.clusterId === clusterId)) {
-      named.operator.report({ type: 'warning', message })
+      named.io.report({ type: 'warning', message })
     }
   }
   return { clones, listed: discovery.clusters, failures: discovery.failures }
@@ -155,7 +155,7 @@ async function findNamed(named: NamedClusters, skip: Skip): Promise<Found> {
  */
 function requireOnlySource(
   { groups, searched }: Discovery,
-  known: readonly Member[] = [],
+  known: readonly ClusterSettings[] = [],
 ): Cluster {
   const running = groups.filter(({ clusters }) => clusters.some(hasHsms))
   const others = running.filter(
@@ -171,7 +171,7 @@ function requireOnlySource(
   if (source === undefined) {
     throw new LockstepError(
       'CLUSTER_NOT_FOUND',
-      `found no cluster with HSMs in ${counted(searched.length, 'Region')}`,
+      `found no cluster with HSMs in ${pluralize(searched.length, 'Region')}`,
       'To search another AWS account, add --profile NAME.',
     )
   }

@@ -4,7 +4,7 @@ import { mayBeDisabled } from '../aws/errors.js'
 import { CLOUDHSM_REGIONS, defaultScope, regionsInPartition } from '../aws/regions.js'
 import { distinctBy, groupBy } from '../core/collections.js'
 import { LockstepCommand } from '../core/errors/command.js'
-import { hasCode, LockstepError, type Message, orError } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError, type Message } from '../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../core/ids.js'
 import {
   type Cluster,
@@ -12,7 +12,7 @@ import {
   formatCluster,
   formatClusterRef,
 } from '../core/model/cluster.js'
-import { formatList, nearest } from '../core/text/format.js'
+import { closestMatches, formatList } from '../core/text/format.js'
 import { type CloneGroup, findSourceBackup, groupClones } from './lineage.js'
 
 /** Where to look for clusters. */
@@ -157,7 +157,7 @@ export function requireCluster(
   )
   if (failure !== undefined) throw failure.error
 
-  const [similarId] = nearest(
+  const [similarId] = closestMatches(
     ref.clusterId,
     clusters.map(({ clusterId }) => clusterId),
   )
@@ -196,7 +196,7 @@ async function searchAs(
 ): Promise<RegionListing[]> {
   const [home] = scopes
   const named = [...scopes.map(({ region }) => region), ...(search.regions ?? [])]
-  const enabled = search.regions ?? (await orError(aws.enabledRegions(home)))
+  const enabled = search.regions ?? (await catchExpected(aws.enabledRegions(home)))
   if (enabled instanceof LockstepError) return [{ region: home.region, error: enabled }]
 
   const regions = [...new Set([...named, ...enabled])].filter(
@@ -213,12 +213,13 @@ async function listRegion(aws: Aws, scope: AwsScope): Promise<RegionListing> {
   const unreachable = unreachableScopes.get(aws) ?? new Map<string, LockstepError>()
   unreachableScopes.set(aws, unreachable)
   const key = scopeKey(scope)
-  const clusters = unreachable.get(key) ?? (await orError(describeClusters(aws, scope, SEARCH_MS)))
+  const clusters =
+    unreachable.get(key) ?? (await catchExpected(describeClusters(aws, scope, SEARCH_MS)))
   if (hasCode(clusters, 'AWS_UNREACHABLE')) unreachable.set(key, clusters as LockstepError)
   if (clusters instanceof LockstepError) return { region, error: clusters }
   if (clusters.every(({ sourceBackupId }) => sourceBackupId === null)) return { region, clusters }
   // The clusters count even if their backups can't be listed.
-  const backups = await orError(describeBackups(aws, scope))
+  const backups = await catchExpected(describeBackups(aws, scope))
   if (backups instanceof LockstepError) return { region, clusters, error: backups }
   return { region, clusters, backups }
 }

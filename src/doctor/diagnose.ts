@@ -5,24 +5,24 @@ import { defaultScope } from '../aws/regions.js'
 import { distinctBy } from '../core/collections.js'
 import { LockstepCommand } from '../core/errors/command.js'
 import {
+  catchExpected,
   hasCode,
   LockstepError,
-  orError,
   throwIfInterrupted,
   tryOrNull,
   withoutErrors,
 } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import { requireActive } from '../core/model/active.js'
 import { activeHsms, type Cluster } from '../core/model/cluster.js'
 import { formatUser, summarizeUsers } from '../core/model/hsm-user.js'
 import { Skip } from '../core/model/skip.js'
 import { UTILITIES, type UtilityName } from '../core/model/utility.js'
-import { counted } from '../core/text/format.js'
+import { pluralize } from '../core/text/format.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { INIT_EXAMPLE } from '../family/settings/settings-file.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import type { HsmClient, UserListing } from '../hsm/api/hsm-client.js'
@@ -55,9 +55,9 @@ export interface Diagnosis {
  * It doesn't test the host's clock or the permission to write secrets, and it runs no hook.
  */
 export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
-  const [family] = families.opened as [OpenFamily]
+  const [family] = families.opened as [FamilyContext]
   const ends = await families.readEach(diagnoseFamily)
-  throwIfInterrupted(family.operator.signal)
+  throwIfInterrupted(family.io.signal)
   const all = ends.flatMap(({ result }) =>
     result instanceof LockstepError ? failedCheck('config', null, result) : result,
   )
@@ -71,11 +71,14 @@ export async function diagnoseFamilies(families: Families): Promise<Diagnosis> {
   return { checks, next }
 }
 
-async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
+async function diagnoseFamily(family: FamilyContext): Promise<DoctorCheck[]> {
   const { name, users, regions } = family.settings
   // A state is compared with the clusters, so all of them are listed first.
   const answers = await Promise.all(
-    regions.map(async (region) => ({ region, listed: await orError(family.listClusters(region)) })),
+    regions.map(async (region) => ({
+      region,
+      listed: await catchExpected(family.listClusters(region)),
+    })),
   )
   const ofRegions = await Promise.all(
     answers.map(({ region, listed }) => diagnoseRegion(family, region, listed)),
@@ -98,14 +101,10 @@ async function diagnoseFamily(family: OpenFamily): Promise<DoctorCheck[]> {
 /**
  * Checks what can be checked without lockstep.yaml: the installed utilities and the AWS identity.
  */
-export async function diagnoseHost(
-  aws: Aws,
-  operator: Operator,
-  profile?: string,
-): Promise<Diagnosis> {
+export async function diagnoseHost(aws: Aws, io: Io, profile?: string): Promise<Diagnosis> {
   const utilities = UTILITIES.filter(isUtilityInstalled)
   if (utilities.length === 0) utilities.push(UNIVERSAL_UTILITY)
-  const clients = utilities.map((utility) => openClient({ utility, operator, listed: () => [] }))
+  const clients = utilities.map((utility) => openClient({ utility, io, listed: () => [] }))
   const checks = await Promise.all([
     ...clients.map((client) => runCheck('utility', null, client.then(checkUtility))),
     runCheck(
@@ -114,7 +113,7 @@ export async function diagnoseHost(
       defaultScope({ profile }).then((scope) => checkIdentity(aws, scope)),
     ),
   ])
-  throwIfInterrupted(operator.signal)
+  throwIfInterrupted(io.signal)
   return {
     checks,
     next: stepForProblems(checks, new LockstepCommand('doctor')) ?? {
@@ -133,12 +132,12 @@ export function needsInit({ remedy }: DoctorCheck): boolean {
 function stepForProblems(checks: readonly DoctorCheck[], again: LockstepCommand): Step | null {
   const problems = checks.filter(({ code }) => code !== null)
   if (problems.length === 0) return null
-  const lookAgain = { instruction: 'When you have fixed that, look again:', command: again }
-  return problems.find(needsInit)?.remedy ?? lookAgain
+  const recheckStep = { instruction: 'When you have fixed that, look again:', command: again }
+  return problems.find(needsInit)?.remedy ?? recheckStep
 }
 
 async function diagnoseRegion(
-  family: OpenFamily,
+  family: FamilyContext,
   region: RegionName,
   listed: readonly Cluster[] | LockstepError,
 ): Promise<DoctorCheck[]> {
@@ -156,7 +155,7 @@ async function diagnoseRegion(
 }
 
 async function diagnoseClusters(
-  family: OpenFamily,
+  family: FamilyContext,
   clusters: readonly Cluster[],
 ): Promise<DoctorCheck[]> {
   // If the configured utility doesn't fit the clusters, `openClient` reports that below. The other
@@ -184,8 +183,8 @@ async function diagnoseClusters(
   if (client === null || reached === undefined) return [installed, ...checks]
 
   // CMU has to reach an HSM before it shows whether it's new enough to prompt for a password.
-  const promptCheck = client.requirePasswordPrompt?.(reached.target, family.operator.signal)
-  const fault = promptCheck && (await orError(promptCheck))
+  const promptCheck = client.requirePasswordPrompt?.(reached.target, family.io.signal)
+  const fault = promptCheck && (await catchExpected(promptCheck))
   return [
     fault ? failedCheck('utility', null, fault) : installed,
     ...checks,
@@ -198,7 +197,7 @@ async function diagnoseClusters(
  * `alternate`, only the first user is required, because the inactive user needn't exist yet.
  */
 async function checkUsers(
-  { settings }: OpenFamily,
+  { settings }: FamilyContext,
   listings: readonly UserListing[],
 ): Promise<string> {
   const users = settings.alternate ? [settings.users[0]] : settings.users
@@ -227,7 +226,7 @@ async function checkIdentity(aws: Aws, scope: AwsScope): Promise<string> {
  * the HSMs' port is open.
  */
 async function checkRoute(
-  { operator }: OpenFamily,
+  { io }: FamilyContext,
   utility: UtilityName,
   client: HsmClient | null,
   cluster: Cluster,
@@ -238,13 +237,13 @@ async function checkRoute(
   // Pass the whole cluster as one target, so that the error lists every address that fails.
   const unreachable = await findUnreachable([clusterTarget(cluster)], PORTS[utility], [cluster])
   if (unreachable) throw unreachable
-  const hsms = counted(activeHsms(cluster).length, 'HSM')
+  const hsms = pluralize(activeHsms(cluster).length, 'HSM')
   if (client === null)
     return {
       unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it`,
     }
   for (const target of targets) {
-    const session = await client.open([target], operator.signal)
+    const session = await client.open([target], io.signal)
     try {
       listings.push({ target, users: await session.listUsers(target) })
       await session.quorum(target)

@@ -1,4 +1,4 @@
-import { type ErrorCode, LockstepError, Message, orError } from '../core/errors/errors.js'
+import { catchExpected, type ErrorCode, LockstepError, Message } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 
@@ -46,7 +46,7 @@ export async function runCheck(
   region: RegionName | null,
   work: Promise<CheckMessage>,
 ): Promise<DoctorCheck> {
-  const outcome = await orError(work)
+  const outcome = await catchExpected(work)
   if (outcome instanceof LockstepError) return failedCheck(topic, region, outcome)
   const checked = typeof outcome === 'string'
   return {

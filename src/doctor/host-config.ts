@@ -1,10 +1,10 @@
-import { LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, LockstepError } from '../core/errors/errors.js'
 import type { ClusterId } from '../core/ids.js'
 import type { Cluster } from '../core/model/cluster.js'
 import type { UtilityName } from '../core/model/utility.js'
 import { errnoOf } from '../core/os/files.js'
 import { formatDay } from '../core/text/format.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import {
   type Certificates,
   checkIssuer,
@@ -20,13 +20,13 @@ import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './do
  * @param connected the clusters that the utility has connected to
  */
 export async function diagnoseHostConfig(
-  family: OpenFamily,
+  family: FamilyContext,
   utility: UtilityName,
   clusters: readonly Cluster[],
   connected: readonly ClusterId[],
 ): Promise<DoctorCheck[]> {
   const { settings, clock } = family
-  const host = await orError(readHostConfig(utility, settings))
+  const host = await catchExpected(readHostConfig(utility, settings))
   if (host instanceof LockstepError) return [failedCheck('config', null, host)]
 
   const known = {

@@ -1,5 +1,5 @@
 import type { RegionName } from '../core/ids.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { readValidState } from '../family/regions/region.js'
 import { type PublishedSecret, readSecret, secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource, readPassword } from '../family/settings/password-source.js'
@@ -7,7 +7,7 @@ import { type LocalSettings, settingsIn } from '../family/settings/settings.js'
 import { type CheckMessage, type DoctorCheck, runCheck } from './doctor-check.js'
 
 /** Checks a Region's state, its applications' secrets and the admin's password. */
-export function diagnoseSecrets(family: OpenFamily, region: RegionName): Promise<DoctorCheck[]> {
+export function diagnoseSecrets(family: FamilyContext, region: RegionName): Promise<DoctorCheck[]> {
   return Promise.all([
     runCheck('state', region, checkState(family, region)),
     ...secretsOf(family, region).map((named) =>
@@ -21,7 +21,7 @@ export function diagnoseSecrets(family: OpenFamily, region: RegionName): Promise
   ])
 }
 
-async function checkState(family: OpenFamily, region: RegionName): Promise<string> {
+async function checkState(family: FamilyContext, region: RegionName): Promise<string> {
   const { kind, value } = family.settings.state
   if (kind === 'file') {
     // Only test that the folder is writable, because reading the state would ask for its
@@ -44,11 +44,14 @@ function checkSecret(published: PublishedSecret): string {
     : `${secret.name} exists, and is empty until a rotation or a repair fills it`
 }
 
-async function checkAdminPassword(family: OpenFamily, scope: LocalSettings): Promise<CheckMessage> {
-  const { aws, operator } = family
+async function checkAdminPassword(
+  family: FamilyContext,
+  scope: LocalSettings,
+): Promise<CheckMessage> {
+  const { aws, io } = family
   const { admin: user, adminPassword: source } = scope
   const init = family.command('init')
-  const options = { label: "the admin's password", user, operator, aws, scope, init }
+  const options = { label: "the admin's password", user, io, aws, scope, init }
   if (source.kind === 'prompt' || source.kind === 'command')
     return { unchecked: `the admin's password comes from a ${source.kind} when it's needed` }
   await readPassword(source, options)

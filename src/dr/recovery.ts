@@ -1,12 +1,12 @@
 import type { RegionName } from '../core/ids.js'
-import type { Ending } from '../family/results/command-result.js'
+import type { CommandResult } from '../family/results/command-result.js'
 import type { Findings } from '../family/results/findings.js'
 import type { FamilySettings } from '../family/settings/settings.js'
 import type { ChangingKind } from '../family/state/document.js'
 import type { ChangeResult } from '../rotation/model/change.js'
 
 /** How a failover or a failback has ended. It's `partial` if a Region doesn't work or isn't ready. */
-export interface Recovery extends Ending {
+export interface Recovery extends CommandResult {
   /** The Regions that the family has failed over from. Empty if it has lost none. */
   readonly lost: readonly RegionName[]
   /** The kind of change that the command has found unfinished, if any. */

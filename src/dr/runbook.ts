@@ -4,20 +4,20 @@ import { awsFlags } from '../aws/aws.js'
 import { distinctBy, groupBy } from '../core/collections.js'
 import { formatFlags } from '../core/errors/command.js'
 import {
+  catchExpected,
   LockstepError,
-  orError,
+  settleAll,
   throwIfInterrupted,
-  waitForAll,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { RepeatedFlags } from '../core/errors/global-flags.js'
+import type { GlobalFlags } from '../core/errors/global-flags.js'
 import type { RegionName } from '../core/ids.js'
 import { isoTime } from '../core/io/clock.js'
 import type { Cluster } from '../core/model/cluster.js'
 import { packagePath } from '../core/package-path.js'
-import { formatDay, formatList, shellWord } from '../core/text/format.js'
+import { formatDay, formatList, shellQuote } from '../core/text/format.js'
 import { printable } from '../core/text/printable.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
 import { parseSecretSource } from '../family/settings/password-source.js'
 import { localSettingsOf } from '../family/settings/settings.js'
@@ -28,7 +28,7 @@ const TEMPLATE = packagePath('templates/runbook.md')
 
 /** Which families a runbook is for. */
 export interface RunbookOptions {
-  readonly repeated: RepeatedFlags
+  readonly repeated: GlobalFlags
   /** Whether they are all those of the file, so that its commands can use `--all`. */
   readonly isAll: boolean
 }
@@ -43,11 +43,11 @@ type FamilyFacts = Awaited<ReturnType<typeof collectFamilyFacts>>
  * @throws {LockstepError} the error of a source's Region, if no Region lists that family's clusters
  */
 export async function buildRunbook(
-  opened: readonly OpenFamily[],
+  opened: readonly FamilyContext[],
   options: RunbookOptions,
 ): Promise<string> {
-  const families = await waitForAll(opened.map(collectFamilyFacts))
-  const [first] = opened as [OpenFamily]
+  const families = await settleAll(opened.map(collectFamilyFacts))
+  const [first] = opened as [FamilyContext]
   const names = families.map(({ family }) => family)
   const flags = ['', ...formatFlags(options.repeated)].join(' ')
   const [loss, ...otherLosses] = regionsByImportance(opened).map((region) =>
@@ -83,7 +83,7 @@ export async function buildRunbook(
   return Mustache.render(readFileSync(TEMPLATE, 'utf8'), facts, {}, { escape: escapeFact })
 }
 
-async function collectFamilyFacts(family: OpenFamily) {
+async function collectFamilyFacts(family: FamilyContext) {
   const { settings } = family
   const { members, regions, users, state } = settings
   const clusters = await listReachableClusters(family)
@@ -110,13 +110,13 @@ async function collectFamilyFacts(family: OpenFamily) {
       .flat()
       .map(({ name }) => name)
       .join(', '),
-    ownSecrets: secrets.map(({ secret }) => shellWord(secret.name)),
+    ownSecrets: secrets.map(({ secret }) => shellQuote(secret.name)),
     stateFolder: state.kind === 'file' && state.value,
   }
 }
 
 /** Returns the Regions that a family could fail over from. The first has the most sources. */
-function regionsByImportance(families: readonly OpenFamily[]): RegionName[] {
+function regionsByImportance(families: readonly FamilyContext[]): RegionName[] {
   const all = families.map(({ settings }) => settings).filter(({ regions }) => regions.length > 1)
   function sourcesIn(region: RegionName): number {
     return all.filter(({ members }) => members[0].region === region).length
@@ -164,21 +164,21 @@ function escapeFact(fact: unknown): string {
   return printable(String(fact)).replaceAll('`', '\\x60')
 }
 
-async function listReachableClusters(family: OpenFamily): Promise<[Cluster, ...Cluster[]]> {
-  const { settings, operator } = family
+async function listReachableClusters(family: FamilyContext): Promise<[Cluster, ...Cluster[]]> {
+  const { settings, io } = family
   const answers = await Promise.all(
-    settings.regions.map((region) => orError(family.listClusters(region))),
+    settings.regions.map((region) => catchExpected(family.listClusters(region))),
   )
-  throwIfInterrupted(operator.signal)
+  throwIfInterrupted(io.signal)
   const errors = answers.filter((answer) => answer instanceof LockstepError)
   const [first, ...others] = withoutErrors(answers).flat()
   if (first === undefined) throw errors[0]
-  for (const { text } of errors) operator.report({ type: 'warning', message: text })
+  for (const { text } of errors) io.report({ type: 'warning', message: text })
   return [first, ...others]
 }
 
 /** Returns a row for each cluster, and for each Region that has only backups. */
-function describeClusterRows({ settings }: OpenFamily) {
+function describeClusterRows({ settings }: FamilyContext) {
   return localSettingsOf(settings).map((local) => {
     const member = settings.members.find((one) => one === local)
     return {
@@ -186,12 +186,12 @@ function describeClusterRows({ settings }: OpenFamily) {
       clusterId: member?.clusterId ?? '',
       kind: member?.role ?? 'cold, only backups',
       admin: local.admin.name,
-      at: shellWord(awsFlags(local)),
+      at: shellQuote(awsFlags(local)),
     }
   })
 }
 
-function describeAdminSecrets({ settings }: OpenFamily) {
+function describeAdminSecrets({ settings }: FamilyContext) {
   const members = settings.members.filter(
     ({ adminPassword }) => adminPassword.kind === 'secretsmanager',
   )
@@ -199,7 +199,7 @@ function describeAdminSecrets({ settings }: OpenFamily) {
     ([value, sharing]) => {
       const { id, region } = parseSecretSource(value)
       return {
-        id: shellWord(id),
+        id: shellQuote(id),
         region,
         clusters: formatList(sharing.map(({ clusterId }) => clusterId)),
       }

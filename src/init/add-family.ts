@@ -23,7 +23,7 @@ import {
   parseSettings,
   readSettingsFile,
   SETTINGS_FILE,
-  SettingsMistake,
+  SettingsError,
 } from '../family/settings/settings-file.js'
 
 /** What `init` has written. */
@@ -78,14 +78,14 @@ export async function addFamily(
     (one) => tryOrNull(() => existing.family(one).members) ?? [],
   )
   const chosen = await chooseClusters({ ...search, known })
-  throwIfInterrupted(search.operator.signal)
+  throwIfInterrupted(search.io.signal)
   requireWholeSearch(chosen, search, path)
   const before = isNewFile ? HEADER : await readText(path)
   const keys = [...formatClusters(chosen), ...formatSettings(family, before)]
   const text = appendFamily(before, [`${toYaml(name)}:`, ...keys.map((line) => `  ${line}`)])
   const settings = requireUsable(text, path, family)
   if (settings) await check?.(settings)
-  throwIfInterrupted(search.operator.signal)
+  throwIfInterrupted(search.io.signal)
   await writeFileAtomically(path, text, isNewFile ? { mode: 0o644, exclusive: true } : {})
   return { path, isNewFile, name, clusters: [...chosen.clusters, ...chosen.cold] }
 }
@@ -153,7 +153,7 @@ function agreesWithProfiles(settings: FamilySettings, profiles: readonly string[
  */
 function requireWholeSearch(
   { clusters, cold, failures: [failure] }: ChosenClusters,
-  { refs, operator }: NamedClusters,
+  { refs, io }: NamedClusters,
   path: string,
 ): void {
   if (failure === undefined || refs.length > 0) return
@@ -164,7 +164,7 @@ function requireWholeSearch(
       `the search for clones was incomplete, so ${path} wasn't written`,
       `It found ${formatList(found)}. Rotations would miss any other clone, so fix the cause of the warning if there may be one.`,
     ),
-    rerunStep(operator, 'If there is no other clone, name these clusters', { cluster: found }),
+    rerunStep(io, 'If there is no other clone, name these clusters', { cluster: found }),
   )
 }
 
@@ -263,7 +263,7 @@ function requireUsable(
     return users.length > 0 ? file.family(name) : null
   } catch (error) {
     if (!(error instanceof LockstepError)) throw error
-    const mistake = error instanceof SettingsMistake ? error.mistake : error.text
+    const mistake = error instanceof SettingsError ? error.mistake : error.text
     throw new LockstepError(
       error.code,
       mistake.withPrefix(`can't add ${name} to ${path}: `),

@@ -1,9 +1,9 @@
 // What `init` refuses before it writes anything. It passes over what it can't read, since the secrets
 // may not exist yet, and this host needn't reach the HSMs.
 
-import { LockstepError, orError, waitForAll } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, settleAll } from '../core/errors/errors.js'
 import { chooseClusters } from '../discovery/choose-clusters.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { readState } from '../family/regions/region.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
 import { readUsers, type UserListing } from '../hsm/api/hsm-client.js'
@@ -11,31 +11,31 @@ import { activeTargets } from '../hsm/api/target.js'
 import { requireListed } from '../hsm/users/listed-users.js'
 
 /** @throws {LockstepError} `STATE_UNUSABLE` if a state or an admin-state belongs to other clusters */
-export async function requireOwnStates(family: OpenFamily): Promise<void> {
+export async function requireOwnStates(family: FamilyContext): Promise<void> {
   const { regions } = family.settings
   await Promise.allSettled(regions.map((region) => family.listClusters(region)))
   for (const owner of [family, family.admins]) {
     if (owner === null || asksForPassphrase(owner.settings)) continue
-    await Promise.all(regions.map((region) => orError(readState(owner, region))))
+    await Promise.all(regions.map((region) => catchExpected(readState(owner, region))))
     const [foreign] = owner.foreignStates.values()
     if (foreign) throw foreign
   }
 }
 
 /** @throws {LockstepError} `USER_NOT_FOUND`, except for the second alternating user, whom a rotation creates */
-export async function requireKnownUsers(family: OpenFamily): Promise<void> {
+export async function requireKnownUsers(family: FamilyContext): Promise<void> {
   const { users, alternate } = family.settings
-  const listings = await orError(listAllUsers(family))
+  const listings = await catchExpected(listAllUsers(family))
   if (listings instanceof LockstepError) return
   for (const user of alternate ? [users[0]] : users) requireListed(listings, user, '--user')
 }
 
-async function listAllUsers(family: OpenFamily): Promise<UserListing[]> {
+async function listAllUsers(family: FamilyContext): Promise<UserListing[]> {
   const { clusters } = await chooseClusters(family)
   const client = await family.openClient(clusters)
   const targets = clusters.flatMap((cluster) => activeTargets(client.utility, cluster))
-  const { signal } = family.operator
-  return waitForAll(
+  const { signal } = family.io
+  return settleAll(
     targets.map(async (target) => ({ target, users: await readUsers(client, target, signal) })),
   )
 }

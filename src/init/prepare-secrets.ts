@@ -3,10 +3,10 @@
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
 import { type AwsSecret, MissingSecret } from '../aws/secret.js'
-import { hasCode, LockstepError, orError, throwIfInterrupted } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { requireOwnAccount } from '../family/regions/region.js'
 import { adminSecretsOf } from '../family/secrets/admin-secret.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
@@ -51,7 +51,7 @@ interface FoundSecret {
  * no `LockstepError`, so that the caller can always say what was done.
  */
 export async function prepareSecrets(
-  family: OpenFamily,
+  family: FamilyContext,
   { confirm, offer }: Questions,
 ): Promise<PreparedSecrets> {
   const byRegion = await Promise.all(
@@ -63,19 +63,19 @@ export async function prepareSecrets(
 
   async function work(): Promise<void> {
     const missing = all.filter(({ state }) => state === 'missing')
-    throwIfInterrupted(family.operator.signal)
+    throwIfInterrupted(family.io.signal)
     if (missing.length > 0 && !(await confirm(missing.map(({ listed }) => listed))))
       throw new LockstepError('INTERRUPTED', 'no secret was created')
     const made = await Promise.all(byRegion.map((secrets) => createMissing(family, secrets)))
     created.push(...made.flat())
-    throwIfInterrupted(family.operator.signal)
+    throwIfInterrupted(family.io.signal)
     const empty = all
       .filter(({ listed, state }) => listed.key === 'admin-password' && state === 'empty')
       .map(({ secret }) => secret)
     await storeAdminPasswords(family, empty, offer, filled)
   }
 
-  const end = await orError(work())
+  const end = await catchExpected(work())
   const errors = [...byRegion.flatMap(firstErrorOf), ...(end ? [end] : [])]
   return {
     created,
@@ -85,7 +85,7 @@ export async function prepareSecrets(
   }
 }
 
-async function findSecrets(family: OpenFamily, region: RegionName): Promise<FoundSecret[]> {
+async function findSecrets(family: FamilyContext, region: RegionName): Promise<FoundSecret[]> {
   const { state, adminState } = family.settings
   const named: [ListedSecret['key'], AwsSecret][] = []
   const scope = family.scopeOf(region)
@@ -95,7 +95,7 @@ async function findSecrets(family: OpenFamily, region: RegionName): Promise<Foun
   if (adminState?.kind === 'secretsmanager')
     named.push(['admin-state', family.secretNamed(adminState.value, scope)])
 
-  const blocker = await orError(requireOwnAccount(family, region))
+  const blocker = await catchExpected(requireOwnAccount(family, region))
   return Promise.all(
     named.map(async ([key, secret]) => {
       const found = await stateOf(secret)
@@ -109,7 +109,7 @@ async function findSecrets(family: OpenFamily, region: RegionName): Promise<Foun
 }
 
 async function stateOf(secret: AwsSecret): Promise<FoundSecret['state']> {
-  const found = await orError(secret.describe())
+  const found = await catchExpected(secret.describe())
   if (found instanceof MissingSecret) return 'missing'
   if (!('isEmpty' in found)) return found
   // A replica can't be written, and gets its primary's value.
@@ -118,13 +118,13 @@ async function stateOf(secret: AwsSecret): Promise<FoundSecret['state']> {
 
 /** Creates one Region's missing secrets, and returns those that no other run has just created. */
 async function createMissing(
-  family: OpenFamily,
+  family: FamilyContext,
   secrets: readonly FoundSecret[],
 ): Promise<ListedSecret[]> {
   const created: ListedSecret[] = []
   for (const found of secrets.filter(({ state }) => state === 'missing')) {
-    if (family.operator.signal.aborted) break
-    const result = await orError(found.secret.create())
+    if (family.io.signal.aborted) break
+    const result = await catchExpected(found.secret.create())
     found.state = result instanceof LockstepError ? result : 'empty'
     if (result === true) created.push(found.listed)
     // Each further request would wait for its timeout.
@@ -139,7 +139,7 @@ function firstErrorOf(secrets: readonly FoundSecret[]): LockstepError[] {
   return errors.filter(({ code }) => code !== 'INTERRUPTED').slice(0, 1)
 }
 
-function stepAfterInit(family: OpenFamily, [error]: readonly LockstepError[]): Step {
+function stepAfterInit(family: FamilyContext, [error]: readonly LockstepError[]): Step {
   if (error === undefined)
     return {
       instruction: 'Check this host, your AWS access and every HSM:',

@@ -5,18 +5,22 @@ import type { AwsSecret } from '../aws/secret.js'
 import { groupBy } from '../core/collections.js'
 import { LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
-import { withSecondTry } from '../core/io/reprompt.js'
+import { withReprompt } from '../core/io/reprompt.js'
 import { formatCluster } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import { Secret } from '../core/text/secret.js'
 import { AdminPasswords } from '../family/context/admin-passwords.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { logInAdmin } from '../family/logins/admin-login.js'
 import { adminScopeOf } from '../family/logins/admin-scope.js'
 import { activeClusters } from '../family/regions/targets.js'
 import { PROMPT, parseSecretSource } from '../family/settings/password-source.js'
-import { type LocalSettings, localSettingsOf, type Member } from '../family/settings/settings.js'
+import {
+  type ClusterSettings,
+  type LocalSettings,
+  localSettingsOf,
+} from '../family/settings/settings.js'
 import { readListings } from '../hsm/api/hsm-client.js'
 import { requireAdmin } from '../hsm/users/listed-users.js'
 
@@ -39,7 +43,7 @@ export interface AdminOffer {
  *   of AWS and the utility
  */
 export async function storeAdminPasswords(
-  family: OpenFamily,
+  family: FamilyContext,
   empty: readonly AwsSecret[],
   offer: (offer: AdminOffer) => boolean,
   filled: AwsSecret[],
@@ -77,8 +81,11 @@ function credentialKey({ admin, adminPassword }: LocalSettings): string {
 }
 
 /** Returns a typed password that a cluster has accepted, or null if the person types none. */
-async function askAndVerify(family: OpenFamily, member: Member): Promise<Secret | null> {
-  const { operator, aws, settings } = family
+async function askAndVerify(
+  family: FamilyContext,
+  member: ClusterSettings,
+): Promise<Secret | null> {
+  const { io, aws, settings } = family
   const { admin, region, clusterId } = member
   const clusters = await family.listClusters(region)
   const client = await family.openClient(clusters)
@@ -91,17 +98,17 @@ async function askAndVerify(family: OpenFamily, member: Member): Promise<Secret 
   // Only the typed password may be tried, and so none from `admin-state`.
   const prompted = { ...cluster, adminPassword: PROMPT, state: null }
   const adminPasswords = new AdminPasswords(clusterId, [prompted], [], {
-    operator,
+    io,
     aws,
     mayBeEmpty: true,
   })
   const scope = { ...adminScopeOf(family, prompted), adminPasswords, admins: null }
 
-  return withSecondTry(operator, async (typo) => {
+  return withReprompt(io, async (typo) => {
     if (typo) adminPasswords.forget()
     const password = await adminPasswords.read(prompted)
     if (password.reveal() === '') return null
-    const session = await client.open(targets, operator.signal)
+    const session = await client.open(targets, io.signal)
     try {
       // A login needs no quorum.
       for (const listing of await readListings(session, targets))

@@ -1,13 +1,13 @@
 // Opens the clusters of a `keys sync`. It logs in by the rules of `check`: it takes no lease, keeps out
 // of another run's way, and records each refused login.
 
-import { LockstepError, waitForAll } from '../core/errors/errors.js'
+import { LockstepError, settleAll } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { requireClones } from '../core/model/clones.js'
 import { requireDistinctAddresses } from '../core/model/cluster.js'
 import type { Credential } from '../core/model/password.js'
 import type { Skip } from '../core/model/skip.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { verifiedCredentials } from '../family/keys/keys.js'
 import { LoginGuard } from '../family/logins/login-guard.js'
 import { nextStep } from '../family/next-step/next-step.js'
@@ -54,7 +54,7 @@ export interface OpenClusters {
  * @throws {LockstepError} before any login, if one of the Regions is changing, in use or can't be read
  */
 export async function withClusters<T>(
-  family: OpenFamily,
+  family: FamilyContext,
   names: readonly RegionName[],
   skip: Skip,
   work: (open: OpenClusters) => Promise<T>,
@@ -71,9 +71,9 @@ export async function withClusters<T>(
     ),
   )
   // A refused login couldn't be recorded in a state that can't be written.
-  await waitForAll(clusters.map(({ state }) => state.requireWritable()))
+  await settleAll(clusters.map(({ state }) => state.requireWritable()))
 
-  const sessions = new SessionPool(client, family.operator)
+  const sessions = new SessionPool(client, family.io)
   const states = new Set(clusters.map(({ state }) => state))
   const requireStillNotInUse = watchForChange(family, [...states])
   const guard = new LoginGuard(family, sessions, false, [], requireStillNotInUse)
@@ -89,7 +89,7 @@ export async function withClusters<T>(
 }
 
 function requireUsable(
-  family: OpenFamily,
+  family: FamilyContext,
   allRegions: RegionsByName,
   name: RegionName,
   skip: Skip,
@@ -105,7 +105,7 @@ function requireUsable(
 
 /** Returns an error if another run may change a password in a Region, or has left that unfinished. */
 function describeChange(
-  { settings, clock }: OpenFamily,
+  { settings, clock }: FamilyContext,
   name: RegionName,
   state: RegionState,
 ): LockstepError | null {

@@ -1,24 +1,24 @@
 // Lists the keys of a sync's clusters, and finds those to copy or to share.
 
-import { LockstepError, orError, waitForAll } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, settleAll } from '../core/errors/errors.js'
 import type { Remedy } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import { formatCluster } from '../core/model/cluster.js'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { sameName } from '../core/model/hsm-user.js'
 import { formatList } from '../core/text/format.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { KeyGap, KeyListing, MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
 import { compareKeys } from '../family/keys/compare-keys.js'
 import { isOwnedBy, isPublic } from '../family/keys/keys.js'
 import { Findings } from '../family/results/findings.js'
-import { credentialFor, emptySlots } from '../family/secrets/credentials.js'
+import { credentialFor, identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import type { FamilySettings } from '../family/settings/settings.js'
 import type { TokenKey } from '../hsm/api/hsm-client.js'
 import type { ClusterWithCredentials, OpenClusters } from './clusters.js'
 
 /** The Regions to copy from, and those to copy to. */
-export interface Route {
+export interface KeySyncScope {
   readonly from: readonly RegionName[]
   readonly to: readonly RegionName[]
   /** Set if no person will confirm the plan. A key that repeats a label is then held back. */
@@ -28,7 +28,7 @@ export interface Route {
 }
 
 /** What listing the keys has shown. Its Regions are those that had a cluster to compare. */
-export interface Comparison extends Route {
+export interface Comparison extends KeySyncScope {
   readonly listings: readonly KeyListing[]
   /** All gaps between those Regions, in whichever direction. */
   readonly gaps: readonly KeyGap[]
@@ -41,10 +41,10 @@ export interface Comparison extends Route {
 }
 
 /** @throws {LockstepError} `LOGIN_REFUSED` if a cluster refuses its applications' user */
-export async function compareOnRoute(
-  { settings }: OpenFamily,
+export async function compareInScope(
+  { settings }: FamilyContext,
   open: OpenClusters,
-  { from, to, yes, except }: Route,
+  { from, to, yes, except }: KeySyncScope,
 ): Promise<Comparison> {
   const unlisted = new Findings(null)
   const nothing = { from: [], to: [], listings: [], gaps: [], missing: [], unshared: [], unlisted }
@@ -67,7 +67,7 @@ export async function compareOnRoute(
 
   // The sources come first, so that a key is missing from one of them if they have it.
   const involved = [...new Set([...sources, ...destinations])]
-  const listed = await waitForAll(involved.map((one) => listKeys(settings, open, one, unlisted)))
+  const listed = await settleAll(involved.map((one) => listKeys(settings, open, one, unlisted)))
   const listings = listed.flat()
   const gaps = compareKeys(settings, listings).map((gap) =>
     gap.kind === 'missing' && isExcepted(gap.key, except)
@@ -167,12 +167,12 @@ async function listKeys(
   for (const credential of cluster.credentials) {
     const { user } = credential
     const isInactive = settings.alternate && !credentialFor([user], cluster.published)
-    const keys = await orError(open.guard.listKeys(cluster, credential))
+    const keys = await catchExpected(open.guard.listKeys(cluster, credential))
     if (!(keys instanceof LockstepError)) listings.push({ user, isInactive, cluster, keys })
     else if (keys.code !== 'LOGIN_REFUSED' || !isInactive) throw keys
     else addUnlisted([user], { needs: 'inactive-password' })
   }
-  for (const users of emptySlots(settings, cluster.credentials))
+  for (const users of identitiesWithoutPassword(settings, cluster.credentials))
     if (users[0].type === 'CU') addUnlisted(users, { needs: 'repair' })
   return listings
 }

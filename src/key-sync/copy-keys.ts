@@ -2,15 +2,20 @@
 // owner, and finds out by a listing whether that has worked.
 
 import { groupBy } from '../core/collections.js'
-import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  settleAll,
+  throwIfInterrupted,
+} from '../core/errors/errors.js'
 import { sameName } from '../core/model/hsm-user.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { MissingKey, UnsharedKey } from '../family/keys/compare-keys.js'
 import { formatKey, subtract } from '../family/keys/keys.js'
 import { shareOwnKeys } from '../family/keys/share-keys.js'
 import type { ClusterLogin } from '../family/logins/login-guard.js'
-import type { Member } from '../family/settings/settings.js'
-import type { CommandResult, KeyCommands, TokenKey } from '../hsm/api/hsm-client.js'
+import type { ClusterSettings } from '../family/settings/settings.js'
+import type { KeyCommands, TokenKey, UtilityResult } from '../hsm/api/hsm-client.js'
 import type { OpenClusters } from './clusters.js'
 
 /** What has become of a key whose command was sent. */
@@ -34,20 +39,20 @@ export class KeyCopier {
   readonly errors: LockstepError[] = []
 
   constructor(
-    private readonly family: OpenFamily,
+    private readonly family: FamilyContext,
     private readonly open: OpenClusters,
   ) {}
 
   /** Copies to all clusters at once. Neither a key nor a cluster that fails stops the others. */
   async copyAll(keys: readonly MissingKey[]): Promise<void> {
     const destinations = groupBy(keys, ({ to }) => to.clusterId)
-    await waitForAll([...destinations.values()].map((own) => this.#copyToCluster(own)))
+    await settleAll([...destinations.values()].map((own) => this.#copyToCluster(own)))
   }
 
   /** Shares on all clusters at once. Call it after `copyAll`, since a copy may need sharing. */
   async shareAll(keys: readonly UnsharedKey[]): Promise<void> {
     const clusters = [...groupBy(keys, ({ to }) => to.clusterId).values()]
-    const errors = await waitForAll(clusters.map((own) => orError(this.#shareOnCluster(own))))
+    const errors = await settleAll(clusters.map((own) => catchExpected(this.#shareOnCluster(own))))
     this.errors.push(...errors.filter((error) => error instanceof LockstepError))
   }
 
@@ -55,7 +60,9 @@ export class KeyCopier {
     const batches = [...groupBy(keys, ({ from, key }) => `${from.clusterId} ${key.owner}`).values()]
     const inOrder = batches.flat()
     for (const batch of batches) {
-      const error = await orError(this.#copyBatch(batch, inOrder.indexOf(batch[0]), keys.length))
+      const error = await catchExpected(
+        this.#copyBatch(batch, inOrder.indexOf(batch[0]), keys.length),
+      )
       if (error) this.errors.push(error)
     }
   }
@@ -80,10 +87,10 @@ export class KeyCopier {
     })
   }
 
-  #report(missing: MissingKey, answer: CommandResult, position: number, total: number): void {
+  #report(missing: MissingKey, answer: UtilityResult, position: number, total: number): void {
     const { region, clusterId } = missing.to
     if (answer.kind !== 'done') this.outcomes.set(missing, { result: 'sent', words: answer.text })
-    this.family.operator.report({
+    this.family.io.report({
       type: 'key',
       command: 'key replicate',
       region,
@@ -121,7 +128,7 @@ export class KeyCopier {
     const { cluster, credential } = this.#loginOn(to, user.name)
     await this.#requireMayContinue()
     const { needed, unshared, refusals } = await shareOwnKeys(this.#loginOn(to, key.owner), {
-      operator: this.family.operator,
+      io: this.family.io,
       guard,
       user,
       only: new Set(planned.map((one) => one.key.identity)),
@@ -145,11 +152,11 @@ export class KeyCopier {
 
   async #requireMayContinue(): Promise<void> {
     await this.open.requireStillNotInUse()
-    throwIfInterrupted(this.family.operator.signal)
+    throwIfInterrupted(this.family.io.signal)
   }
 
   /** Only keys whose owner has listed them on both clusters are copied, so the login exists. */
-  #loginOn({ clusterId }: Member, name: string | null): ClusterLogin {
+  #loginOn({ clusterId }: ClusterSettings, name: string | null): ClusterLogin {
     const cluster = this.open.clusters.find((one) => one.clusterId === clusterId)
     const credential = cluster?.credentials.find(({ user }) => sameName(user.name, name ?? ''))
     if (cluster && credential) return { cluster, credential }

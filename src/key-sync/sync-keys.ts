@@ -2,23 +2,23 @@
 
 import { groupBy } from '../core/collections.js'
 import {
+  catchExpected,
   hasCode,
   LockstepError,
   Message,
-  orError,
   Quotation,
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
-import type { Need, Step } from '../core/errors/step.js'
+import type { RequiredChange, Step } from '../core/errors/step.js'
 import { joinSteps } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import { rerunStep } from '../core/io/io.js'
 import { formatCluster } from '../core/model/cluster.js'
 import type { Skip } from '../core/model/skip.js'
-import { counted, formatList } from '../core/text/format.js'
+import { formatList, pluralize } from '../core/text/format.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import {
   countKeys,
   type KeyGap,
@@ -30,23 +30,23 @@ import { userNamesOf } from '../family/keys/keys.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readFamily } from '../family/regions/read-family.js'
 import type { RegionsByName } from '../family/regions/region.js'
-import type { Ending, Outcome } from '../family/results/command-result.js'
-import { endingOf, Failure, unchanged } from '../family/results/command-result.js'
+import type { CommandResult, Outcome } from '../family/results/command-result.js'
+import { FailedResult, toCommandResult, unchangedResult } from '../family/results/command-result.js'
 import { Findings, uncuredByChange, withNextStep } from '../family/results/findings.js'
 import { includedRegions } from '../family/settings/skip.js'
 import { type OpenClusters, withClusters } from './clusters.js'
 import {
   type Comparison,
-  compareOnRoute,
+  compareInScope,
+  type KeySyncScope,
   narrowTo,
-  type Route,
   requireExceptedExist,
   subjectOf,
 } from './compare.js'
 import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
 /** What `keys sync` was asked to do. Each family takes those of the Regions that it has. */
-export interface KeySyncRequest extends Route {
+export interface KeySyncRequest extends KeySyncScope {
   /** The Regions to copy from. If it's empty, that is the first Region that isn't lost. */
   readonly from: readonly RegionName[]
   /** The Regions to copy to. If it's empty, they are all that aren't skipped. */
@@ -63,7 +63,7 @@ export interface KeySyncRequest extends Route {
  * A family's plan or result. It's `done` if `check` would find no gap between these Regions now. The
  * findings say what couldn't be compared, copied or shared, and which gaps are left.
  */
-export interface KeySync extends Ending {
+export interface KeySync extends CommandResult {
   readonly simulated: boolean
   /** The Regions whose keys were compared. Both are empty if the family has none to copy from or to. */
   readonly from: readonly RegionName[]
@@ -100,7 +100,7 @@ const UNSENT = { result: 'planned', words: null } as const
 
 /** The family of a sync, and how to get at its clusters. */
 interface SyncScope {
-  readonly family: OpenFamily
+  readonly family: FamilyContext
   readonly skip: Skip
   /** The skipped or lost Regions and HSMs that would otherwise have got keys. */
   readonly skipped: readonly string[]
@@ -124,10 +124,10 @@ export interface KeySyncPlan extends SyncScope, Comparison {
 export async function syncKeys(
   families: Families,
   request: KeySyncRequest,
-): Promise<(KeySync | Failure)[]> {
+): Promise<(KeySync | FailedResult)[]> {
   families.requireIncluded([...request.from, ...request.to])
   const planned = await families.readEach((family, skip) => planForRequest(family, skip, request))
-  throwIfInterrupted((families.opened[0] as OpenFamily).operator.signal)
+  throwIfInterrupted((families.opened[0] as FamilyContext).io.signal)
   const plans = withoutErrors(planned.map(({ result }) => result))
   if (plans.length === planned.length && plans.every(({ from }) => from.length === 0))
     throw new LockstepError(
@@ -150,11 +150,11 @@ export async function syncKeys(
   if (isConfirmed)
     await families.changeEach(async (family) => {
       const plan = toCopy.find((one) => one.family === family)
-      if (plan) results.set(plan, await carryOut(plan))
+      if (plan) results.set(plan, await runStages(plan))
     })
   return planned
-    .map(endingOf)
-    .map((plan) => (plan instanceof Failure ? plan : (results.get(plan) as KeySync)))
+    .map(toCommandResult)
+    .map((plan) => (plan instanceof FailedResult ? plan : (results.get(plan) as KeySync)))
 }
 
 /** Tells whether a listing has confirmed a copy or a share. */
@@ -168,11 +168,11 @@ export async function confirmAndSync(
   confirm: (plan: KeySync) => Promise<boolean>,
 ): Promise<KeySync> {
   if (!hasWork(plan)) return conclude(plan, plan.gaps)
-  return (await confirm(summarize(plan, 'planned'))) ? carryOut(plan) : summarize(plan, 'declined')
+  return (await confirm(summarize(plan, 'planned'))) ? runStages(plan) : summarize(plan, 'declined')
 }
 
 async function planForRequest(
-  family: OpenFamily,
+  family: FamilyContext,
   given: Skip,
   request: KeySyncRequest,
 ): Promise<KeySyncPlan> {
@@ -199,9 +199,9 @@ async function planForRequest(
 }
 
 /** Lists the keys of one family, and finds those to copy or to share. */
-export function planSync(scope: SyncScope, route: Route): Promise<KeySyncPlan> {
+export function planSync(scope: SyncScope, route: KeySyncScope): Promise<KeySyncPlan> {
   return scope.withOpen(async (open) => {
-    const comparison = await compareOnRoute(scope.family, open, route)
+    const comparison = await compareInScope(scope.family, open, route)
     const [first] = open.clusters
     const simulated = first !== undefined && (await scope.family.aws.isSimulated(first))
     return { ...scope, ...comparison, simulated, allRegions: open.allRegions }
@@ -217,18 +217,18 @@ function copyable({ missing }: KeySyncPlan): MissingKey[] {
 }
 
 /** Compares again first, since passwords and keys may have changed while a person read the plan. */
-async function carryOut(confirmed: KeySyncPlan): Promise<KeySync> {
+async function runStages(confirmed: KeySyncPlan): Promise<KeySync> {
   const { family } = confirmed
-  const result = await orError(
+  const result = await catchExpected(
     confirmed.withOpen(async (open) => {
-      const latest = await compareOnRoute(family, open, confirmed)
+      const latest = await compareInScope(family, open, confirmed)
       const plan = { ...confirmed, ...narrowTo(confirmed, latest), allRegions: open.allRegions }
       const copier = new KeyCopier(family, open)
       await copier.copyAll(copyable(plan))
       await copier.shareAll(plan.unshared)
       // A copy can close or open other gaps, so only a new comparison shows what is left.
       if (copier.errors.length === 0) {
-        const after = await orError(compareOnRoute(family, open, confirmed))
+        const after = await catchExpected(compareInScope(family, open, confirmed))
         if (after instanceof LockstepError) copier.errors.push(after)
         else
           return conclude(
@@ -283,8 +283,8 @@ function reportUnfinished(
     const keys = alike.map((one) => one.gap.key)
     const what =
       gap.kind === 'missing'
-        ? `copy ${counted(keys.length, 'key')} from ${formatCluster(gap.from)} to ${formatCluster(gap.to)}`
-        : `share ${counted(keys.length, 'key')} with ${gap.user.name} on ${formatCluster(gap.to)}`
+        ? `copy ${pluralize(keys.length, 'key')} from ${formatCluster(gap.from)} to ${formatCluster(gap.to)}`
+        : `share ${pluralize(keys.length, 'key')} with ${gap.user.name} on ${formatCluster(gap.to)}`
     const headline =
       result === 'failed' ? `couldn't ${what}` : `didn't get to ${what}, or to confirm that`
     const message = new Message(headline, keysDetail(keys), words !== null && new Quotation(words))
@@ -304,7 +304,7 @@ function outcomeOf(result: KeySync): Outcome {
 function stepAfter(
   plan: KeySyncPlan,
   { error, keys, findings }: KeySync,
-  needs: Need[],
+  needs: RequiredChange[],
 ): Step | null {
   const { family, allRegions, skip } = plan
   // The family's own next step says how lockstep gets a password, unless it's the inactive user's.
@@ -312,12 +312,12 @@ function stepAfter(
   if (ofFamily) return ofFamily
   if (error?.code === 'IN_USE') return error.remedy
   const lead = error?.code === 'INTERRUPTED' ? 'To' : 'When you have fixed that,'
-  const again = rerunStep(family.operator, `${lead} copy the remaining keys`)
+  const again = rerunStep(family.io, `${lead} copy the remaining keys`)
   if (error !== null) return joinSteps(error.remedy, again)
   if (keys.some(({ result }) => result === 'failed'))
     return joinSteps({ instruction: CHECK_KEY_USERS }, again)
   const working = plan.unlisted.all.length > 0 ? [] : [...plan.from, ...plan.to]
-  const seen = new Map(working.map((region) => [region, { contact: 'accepted' } as const]))
+  const seen = new Map(working.map((region) => [region, { probe: 'accepted' } as const]))
   // A user whose keys couldn't be listed may be the reason for the other findings.
   const remedy = uncuredByChange([...plan.unlisted.all, ...findings])[0]?.remedy ?? null
   return nextStep(family, allRegions, skip, {
@@ -364,5 +364,5 @@ function summarize(
   const counts = Object.fromEntries(
     [...from, ...to].map((region) => [region, countKeys(family.settings, listings, region)]),
   )
-  return { ...unchanged(name, outcome), changed, simulated, from, to, keys, counts, findings }
+  return { ...unchangedResult(name, outcome), changed, simulated, from, to, keys, counts, findings }
 }

@@ -1,9 +1,9 @@
 // The `password get` command: reads a password from the state, and hands it to a file or command.
 
 import {
+  catchExpected,
   LockstepError,
   Message,
-  orError,
   Quotation,
   throwIfInterrupted,
 } from '../core/errors/errors.js'
@@ -16,7 +16,7 @@ import { formatList, linesOf } from '../core/text/format.js'
 import { plainText } from '../core/text/printable.js'
 import { encodingsOf, Redactor } from '../core/text/redactor.js'
 import { Secret } from '../core/text/secret.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { requireAdmins } from '../family/logins/admin-state.js'
 import { readValidState, requireOwnAccount } from '../family/regions/region.js'
 import { credentialFor, credentialsOf } from '../family/secrets/credentials.js'
@@ -70,7 +70,7 @@ export interface PasswordSink {
  * @throws {LockstepError} `USAGE`, `PASSWORD_UNKNOWN`, or what reading the state throws
  */
 export async function getPassword(
-  family: OpenFamily,
+  family: FamilyContext,
   asked: PasswordRequest,
   env = process.env,
 ): Promise<StoredCredential> {
@@ -84,8 +84,8 @@ export async function getPassword(
   if (!isForOwnHook) await checkAccount(family, region)
   let generation = await readGeneration(family, region, request.generation)
   if (generation === undefined && request.generation !== undefined) {
-    await family.clock.wait(READ_LAG_MS, family.operator.signal)
-    throwIfInterrupted(family.operator.signal)
+    await family.clock.wait(READ_LAG_MS, family.io.signal)
+    throwIfInterrupted(family.io.signal)
     generation = await readGeneration(family, region, request.generation)
   }
   const credential = credentialsOf(settings, generation).find(({ user }) => users.includes(user))
@@ -159,7 +159,7 @@ function quoteErrorOutput(output: Buffer, password: Secret): Quotation[] {
  * passwords to try are in the state's `generations`.
  */
 async function getAdminPassword(
-  admins: OpenFamily,
+  admins: FamilyContext,
   request: PasswordRequest,
 ): Promise<StoredCredential> {
   const { settings } = admins
@@ -214,11 +214,11 @@ function withHookDefaults(
 }
 
 /** A password may be needed most while CloudHSM's API is down, so that causes only a warning. */
-async function checkAccount(family: OpenFamily, region: RegionName): Promise<void> {
-  const error = await orError(requireOwnAccount(family, region))
+async function checkAccount(family: FamilyContext, region: RegionName): Promise<void> {
+  const error = await catchExpected(requireOwnAccount(family, region))
   if (error === undefined) return
   if (error.code !== 'AWS_UNREACHABLE') throw error
-  family.operator.report({
+  family.io.report({
     type: 'warning',
     message: error.text.withPrefix("Can't check that this password is for your clusters: "),
   })
@@ -253,14 +253,14 @@ function chooseUsers(settings: FamilySettings, typed: string | undefined): reado
 }
 
 async function readGeneration(
-  family: OpenFamily,
+  family: FamilyContext,
   region: RegionName,
   id: string | undefined,
 ): Promise<Generation | undefined> {
   const state = await readValidState(family, region)
   if (id === undefined && state.document.changing) {
     const message = `A password change is unfinished in ${region}, so its HSMs may refuse this password.`
-    family.operator.report({ type: 'warning', message })
+    family.io.report({ type: 'warning', message })
   }
   return generationById(state.document, id ?? state.document.lastPublished)
 }

@@ -4,7 +4,7 @@ import { lstat, readlink, realpath } from 'node:fs/promises'
 import { dirname, isAbsolute } from 'node:path'
 import { LockstepError } from '../core/errors/errors.js'
 import { fileError, requireReplaceable, writeFileAtomically } from '../core/os/files.js'
-import { shellWord } from '../core/text/format.js'
+import { shellQuote } from '../core/text/format.js'
 import type { Secret } from '../core/text/secret.js'
 
 const PRIVATE = 0o600
@@ -48,7 +48,7 @@ async function requireTrustedLinks(folder: string): Promise<void> {
 async function requirePrivateOrNew(path: string): Promise<void> {
   const old = await requireReplaceable(path)
   if (old === null || (old.uid === process.geteuid?.() && (old.mode & 0o777) === PRIVATE)) return
-  const sink = shellWord(`command:install -m 640 -g app /dev/stdin ${shellWord(path)}`)
+  const sink = shellQuote(`command:install -m 640 -g app /dev/stdin ${shellQuote(path)}`)
   throw new LockstepError(
     'FILE_UNUSABLE',
     `${path} isn't your own file with mode 0600, so lockstep doesn't replace it`,

@@ -1,17 +1,17 @@
 // Lets a command plan the changes of several families, and ask one question about all of them.
 
 import { isDeepStrictEqual } from 'node:util'
-import { LockstepError, orError, withoutErrors } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, withoutErrors } from '../core/errors/errors.js'
 import type { Skip } from '../core/model/skip.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from './model/change.js'
 import { askAndApply, type PlannedChange, planChange, resultOfUnappliedPlan } from './run-change.js'
 
 /** The plans of one command. */
-export interface JointPlan {
+export interface BatchPlan {
   /** The plan, or the error that came before it, of each family that needs a change. */
-  readonly byFamily: ReadonlyMap<OpenFamily, PlannedChange | LockstepError>
+  readonly byFamily: ReadonlyMap<FamilyContext, PlannedChange | LockstepError>
   /** In the order of the families. */
   readonly summaries: readonly PlanSummary[]
   /** Whether a family may have to wait for others before its plan is applied. */
@@ -22,13 +22,13 @@ export interface JointPlan {
  * Plans every family's change. No session stays open, since the families may have to take turns.
  * @param planOne returns null for a family that needs no change
  */
-export async function planJointly(
+export async function planBatch(
   families: Families,
-  planOne: (family: OpenFamily, skip: Skip) => Promise<PlannedChange | null>,
-): Promise<JointPlan> {
-  const byFamily = new Map<OpenFamily, PlannedChange | LockstepError>()
+  planOne: (family: FamilyContext, skip: Skip) => Promise<PlannedChange | null>,
+): Promise<BatchPlan> {
+  const byFamily = new Map<FamilyContext, PlannedChange | LockstepError>()
   await families.readEach(async (family, skip) => {
-    const plan = await orError(planOne(family, skip))
+    const plan = await catchExpected(planOne(family, skip))
     if (plan !== null) byFamily.set(family, plan)
     if (!(plan instanceof LockstepError)) await plan?.sessions.close()
   })
@@ -38,8 +38,8 @@ export async function planJointly(
 }
 
 /** Asks one question, if there is any plan, and returns whether to apply the plans. */
-export async function confirmJointly(
-  { summaries }: JointPlan,
+export async function confirmBatch(
+  { summaries }: BatchPlan,
   { confirm, dryRun }: ChangeRequest,
 ): Promise<boolean> {
   return summaries.length > 0 && (await confirm(summaries)) && !dryRun
@@ -51,9 +51,9 @@ export async function confirmJointly(
  * @returns null if the family needs no change
  * @throws {LockstepError} as `runChange` does
  */
-export async function applyInTurn(
-  { byFamily, takesTurns }: JointPlan,
-  family: OpenFamily,
+export async function replanAndApply(
+  { byFamily, takesTurns }: BatchPlan,
+  family: FamilyContext,
   isConfirmed: boolean,
   own: Pick<ChangeRequest, 'blockerElsewhere'> = {},
 ): Promise<ChangeResult | null> {

@@ -1,25 +1,25 @@
-import { hasCode, LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import type { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { readFamily } from '../family/regions/read-family.js'
 import type { RegionStatus, Status } from '../family/regions/status.js'
-import { describeFamily } from '../family/regions/status.js'
-import type { Ending } from '../family/results/command-result.js'
-import { endingOf, unchanged } from '../family/results/command-result.js'
+import { computeStatus } from '../family/regions/status.js'
+import type { CommandResult } from '../family/results/command-result.js'
+import { toCommandResult, unchangedResult } from '../family/results/command-result.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
-import { TakenOver } from '../family/state/stored-state.js'
-import { applyInTurn, confirmJointly, planJointly } from './batch-plan.js'
+import { LeaseLostError } from '../family/state/stored-state.js'
+import { confirmBatch, planBatch, replanAndApply } from './batch-plan.js'
 import { repairKind } from './kinds/repair.js'
 import { rotationKind } from './kinds/rotate.js'
 import type { ChangeRequest, ChangeResult } from './model/change.js'
 import { planChange, runChange } from './run-change.js'
 import { rotateIfDue } from './schedule.js'
 
-/** A family that has failed, or wasn't read, has only an `Ending`. */
-type FamilyResult = Ending | ChangeResult
+/** A family that has failed, or wasn't read, has only an `CommandResult`. */
+type FamilyResult = CommandResult | ChangeResult
 
 /** What `rotate start --all` was asked to do. */
 export interface AllRequest extends ChangeRequest {
@@ -49,14 +49,14 @@ export async function rotateAll(
 ): Promise<FamilyResult[]> {
   // While a family is stopped, no other will begin, so no plan may tell a person to stop applications.
   if (!due && ![...(await readBlockers(families)).values()].some(Boolean))
-    return changeJointly(families, request, (family, skip) =>
+    return changeBatch(families, request, (family, skip) =>
       planChange(family, rotationKind(), { ...request, skip }),
     )
   return changeAll(families, request, async (family, own) => {
     const { name, everyMs } = family.settings
     if (!due) return runChange(family, rotationKind(), { ...request, ...own })
     if (everyMs) return rotateIfDue(family, { ...request, ...own })
-    return { ...unchanged(name, 'unscheduled'), reason: 'its settings have no "every"' }
+    return { ...unchangedResult(name, 'unscheduled'), reason: 'its settings have no "every"' }
   })
 }
 
@@ -71,7 +71,7 @@ export async function resumeAll(
   families: Families,
   request: Omit<AllRequest, 'due'>,
 ): Promise<FamilyResult[]> {
-  return changeJointly(families, request, async (family, skip) => {
+  return changeBatch(families, request, async (family, skip) => {
     const { regions } = await readOwnStatus(family, skip)
     if (regions.every(({ state }) => NEEDS_NO_RESUME.includes(state))) return null
     return planChange(family, repairKind(), { ...request, skip })
@@ -79,41 +79,41 @@ export async function resumeAll(
 }
 
 /** Plans every family's change, asks one question, and then applies the plans. */
-async function changeJointly(
+async function changeBatch(
   families: Families,
   request: AllRequest,
-  planOne: Parameters<typeof planJointly>[1],
+  planOne: Parameters<typeof planBatch>[1],
 ): Promise<FamilyResult[]> {
-  const joint = await planJointly(families, planOne)
-  const isConfirmed = await confirmJointly(joint, request)
+  const joint = await planBatch(families, planOne)
+  const isConfirmed = await confirmBatch(joint, request)
   return changeAll(families, request, async (family, own) => {
-    const result = await applyInTurn(joint, family, isConfirmed, own)
+    const result = await replanAndApply(joint, family, isConfirmed, own)
     const reason = 'there is nothing to do'
-    return result ?? { ...unchanged(family.settings.name, 'up-to-date'), reason }
+    return result ?? { ...unchangedResult(family.settings.name, 'up-to-date'), reason }
   })
 }
 
 async function changeAll(
   families: Families,
   { onEnd }: AllRequest,
-  changeOne: (family: OpenFamily, own: OwnRequest) => Promise<FamilyResult>,
+  changeOne: (family: FamilyContext, own: OwnRequest) => Promise<FamilyResult>,
 ): Promise<FamilyResult[]> {
   const blockers = await readBlockers(families)
   const ends = await families.changeEach(async (family, skip) => {
     const blockerElsewhere = () =>
       [...blockers].find(([other, blocker]) => other !== family && blocker)?.[1] ?? null
-    const end = await orError(changeOne(family, { skip, blockerElsewhere }))
-    const result = endingOf({ family: family.settings.name, result: end })
+    const end = await catchExpected(changeOne(family, { skip, blockerElsewhere }))
+    const result = toCommandResult({ family: family.settings.name, result: end })
     blockers.set(family, await findBlockerForOthers(family, skip, result))
     onEnd?.(result)
     return result
   })
-  return ends.map(endingOf)
+  return ends.map(toCommandResult)
 }
 
 /** A family that an earlier run has left stopped holds back those before it in the file too. */
-async function readBlockers(families: Families): Promise<Map<OpenFamily, string | null>> {
-  const blockers = new Map<OpenFamily, string | null>()
+async function readBlockers(families: Families): Promise<Map<FamilyContext, string | null>> {
+  const blockers = new Map<FamilyContext, string | null>()
   await families.readEach(async (family, skip) => {
     blockers.set(family, await findStopped(family, skip))
   })
@@ -122,12 +122,12 @@ async function readBlockers(families: Families): Promise<Map<OpenFamily, string 
 
 /** Returns why no other family may be stopped now that this one has ended, or null. */
 async function findBlockerForOthers(
-  family: OpenFamily,
+  family: FamilyContext,
   skip: Skip,
   result: FamilyResult,
 ): Promise<string | null> {
   const { name } = family.settings
-  if (result.error instanceof TakenOver) return `another run has taken over ${name}`
+  if (result.error instanceof LeaseLostError) return `another run has taken over ${name}`
   if (!('status' in result)) return findStopped(family, skip)
   if (result.outcome !== 'paused') return describeStopped(family, leftStopped(result.status))
   const isLocked = hasCode(result.error, 'LOGIN_REFUSED') && result.undone.length === 0
@@ -135,16 +135,19 @@ async function findBlockerForOthers(
   return describeStopped(family, result.stopped)
 }
 
-function describeStopped({ settings }: OpenFamily, regions: readonly RegionName[]): string | null {
+function describeStopped(
+  { settings }: FamilyContext,
+  regions: readonly RegionName[],
+): string | null {
   if (regions.length === 0) return null
   return `the applications of ${settings.name} are stopped in ${formatList(regions)}`
 }
 
 /** Reads a family, and says where its applications were left stopped, if anywhere. */
-async function findStopped(family: OpenFamily, skip: Skip): Promise<string | null> {
+async function findStopped(family: FamilyContext, skip: Skip): Promise<string | null> {
   // Don't ask for a passphrase just for this.
   if (asksForPassphrase(family.settings)) return null
-  const status = await orError(readOwnStatus(family, skip))
+  const status = await catchExpected(readOwnStatus(family, skip))
   return status instanceof LockstepError ? null : describeStopped(family, leftStopped(status))
 }
 
@@ -153,7 +156,7 @@ function leftStopped({ regions }: Status): RegionName[] {
   return regions.filter(({ stopped, inUse }) => stopped && !inUse).map(({ region }) => region)
 }
 
-async function readOwnStatus(family: OpenFamily, given: Skip): Promise<Status> {
+async function readOwnStatus(family: FamilyContext, given: Skip): Promise<Status> {
   const { allRegions, skip } = await readFamily(family, given)
-  return describeFamily(family, allRegions, skip)
+  return computeStatus(family, allRegions, skip)
 }

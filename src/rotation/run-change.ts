@@ -1,18 +1,18 @@
 // Planning a change of passwords returns a value, and applying takes it. In between, a person is asked.
 
-import { LockstepError, Message, throwIfInterrupted, waitForAll } from '../core/errors/errors.js'
-import { personAgrees } from '../core/io/io.js'
-import { withSecondTry } from '../core/io/reprompt.js'
+import { LockstepError, Message, settleAll, throwIfInterrupted } from '../core/errors/errors.js'
+import { confirmInteractively } from '../core/io/io.js'
+import { withReprompt } from '../core/io/reprompt.js'
 import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { deliveryStep } from '../family/next-step/delivery.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { type FamilyReading, readFamily, readRegions } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions, withoutLost } from '../family/regions/region.js'
-import { describeFamily, regionsWhere } from '../family/regions/status.js'
+import { computeStatus, regionsWhere } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
-import { unchanged } from '../family/results/command-result.js'
+import { unchangedResult } from '../family/results/command-result.js'
 import { needsOf } from '../family/results/findings.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
 import { type ConvergeResult, converge } from './apply/converge.js'
@@ -33,7 +33,7 @@ export interface PlannedChange extends Plan {
  * over
  */
 export async function runChange(
-  family: OpenFamily,
+  family: FamilyContext,
   kind: ChangeKind,
   request: ChangeRequest,
 ): Promise<ChangeResult> {
@@ -47,7 +47,7 @@ export async function runChange(
  * has been written since, the run stops before it changes any HSM.
  */
 export async function planChange(
-  family: OpenFamily,
+  family: FamilyContext,
   kind: ChangeKind,
   request: ChangeRequest,
   alreadyRead?: RegionsByName,
@@ -61,7 +61,7 @@ export async function planChange(
   const client = await family.openClient(
     readableRegions(allRegions).flatMap(({ clusters }) => clusters),
   )
-  const sessions = new SessionPool(client, family.operator)
+  const sessions = new SessionPool(client, family.io)
   try {
     const plan = await buildPlan({
       family,
@@ -70,7 +70,7 @@ export async function planChange(
       allRegions,
       sessions,
     })
-    throwIfInterrupted(family.operator.signal)
+    throwIfInterrupted(family.io.signal)
     return { ...plan, summary: await summarizePlan(plan) }
   } catch (error) {
     await sessions.close()
@@ -79,7 +79,7 @@ export async function planChange(
 }
 
 async function readFor(
-  family: OpenFamily,
+  family: FamilyContext,
   kind: ChangeKind,
   given: Skip,
   alreadyRead?: RegionsByName,
@@ -132,9 +132,9 @@ async function requireKnownOutage({
 }: PlannedChange): Promise<void> {
   const { lost, named } = request.skip
   const isRisky = summary.risk !== null || kind.password === 'new'
-  if (!isRisky || request.asksPerson || lost.every((name) => named.includes(name))) return
+  if (!isRisky || request.isInteractive || lost.every((name) => named.includes(name))) return
   const fact = `${family.settings.name} is failed over from ${formatList(lost)}`
-  if (await personAgrees(family.operator, `${fact}. Change the Regions with the traffic?`)) return
+  if (await confirmInteractively(family.io, `${fact}. Change the Regions with the traffic?`)) return
   throw new LockstepError(
     'APPROVAL_NEEDED',
     new Message(fact, "So --yes alone doesn't change the Regions that have the traffic."),
@@ -156,14 +156,14 @@ export function resultOfUnappliedPlan(plan: PlannedChange): ChangeResult {
 
 /** Returns the result of a run that has only read the Regions. */
 export function resultWithoutChange(
-  family: OpenFamily,
+  family: FamilyContext,
   allRegions: RegionsByName,
   outcome: Outcome,
   skip?: Skip,
 ): ChangeResult {
-  const status = describeFamily(family, allRegions, skip)
+  const status = computeStatus(family, allRegions, skip)
   return {
-    ...unchanged(status.family, outcome),
+    ...unchangedResult(status.family, outcome),
     working: [],
     stopped: [],
     restarted: [],
@@ -184,10 +184,10 @@ async function applyPlan(plan: PlannedChange): Promise<ChangeResult | null> {
   // So the test comes only after the plan was confirmed.
   const secrets = expectedStages(plan).flat().flatMap(outdatedSecrets)
   const first = readPasswords(plan)
-  await waitForAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
+  await settleAll<unknown>([...secrets.map((secret) => secret.requireWritable()), first])
 
   let given = await first
-  const converged = await withSecondTry(family.operator, async (typo) => {
+  const converged = await withReprompt(family.io, async (typo) => {
     if (typo !== null) given = await askAgain(plan, given, typo)
     if (family.settings.alternate && given.current.length < plan.sources.current.length) return null
     // `--retry` allows only one more try. The admin logs in last, so if the admin's password was
@@ -216,7 +216,7 @@ function resultOf(
 
   const unreachable = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
   const regions = new Map([...allRegions, ...unreachable])
-  const status = describeFamily(family, regions, request.skip, seen)
+  const status = computeStatus(family, regions, request.skip, seen)
   const next = nextStep(family, regions, request.skip, {
     seen,
     needs: needsOf(findings),

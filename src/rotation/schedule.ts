@@ -4,12 +4,12 @@ import { LockstepError, Message } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import { Skip } from '../core/model/skip.js'
 import { formatList, formatMinute } from '../core/text/format.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readFamily } from '../family/regions/read-family.js'
 import { readableRegions } from '../family/regions/region.js'
 import type { Status } from '../family/regions/status.js'
-import { describeFamily } from '../family/regions/status.js'
+import { computeStatus } from '../family/regions/status.js'
 import type { Outcome } from '../family/results/command-result.js'
 import { rulesOfLastDecision } from '../family/state/decisions.js'
 import { type RegionState, unlessExpired } from '../family/state/document.js'
@@ -43,7 +43,7 @@ const MAX_EARLY_MS = 60 * 60_000
  * @throws {LockstepError} `SETTINGS_INVALID` without `every`, and otherwise as `runChange` does
  */
 export async function rotateIfDue(
-  family: OpenFamily,
+  family: FamilyContext,
   { reason, dryRun, confirm, blockerElsewhere = () => null }: JobRequest,
 ): Promise<ChangeResult> {
   const { name, everyMs } = family.settings
@@ -55,7 +55,7 @@ export async function rotateIfDue(
     )
   }
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
-  const status = describeFamily(family, allRegions, skip)
+  const status = computeStatus(family, allRegions, skip)
   const next = nextStep(family, allRegions, skip, { needs: [{ needs: 'rotation' }] })
   function withoutChange(outcome: Outcome, why: string): ChangeResult {
     return { ...resultWithoutChange(family, allRegions, outcome, skip), reason: why, next }

@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net'
-import { cached } from '../core/collections.js'
+import { getOrCreate } from '../core/collections.js'
 
 /** What identifies a customer, and its placeholder. `number` counts the different values from 1. */
 const RULES: readonly [RegExp, (number: number, found: string) => string][] = [
@@ -30,7 +30,9 @@ export function anonymizer(): (text: string) => string {
   const rules = RULES.map(([pattern, placeholder]) => {
     const seen = new Map<string, string>()
     return (text: string) =>
-      text.replace(pattern, (found) => cached(seen, found, () => placeholder(seen.size + 1, found)))
+      text.replace(pattern, (found) =>
+        getOrCreate(seen, found, () => placeholder(seen.size + 1, found)),
+      )
   })
   return (text) => rules.reduce((result, apply) => apply(result), text)
 }

@@ -3,9 +3,9 @@
 
 import { AssertionError } from 'node:assert'
 import { isTransient } from '../aws/errors.js'
-import { LockstepError, Message, orError, Quotation } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, Message, Quotation } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
-import type { ShieldedOperator } from '../core/io/interrupt-guard.js'
+import type { GuardedIo } from '../core/io/interrupt-guard.js'
 import { HsmFailure } from '../hsm/api/hsm-client.js'
 
 /** The groups of commands that get a verdict, each with its name on the screen. */
@@ -40,11 +40,11 @@ export interface Assumption<L = never> {
   /** What a person has to do during the test, such as `add an HSM`. */
   readonly manualStep?: string
   /** Throws an `AssertionError` if the claim is false. Most other errors leave the question open. */
-  test(lab: L): Promise<void>
+  test(testbed: L): Promise<void>
 }
 
 /** Creates the throwaway users, keys or secrets of one test. */
-export interface Lab {
+export interface Testbed {
   /** What a person has set up for the test, and has yet to undo. */
   readonly chores?: readonly Step[]
   /**
@@ -66,19 +66,19 @@ export type Observation =
 export const CANCELED: Observation = { outcome: 'skipped', reason: 'the selftest was canceled' }
 
 /** Runs one test, and then cleans up, even after an error or a signal. */
-export async function runTest<L extends Lab>(
+export async function runTest<L extends Testbed>(
   assumption: Assumption<L>,
-  lab: L,
-  operator: ShieldedOperator,
+  testbed: L,
+  io: GuardedIo,
 ): Promise<{ observation: Observation; cleanUpError: LockstepError | null }> {
   let observation: Observation = { outcome: 'passed' }
   try {
-    await assumption.test(lab)
+    await assumption.test(testbed)
   } catch (error) {
-    observation = operator.wasInterrupted ? CANCELED : interpret(error as Error)
+    observation = io.wasInterrupted ? CANCELED : interpret(error as Error)
   }
   const cause = 'error' in observation ? observation.error : undefined
-  const cleanUpError = await orError(operator.shield.during(() => lab.cleanUp(cause)))
+  const cleanUpError = await catchExpected(io.interruptGuard.during(() => testbed.cleanUp(cause)))
   return { observation, cleanUpError: cleanUpError ?? null }
 }
 

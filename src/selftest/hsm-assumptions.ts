@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { awsFlags } from '../aws/aws.js'
 import { ExternalCommand } from '../core/errors/command.js'
-import { LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, LockstepError } from '../core/errors/errors.js'
 import { type HsmEndpoint, hsmIdsOf } from '../core/model/cluster.js'
 import { findUser } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import type { UtilityName } from '../core/model/utility.js'
-import { shellWord } from '../core/text/format.js'
+import { shellQuote } from '../core/text/format.js'
 import { type Assumption, EVERY_GROUP, Skipped } from './assumption.js'
 import {
   assertDone,
-  type HsmLab,
-  logInToLab,
+  type HsmTestbed,
+  logInToTestbed,
   type ManualStep,
   NO_CLONE,
   requireDone,
@@ -23,7 +23,7 @@ import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 const LOCKING_FAILURES = 6
 const LEFT_OUT = 'you left out a step'
 
-const OF_BOTH: readonly Assumption<HsmLab>[] = [
+const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'connect',
     claim: 'The utility lists HSMs, users and quorums without a login',
@@ -32,9 +32,9 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     otherwise: "lockstep can't work with this utility.",
     neededBy: EVERY_GROUP,
     isPrerequisite: true,
-    async test(lab) {
-      for (const target of lab.targets) {
-        const session = await lab.open([target])
+    async test(testbed) {
+      for (const target of testbed.targets) {
+        const session = await testbed.open([target])
         assert.ok((await session.listUsers(target)).some(({ type }) => type === 'AU'))
         await session.quorum(target)
       }
@@ -47,10 +47,10 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     otherwise: "lockstep can't type passwords into this utility.",
     neededBy: EVERY_GROUP,
     isPrerequisite: true,
-    async test(lab) {
-      await lab.requireAdminEverywhere()
-      const credential = await lab.createUser(await lab.openAsAdmin())
-      await logInToLab(await lab.open(), lab.target, credential)
+    async test(testbed) {
+      await testbed.requireAdminEverywhere()
+      const credential = await testbed.createUser(await testbed.openAsAdmin())
+      await logInToTestbed(await testbed.open(), testbed.target, credential)
     },
   },
   {
@@ -60,17 +60,17 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     otherwise:
       'A rollback, or the undo of a failed stage, can fail and leave applications stopped.',
     neededBy: ['change', 'alternate', 'set'],
-    async test(lab) {
-      const [admin, session] = [await lab.openAsAdmin(), await lab.open()]
+    async test(testbed) {
+      const [admin, session] = [await testbed.openAsAdmin(), await testbed.open()]
       for (const type of ['CU', 'CO'] as const) {
-        const old = await lab.createUser(admin, type)
+        const old = await testbed.createUser(admin, type)
         const next = withOtherPassword(old)
-        requireDone(await admin.setPassword(lab.target, next.user, next.password, SEND))
+        requireDone(await admin.setPassword(testbed.target, next.user, next.password, SEND))
         for (const credential of [next, old]) {
           assertDone(
-            await admin.setPassword(lab.target, credential.user, credential.password, SEND),
+            await admin.setPassword(testbed.target, credential.user, credential.password, SEND),
           )
-          assert.equal(await lab.accepts(session, credential), true)
+          assert.equal(await testbed.accepts(session, credential), true)
         }
       }
     },
@@ -81,12 +81,12 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     basis: 'assumed: login and loginHSM document only the limit',
     otherwise: 'Refused logins add up over time, so lockstep can lock a user.',
     neededBy: EVERY_GROUP,
-    async test(lab) {
-      const credential = await lab.createUser(await lab.openAsAdmin())
-      const session = await lab.open()
-      for (let count = 0; count < LOCKING_FAILURES * lab.target.hsms.length; count++) {
-        assert.equal(await lab.accepts(session, withOtherPassword(credential)), false)
-        assert.equal(await lab.accepts(session, credential), true)
+    async test(testbed) {
+      const credential = await testbed.createUser(await testbed.openAsAdmin())
+      const session = await testbed.open()
+      for (let count = 0; count < LOCKING_FAILURES * testbed.target.hsms.length; count++) {
+        assert.equal(await testbed.accepts(session, withOtherPassword(credential)), false)
+        assert.equal(await testbed.accepts(session, credential), true)
       }
     },
   },
@@ -96,14 +96,16 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     basis: 'documented: login, loginHSM',
     otherwise: "lockstep can't repair a user that applications have locked.",
     neededBy: ['change', 'alternate', 'set'],
-    async test(lab) {
-      const [admin, session] = [await lab.openAsAdmin(), await lab.open()]
-      const credential = await lab.createUser(admin)
-      for (let count = 0; count < LOCKING_FAILURES * lab.target.hsms.length; count++)
-        await lab.accepts(session, withOtherPassword(credential))
-      if (await lab.accepts(session, credential)) throw new Error("The user wasn't locked.")
-      requireDone(await admin.setPassword(lab.target, credential.user, credential.password, SEND))
-      assert.equal(await lab.accepts(session, credential), true)
+    async test(testbed) {
+      const [admin, session] = [await testbed.openAsAdmin(), await testbed.open()]
+      const credential = await testbed.createUser(admin)
+      for (let count = 0; count < LOCKING_FAILURES * testbed.target.hsms.length; count++)
+        await testbed.accepts(session, withOtherPassword(credential))
+      if (await testbed.accepts(session, credential)) throw new Error("The user wasn't locked.")
+      requireDone(
+        await admin.setPassword(testbed.target, credential.user, credential.password, SEND),
+      )
+      assert.equal(await testbed.accepts(session, credential), true)
     },
   },
   {
@@ -113,14 +115,19 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     otherwise:
       "lockstep doesn't wait for applications to log out, so your before-change hook must.",
     neededBy: [],
-    async test(lab) {
-      const [admin, application] = [await lab.openAsAdmin(), await lab.open()]
-      const credential = await lab.createUser(admin)
-      await logInToLab(application, lab.target, credential)
-      const answer = await admin.setPassword(lab.target, credential.user, generatePassword(), SEND)
+    async test(testbed) {
+      const [admin, application] = [await testbed.openAsAdmin(), await testbed.open()]
+      const credential = await testbed.createUser(admin)
+      await logInToTestbed(application, testbed.target, credential)
+      const answer = await admin.setPassword(
+        testbed.target,
+        credential.user,
+        generatePassword(),
+        SEND,
+      )
       assert.equal(answer.kind === 'refused' ? answer.reason : answer, 'user-logged-in')
       await application.logout()
-      assertDone(await admin.setPassword(lab.target, credential.user, generatePassword(), SEND))
+      assertDone(await admin.setPassword(testbed.target, credential.user, generatePassword(), SEND))
     },
   },
   {
@@ -130,19 +137,19 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
     otherwise: "A sync can report success although the clone doesn't have the password.",
     // A rotation verifies each syncUser by a login, and falls back to changePswd.
     neededBy: ['sync'],
-    async test(lab) {
-      const { target, clone } = lab
-      const admin = await lab.openAsAdmin([target, clone])
-      const credential = await lab.createUser(admin)
+    async test(testbed) {
+      const { target, clone } = testbed
+      const admin = await testbed.openAsAdmin([target, clone])
+      const credential = await testbed.createUser(admin)
       assert.equal(findUser(await admin.listUsers(clone), credential.user), undefined)
       const row = findUser(await admin.listUsers(target), credential.user)
       assert.ok(row)
-      const session = await lab.open([clone])
+      const session = await testbed.open([clone])
       for (const next of [credential, withOtherPassword(credential)]) {
         if (next !== credential)
           requireDone(await admin.setPassword(target, next.user, next.password, SEND))
         assertDone(await admin.replicate(target, clone, row, SEND))
-        assert.equal(await lab.accepts(session, next, clone), true)
+        assert.equal(await testbed.accepts(session, next, clone), true)
       }
     },
   },
@@ -160,7 +167,7 @@ const OF_BOTH: readonly Assumption<HsmLab>[] = [
   },
 ]
 
-const OF_CMU: readonly Assumption<HsmLab>[] = [
+const OF_CMU: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'server-mode',
     claim: 'listUsers works in server mode',
@@ -168,19 +175,19 @@ const OF_CMU: readonly Assumption<HsmLab>[] = [
     otherwise: "lockstep can't use one session for several HSMs.",
     // `users verify` gives each HSM its own session.
     neededBy: ['check', 'change', 'set', 'sync'],
-    async test(lab) {
-      const [, second] = lab.targets
+    async test(testbed) {
+      const [, second] = testbed.targets
       if (second === undefined) throw new Skipped('there is only one HSM')
-      const list = async () => (await lab.open([lab.target, second])).listUsers(second)
+      const list = async () => (await testbed.open([testbed.target, second])).listUsers(second)
       // An empty answer looks like a dropped connection, so only a second one counts.
-      const users = await orError(list().catch(list))
+      const users = await catchExpected(list().catch(list))
       // If the HSM doesn't answer in global mode either, this throws, and the question stays open.
-      assert.deepEqual(users, await (await lab.open([second])).listUsers(second))
+      assert.deepEqual(users, await (await testbed.open([second])).listUsers(second))
     },
   },
 ]
 
-const OF_CLOUDHSM_CLI: readonly Assumption<HsmLab>[] = [
+const OF_CLOUDHSM_CLI: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'partial-login',
     claim: 'A login fails if one HSM of the cluster refuses it',
@@ -188,17 +195,17 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmLab>[] = [
     otherwise: 'lockstep can say that a password works although one HSM refuses it.',
     neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
     manualStep: 'add an HSM',
-    async test(lab) {
-      const credentials = await splitPassword(lab)
-      const session = await lab.open()
+    async test(testbed) {
+      const credentials = await splitPassword(testbed)
+      const session = await testbed.open()
       // A login may begin on any HSM. More tries would lock the user, and hide a success.
       for (const credential of [...credentials, ...credentials])
-        assert.equal(await lab.accepts(session, credential), false)
+        assert.equal(await testbed.accepts(session, credential), false)
       // Those refusals prove something only if the same login works once the HSMs agree.
       const [repaired] = credentials
-      const admin = await lab.openAsAdmin()
-      requireDone(await admin.setPassword(lab.target, repaired.user, repaired.password, SEND))
-      await logInToLab(session, lab.target, repaired)
+      const admin = await testbed.openAsAdmin()
+      requireDone(await admin.setPassword(testbed.target, repaired.user, repaired.password, SEND))
+      await logInToTestbed(session, testbed.target, repaired)
     },
   },
   {
@@ -209,40 +216,40 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmLab>[] = [
       'lockstep can mistake a lost HSM for a wrong password, or miss a write that arrives late.',
     neededBy: ['check', 'change', 'alternate', 'verify', 'set'],
     manualStep: 'add a firewall rule',
-    async test(lab) {
-      const [, hsm] = lab.target.hsms
+    async test(testbed) {
+      const [, hsm] = testbed.target.hsms
       if (hsm === undefined) throw new Skipped('the first cluster has only one HSM')
-      const session = await lab.open()
+      const session = await testbed.open()
       const fault = `unreachable --hsm ${hsm.hsmId}`
       const removal = firewallCommand('-D', hsm)
       // After Ctrl-C at either question, the rule may be there.
-      lab.chores.push({
+      testbed.chores.push({
         instruction: 'Remove the firewall rule, if you added it:',
         command: removal,
       })
-      const hasRule = await lab.surroundings.askPerson({
+      const hasRule = await testbed.surroundings.askPerson({
         instruction: 'In another terminal on this host, cut one HSM off:',
         command: firewallCommand('-I', hsm),
         fault,
       })
       if (!hasRule) {
-        lab.chores.pop()
+        testbed.chores.pop()
         throw new Skipped(LEFT_OUT)
       }
       try {
-        if (!(await lab.surroundings.isCutOff(lab.target)))
+        if (!(await testbed.surroundings.isCutOff(testbed.target)))
           throw new Skipped('the HSM could still be reached')
-        await assert.rejects(session.quorum(lab.target), { code: 'HSM_UNREACHABLE' })
+        await assert.rejects(session.quorum(testbed.target), { code: 'HSM_UNREACHABLE' })
       } finally {
         const step = { instruction: 'Remove that rule:', command: removal, fault: `${fault} --off` }
-        if (await lab.surroundings.askPerson(step)) lab.chores.pop()
+        if (await testbed.surroundings.askPerson(step)) testbed.chores.pop()
       }
     },
   },
 ]
 
 /** What lockstep assumes about HSMs and each utility. The sources are pages of the AWS CloudHSM User Guide. */
-export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmLab>[]>> = {
+export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<HsmTestbed>[]>> = {
   'cloudhsm-cli': [...OF_BOTH, ...KEY_ASSUMPTIONS, ...OF_CLOUDHSM_CLI],
   cmu: [...OF_BOTH, ...OF_CMU],
 }
@@ -251,42 +258,42 @@ export const HSM_ASSUMPTIONS: Readonly<Record<UtilityName, readonly Assumption<H
  * Returns two passwords of a user, each of which only some HSMs have. It changes the password while
  * an HSM joins. In a published measurement, that HSM missed all changes from second 65 of 313 on.
  */
-async function splitPassword(lab: HsmLab): Promise<[Credential, Credential]> {
-  const old = await lab.createUser(await lab.openAsAdmin())
+async function splitPassword(testbed: HsmTestbed): Promise<[Credential, Credential]> {
+  const old = await testbed.createUser(await testbed.openAsAdmin())
   const next = withOtherPassword(old)
-  const fault = `joining --cluster ${lab.target.clusterId}`
-  await askForHsm(lab, fault)
-  await lab.reset()
-  const admin = await lab.openAsAdmin()
+  const fault = `joining --cluster ${testbed.target.clusterId}`
+  await askForHsm(testbed, fault)
+  await testbed.reset()
+  const admin = await testbed.openAsAdmin()
   // No list shows a password. An HSM that lacks both of these users has missed the change between them.
-  const before = await lab.createUser(admin)
-  requireDone(await admin.setPassword(lab.target, next.user, next.password, SEND))
-  const after = await lab.createUser(admin)
+  const before = await testbed.createUser(admin)
+  requireDone(await admin.setPassword(testbed.target, next.user, next.password, SEND))
+  const after = await testbed.createUser(admin)
   const instruction = 'Wait until that HSM is ACTIVE, which takes about five minutes.'
-  await requireStep(lab, { instruction, fault: `${fault} --off` })
-  await lab.reset()
-  await askForConfig(lab)
-  const users = await (await lab.open()).listUsers(lab.target)
+  await requireStep(testbed, { instruction, fault: `${fault} --off` })
+  await testbed.reset()
+  await askForConfig(testbed)
+  const users = await (await testbed.open()).listUsers(testbed.target)
   if (![before, after].every(({ user }) => findUser(users, user)?.inconsistent.length))
     throw new Skipped('no HSM was joining while the password changed')
   return [old, next]
 }
 
 /** Asks a person to add an HSM, and later to delete it, since lockstep deletes no HSM. */
-async function askForHsm(lab: HsmLab, fault: string): Promise<void> {
-  const [{ region, clusterId, profile, zones = [] }] = lab.clusters
+async function askForHsm(testbed: HsmTestbed, fault: string): Promise<void> {
+  const [{ region, clusterId, profile, zones = [] }] = testbed.clusters
   const where = `${awsFlags({ region, profile: profile ?? undefined })} --cluster-id ${clusterId}`
-  const before = hsmIdsOf([lab.clusters[0]])
-  lab.defer(async () => {
-    for (const hsmId of hsmIdsOf([lab.clusters[0]]).filter((id) => !before.includes(id))) {
-      lab.chores.push({
+  const before = hsmIdsOf([testbed.clusters[0]])
+  testbed.defer(async () => {
+    for (const hsmId of hsmIdsOf([testbed.clusters[0]]).filter((id) => !before.includes(id))) {
+      testbed.chores.push({
         instruction: 'Delete the HSM that you added:',
         command: ExternalCommand.of('aws cloudhsmv2 delete-hsm', where, `--hsm-id ${hsmId}`),
       })
     }
   })
-  const zone = `--availability-zone ${shellWord(zones[0] ?? 'ZONE')}`
-  await requireStep(lab, {
+  const zone = `--availability-zone ${shellQuote(zones[0] ?? 'ZONE')}`
+  await requireStep(testbed, {
     instruction:
       'In another terminal, add an HSM, which AWS bills by the hour. Wait two minutes before you answer:',
     command: ExternalCommand.of('aws cloudhsmv2 create-hsm', where, zone),
@@ -295,17 +302,17 @@ async function askForHsm(lab: HsmLab, fault: string): Promise<void> {
 }
 
 /** If CloudHSM CLI can read only the host's own client config, a person has to add the new HSM there. */
-async function askForConfig(lab: HsmLab): Promise<void> {
-  const error = await orError(lab.open())
+async function askForConfig(testbed: HsmTestbed): Promise<void> {
+  const error = await catchExpected(testbed.open())
   if (!(error instanceof LockstepError)) return
   if (error.code !== 'CLIENT_CONFIG_UNUSABLE' || !error.remedy) throw error
-  await requireStep(lab, error.remedy)
-  await lab.surroundings.reloadClient()
+  await requireStep(testbed, error.remedy)
+  await testbed.surroundings.reloadClient()
 }
 
 /** Asks a person for a step, and skips the test if they decline. */
-async function requireStep(lab: HsmLab, step: ManualStep): Promise<void> {
-  if (!(await lab.surroundings.askPerson(step))) throw new Skipped(LEFT_OUT)
+async function requireStep(testbed: HsmTestbed, step: ManualStep): Promise<void> {
+  if (!(await testbed.surroundings.askPerson(step))) throw new Skipped(LEFT_OUT)
 }
 
 /** Returns the command that inserts or deletes a rule for each address of an HSM. */

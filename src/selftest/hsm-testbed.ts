@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import {
+  catchExpected,
   LockstepError,
   Message,
-  orError,
   Quotation,
   throwIfInterrupted,
 } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import { inactiveError, inactiveHsms } from '../core/model/active.js'
 import type { Cluster } from '../core/model/cluster.js'
 import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { type Credential, generatePassword } from '../core/model/password.js'
 import { Skip } from '../core/model/skip.js'
-import type { CommandResult, HsmClient, HsmSession } from '../hsm/api/hsm-client.js'
+import type { HsmClient, HsmSession, UtilityResult } from '../hsm/api/hsm-client.js'
 import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
 import { queryData } from '../hsm/cloudhsm-cli/commands.js'
 import { typedUser } from '../hsm/cloudhsm-cli/list-users.js'
@@ -21,7 +21,7 @@ import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../hsm/cmu/session.js'
 import { isBusyResult } from '../hsm/driver/busy.js'
 import { describeMissingOrLocked } from '../hsm/users/listed-users.js'
-import { type Lab, Skipped } from './assumption.js'
+import { Skipped, type Testbed } from './assumption.js'
 
 /** A command with these options is sent at once. */
 export const SEND = { beforeSend: async () => undefined }
@@ -38,13 +38,13 @@ export interface ManualStep extends Step {
 }
 
 /** What the tests of HSMs need from outside. A replay of a report replaces all of it. */
-export interface Surroundings {
+export interface TestbedDependencies {
   client: HsmClient
   /** Replaces `client` by one that has read the host's client config again. */
   reloadClient(): Promise<void>
   /** Tells whether an HSM of the target accepts no connections from this host. */
   isCutOff(target: Target): Promise<boolean>
-  readonly operator: Operator
+  readonly io: Io
   adminOf(target: Target): Promise<Credential>
   /** Returns the clusters as AWS lists them now. */
   readClusters(): Promise<TestClusters>
@@ -53,7 +53,7 @@ export interface Surroundings {
 }
 
 /** Makes the throwaway users of one test through lockstep's own drivers, and changes no other user. */
-export class HsmLab implements Lab {
+export class HsmTestbed implements Testbed {
   readonly chores: Step[] = []
   readonly #sessions: HsmSession[] = []
   readonly #deferred: (() => Promise<void>)[] = []
@@ -62,7 +62,7 @@ export class HsmLab implements Lab {
 
   /** @param prefix begins the names of this lab's users. `cleanUp` deletes every user that has it. */
   constructor(
-    readonly surroundings: Surroundings,
+    readonly surroundings: TestbedDependencies,
     public clusters: TestClusters,
     readonly prefix: string,
   ) {}
@@ -87,9 +87,9 @@ export class HsmLab implements Lab {
 
   /** Starts the utility, which runs until `reset` or `cleanUp`. */
   async open(targets = [this.target]): Promise<HsmSession> {
-    const { client, operator } = this.surroundings
-    throwIfInterrupted(operator.signal)
-    const session = await client.open(targets, operator.signal)
+    const { client, io } = this.surroundings
+    throwIfInterrupted(io.signal)
+    const session = await client.open(targets, io.signal)
     this.#sessions.push(session)
     return session
   }
@@ -177,7 +177,7 @@ export class HsmLab implements Lab {
     // A test creates a user before anything else.
     if (this.#userCount === 0) return this.#closeSessions()
     // If AWS doesn't answer, its earlier list will do.
-    await orError(this.reset())
+    await catchExpected(this.reset())
     const doubts: Error[] = []
     const deletions = this.targets.map((target) => () => this.#deleteUsers(target))
     for (const work of [...this.#deferred, ...deletions]) {
@@ -222,7 +222,7 @@ export class HsmLab implements Lab {
 }
 
 /** Logs in, or throws. */
-export async function logInToLab(
+export async function logInToTestbed(
   session: HsmSession,
   target: Target,
   { user, password }: Credential,
@@ -231,14 +231,14 @@ export async function logInToLab(
 }
 
 /** Throws the utility's words unless a step has succeeded. */
-export function requireDone(answer: CommandResult): void {
+export function requireDone(answer: UtilityResult): void {
   if (answer.kind === 'done') return
   const message = new Message('the utility reported an error', new Quotation(answer.text))
   throw new LockstepError(answer.kind === 'unknown' ? 'HSM_UNREACHABLE' : 'WRITE_FAILED', message)
 }
 
 /** Fails the test if the HSMs have rejected a command. A busy or lost HSM leaves the question open. */
-export function assertDone(answer: CommandResult): void {
+export function assertDone(answer: UtilityResult): void {
   if (answer.kind === 'unknown' || isBusyResult(answer)) requireDone(answer)
   assert.deepEqual(answer, { kind: 'done' })
 }

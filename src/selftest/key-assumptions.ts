@@ -5,25 +5,32 @@ import type { Credential } from '../core/model/password.js'
 import { type KeyCommands, parseOutput, type TokenKey } from '../hsm/api/hsm-client.js'
 import type { Target } from '../hsm/api/target.js'
 import type { Assumption } from './assumption.js'
-import { assertDone, type HsmLab, logInToLab, requireDone, runCli, SEND } from './hsm-testbed.js'
+import {
+  assertDone,
+  type HsmTestbed,
+  logInToTestbed,
+  requireDone,
+  runCli,
+  SEND,
+} from './hsm-testbed.js'
 
 /** What lockstep assumes about CloudHSM CLI's commands for keys. */
-export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
+export const KEY_ASSUMPTIONS: readonly Assumption<HsmTestbed>[] = [
   {
     id: 'list-keys',
     claim: 'A user sees its own keys, and only the public keys of others',
     basis: 'documented: key list',
     otherwise: 'lockstep can overlook a missing key.',
     neededBy: ['keys', 'alternate'],
-    test: (lab) =>
-      withKeys(lab, [lab.target], async ({ owner, other }) => {
-        const keys = await owner.list(lab.target)
+    test: (testbed) =>
+      withKeys(testbed, [testbed.target], async ({ owner, other }) => {
+        const keys = await owner.list(testbed.target)
         assert.deepEqual(classesOf(keys), ['private-key', 'public-key', 'secret-key'])
         for (const key of keys) {
           assert.equal(key.owner, owner.user.name)
           assert.deepEqual([key.checkValue !== null, key.isOnEveryHsm], [true, true])
         }
-        assert.deepEqual(classesOf(await other.list(lab.target)), ['public-key'])
+        assert.deepEqual(classesOf(await other.list(testbed.target)), ['public-key'])
       }),
   },
   {
@@ -32,10 +39,10 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
     basis: 'documented: key share, key list',
     otherwise: "lockstep can't tell whether the other user has every key.",
     neededBy: ['alternate'],
-    test: (lab) =>
-      withKeys(lab, [lab.target], async ({ owner, other, share }) => {
+    test: (testbed) =>
+      withKeys(testbed, [testbed.target], async ({ owner, other, share }) => {
         await share()
-        const [owned, seen] = [await owner.list(lab.target), await other.list(lab.target)]
+        const [owned, seen] = [await owner.list(testbed.target), await other.list(testbed.target)]
         assert.deepEqual(
           seen.map(({ reference }) => reference),
           owned.map(({ reference }) => reference),
@@ -50,12 +57,15 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
     basis: "assumed: key share doesn't mention it",
     otherwise: 'Repeating a share that only some HSMs have can damage it.',
     neededBy: ['alternate'],
-    test: (lab) =>
-      withKeys(lab, [lab.target], async ({ owner, other, share }) => {
+    test: (testbed) =>
+      withKeys(testbed, [testbed.target], async ({ owner, other, share }) => {
         const shared = await share()
-        const before = [await owner.list(lab.target), await other.list(lab.target)]
-        for (const key of shared) await owner.keys.share(lab.target, key, other.user, SEND)
-        assert.deepEqual([await owner.list(lab.target), await other.list(lab.target)], before)
+        const before = [await owner.list(testbed.target), await other.list(testbed.target)]
+        for (const key of shared) await owner.keys.share(testbed.target, key, other.user, SEND)
+        assert.deepEqual(
+          [await owner.list(testbed.target), await other.list(testbed.target)],
+          before,
+        )
       }),
   },
   {
@@ -65,13 +75,16 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
       'assumed: key replicate documents the command and both logins, but shows only an AES key, and not its original',
     otherwise: "lockstep doesn't recognize a copy, and copies the key again in every run.",
     neededBy: ['keys'],
-    test: (lab) =>
-      withKeys(lab, [lab.target, lab.clone], async ({ owner }) => {
-        const originals = await owner.list(lab.target)
+    test: (testbed) =>
+      withKeys(testbed, [testbed.target, testbed.clone], async ({ owner }) => {
+        const originals = await owner.list(testbed.target)
         assert.equal(originals.length, 3)
         for (const key of originals)
-          assertDone(await owner.keys.replicate(lab.target, lab.clone, key, SEND))
-        assert.deepEqual((await owner.list(lab.clone)).map(comparable), originals.map(comparable))
+          assertDone(await owner.keys.replicate(testbed.target, testbed.clone, key, SEND))
+        assert.deepEqual(
+          (await owner.list(testbed.clone)).map(comparable),
+          originals.map(comparable),
+        )
       }),
   },
   {
@@ -80,11 +93,11 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
     basis: 'assumed: key replicate says only that those users must exist on the clone',
     otherwise: "Users with whom a key is shared can't use its copy.",
     neededBy: ['keys'],
-    test: (lab) =>
-      withKeys(lab, [lab.target, lab.clone], async ({ other, share, replicate }) => {
+    test: (testbed) =>
+      withKeys(testbed, [testbed.target, testbed.clone], async ({ other, share, replicate }) => {
         await share()
         await replicate()
-        assert.deepEqual(classesOf(await other.list(lab.clone)), [
+        assert.deepEqual(classesOf(await other.list(testbed.clone)), [
           'private-key',
           'public-key',
           'secret-key',
@@ -97,11 +110,12 @@ export const KEY_ASSUMPTIONS: readonly Assumption<HsmLab>[] = [
     basis: 'assumed: AWS documents only the failure if another key has that reference',
     otherwise: 'Repeating an incomplete copy leaves two keys with the same label.',
     neededBy: ['keys'],
-    test: (lab) =>
-      withKeys(lab, [lab.target, lab.clone], async ({ owner, replicate }) => {
+    test: (testbed) =>
+      withKeys(testbed, [testbed.target, testbed.clone], async ({ owner, replicate }) => {
         const originals = await replicate()
-        for (const key of originals) await owner.keys.replicate(lab.target, lab.clone, key, SEND)
-        assert.deepEqual(await owner.list(lab.clone), originals)
+        for (const key of originals)
+          await owner.keys.replicate(testbed.target, testbed.clone, key, SEND)
+        assert.deepEqual(await owner.list(testbed.clone), originals)
       }),
   },
 ]
@@ -129,15 +143,15 @@ interface KeyLab {
  * The lab deletes the keys before the users, since a user who owns keys can't be deleted.
  */
 async function withKeys(
-  lab: HsmLab,
+  testbed: HsmTestbed,
   targets: Target[],
   check: (keyLab: KeyLab) => Promise<void>,
 ): Promise<void> {
-  const { target } = lab
-  const [ownerCredential, otherCredential] = await createUsers(lab, targets)
+  const { target } = testbed
+  const [ownerCredential, otherCredential] = await createUsers(testbed, targets)
   const label = `${ownerCredential.user.name}_key`
-  const owner = await openAs(lab, targets, ownerCredential, label)
-  const other = await openAs(lab, targets, otherCredential, label)
+  const owner = await openAs(testbed, targets, ownerCredential, label)
+  const other = await openAs(testbed, targets, otherCredential, label)
 
   async function share(): Promise<TokenKey[]> {
     const keys = (await owner.list(target)).filter(({ keyClass }) => keyClass !== 'public-key')
@@ -146,11 +160,12 @@ async function withKeys(
   }
   async function replicate(): Promise<TokenKey[]> {
     const keys = await owner.list(target)
-    for (const key of keys) requireDone(await owner.keys.replicate(target, lab.clone, key, SEND))
+    for (const key of keys)
+      requireDone(await owner.keys.replicate(target, testbed.clone, key, SEND))
     return keys
   }
 
-  for (const one of targets) lab.defer(() => deleteKeys(lab, one, ownerCredential, label))
+  for (const one of targets) testbed.defer(() => deleteKeys(testbed, one, ownerCredential, label))
   for (const command of [
     `key generate-symmetric aes --label ${label} --key-length-bytes 32`,
     `key generate-asymmetric-pair ec --curve secp256r1 --public-label ${label} --private-label ${label} --private-attributes id=0x01`,
@@ -159,25 +174,33 @@ async function withKeys(
   await check({ owner, other, share, replicate })
 }
 
-async function createUsers(lab: HsmLab, targets: Target[]): Promise<[Credential, Credential]> {
-  const admin = await lab.openAsAdmin(targets)
+async function createUsers(
+  testbed: HsmTestbed,
+  targets: Target[],
+): Promise<[Credential, Credential]> {
+  const admin = await testbed.openAsAdmin(targets)
   const credentials: [Credential, Credential] = [
-    await lab.createUser(admin),
-    await lab.createUser(admin),
+    await testbed.createUser(admin),
+    await testbed.createUser(admin),
   ]
-  const rows = await admin.listUsers(lab.target)
+  const rows = await admin.listUsers(testbed.target)
   for (const { user } of credentials) {
     const row = findUser(rows, user)
     if (row === undefined) throw new Error(`${user.name} isn't listed.`)
     for (const clone of targets.slice(1))
-      requireDone(await admin.replicate(lab.target, clone, row, SEND))
+      requireDone(await admin.replicate(testbed.target, clone, row, SEND))
   }
   return credentials
 }
 
-async function openAs(lab: HsmLab, targets: Target[], credential: Credential, label: string) {
-  const session = await lab.open(targets)
-  for (const target of targets) await logInToLab(session, target, credential)
+async function openAs(
+  testbed: HsmTestbed,
+  targets: Target[],
+  credential: Credential,
+  label: string,
+) {
+  const session = await testbed.open(targets)
+  for (const target of targets) await logInToTestbed(session, target, credential)
   const keys = session.keys as KeyCommands
   async function list(target: Target): Promise<TokenKey[]> {
     const own = (await keys.list(target)).filter((key) => key.label === label)
@@ -192,13 +215,13 @@ const KEY_REFERENCES = z.object({
 
 /** This uses neither the test's session nor the driver's listing, since either may be what has failed. */
 async function deleteKeys(
-  lab: HsmLab,
+  testbed: HsmTestbed,
   target: Target,
   owner: Credential,
   label: string,
 ): Promise<void> {
-  const session = await lab.open([target])
-  await logInToLab(session, target, owner)
+  const session = await testbed.open([target])
+  await logInToTestbed(session, target, owner)
   const page = await runCli(session, target, `key list --filter attr.label=${label}`)
   for (const key of parseOutput(KEY_REFERENCES, page, '"key list" printed an unknown format')
     .matched_keys)

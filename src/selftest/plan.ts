@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { type Aws, findCaller } from '../aws/aws.js'
-import { LockstepError, orError, tryOrNull } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, tryOrNull } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import { requireActive } from '../core/model/active.js'
 import { requireClones } from '../core/model/clones.js'
@@ -14,9 +14,9 @@ import { readSettingsFile } from '../family/settings/settings-file.js'
 import { chooseUtility } from '../hsm/client-config/installation.js'
 import type { Assumption } from './assumption.js'
 import { HSM_ASSUMPTIONS } from './hsm-assumptions.js'
-import type { HsmLab, TestClusters } from './hsm-testbed.js'
+import type { HsmTestbed, TestClusters } from './hsm-testbed.js'
 import { SECRET_ASSUMPTIONS } from './secret-assumptions.js'
-import type { SecretLab, TestRegions } from './secret-testbed.js'
+import type { SecretTestbed, TestRegions } from './secret-testbed.js'
 
 /** The flags of `selftest` that decide what is tested. */
 interface Choices {
@@ -37,8 +37,8 @@ export interface SelftestPlan {
   readonly families: readonly string[]
   /** The names of all test users and keys begin with this. */
   readonly prefix: string
-  readonly hsmTests: readonly Assumption<HsmLab>[]
-  readonly secretTests: readonly Assumption<SecretLab>[]
+  readonly hsmTests: readonly Assumption<HsmTestbed>[]
+  readonly secretTests: readonly Assumption<SecretTestbed>[]
 }
 
 /** @throws {LockstepError} `USAGE`, `CLUSTER_UNUSABLE`, `NOT_A_CLONE`, and as `findClusters` does */
@@ -103,7 +103,7 @@ export async function findClusters(
 
 /** The selftest needs no settings, so a missing or invalid file is no error. */
 async function findFamilies(clusters: TestClusters): Promise<string[]> {
-  const file = await orError(readSettingsFile(undefined))
+  const file = await catchExpected(readSettingsFile(undefined))
   if (file instanceof LockstepError) return []
   const ids = clusters.map(({ clusterId }) => clusterId)
   return file.names.filter((name) =>

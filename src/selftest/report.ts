@@ -1,7 +1,7 @@
 // The file of `selftest --out`. It's meant for a public issue, and has all that a replay needs.
 
 import { stringify } from 'yaml'
-import { cached } from '../core/collections.js'
+import { getOrCreate } from '../core/collections.js'
 import type { LockstepError } from '../core/errors/errors.js'
 import type { Cluster, Hsm } from '../core/model/cluster.js'
 import type { UtilityName } from '../core/model/utility.js'
@@ -150,6 +150,6 @@ function prepareForPublic(report: SelftestReport): unknown {
   const objects = new Map<string, unknown>()
   return JSON.parse(JSON.stringify(report), (_, value) => {
     if (typeof value === 'string') return anonymize(value)
-    return Array.isArray(value) ? value : cached(objects, JSON.stringify(value), () => value)
+    return Array.isArray(value) ? value : getOrCreate(objects, JSON.stringify(value), () => value)
   })
 }

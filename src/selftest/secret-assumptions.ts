@@ -5,14 +5,14 @@ import { hasCode } from '../core/errors/errors.js'
 import { sha256Hex } from '../core/sha256.js'
 import { Secret } from '../core/text/secret.js'
 import type { Assumption } from './assumption.js'
-import type { SecretLab } from './secret-testbed.js'
+import type { SecretTestbed } from './secret-testbed.js'
 
 const RACES = 5
 /** The commands that keep a state in Secrets Manager. */
 const WITH_STATE = ['check', 'change', 'alternate', 'keys'] as const
 
 /** What lockstep assumes about Secrets Manager. The sources are pages of its API reference. */
-export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
+export const SECRET_ASSUMPTIONS: readonly Assumption<SecretTestbed>[] = [
   {
     id: 'empty-secret',
     claim: 'A secret can exist without a value',
@@ -20,12 +20,12 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     otherwise: "lockstep can't use the secrets that init creates.",
     neededBy: WITH_STATE,
     isPrerequisite: true,
-    async test(lab) {
-      const secret = await lab.create()
+    async test(testbed) {
+      const secret = await testbed.create()
       assert.equal(await secret.read(), null)
       assert.equal((await secret.describe()).isEmpty, true)
       await secret.put(version(1, 'first'))
-      assert.equal(await lab.textOf(secret), 'first')
+      assert.equal(await testbed.textOf(secret), 'first')
       assert.equal((await secret.describe()).isEmpty, false)
     },
   },
@@ -35,11 +35,11 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'assumed: PutSecretValue documents the ID, but no time',
     otherwise: 'A run can go on after another run has taken over from it.',
     neededBy: WITH_STATE,
-    async test(lab) {
-      const secret = await lab.create()
+    async test(testbed) {
+      const secret = await testbed.create()
       for (const next of [version(1, 'first'), version(2, 'second')]) {
         await secret.put(next)
-        assert.equal(await lab.textOf(secret), next.text.reveal())
+        assert.equal(await testbed.textOf(secret), next.text.reveal())
         assert.equal((await secret.read())?.id, next.id)
       }
     },
@@ -50,11 +50,11 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'documented: PutSecretValue',
     otherwise: "Two runs can overwrite each other's state, and lose a password.",
     neededBy: WITH_STATE,
-    async test(lab) {
-      const secret = await lab.create()
+    async test(testbed) {
+      const secret = await testbed.create()
       for (const token of [1, 2, 3]) await secret.put(version(token, `text ${token}`))
       for (const token of [3, 2, 1]) assert.equal(await secret.put(version(token, 'other')), false)
-      assert.equal(await lab.textOf(secret), 'text 3')
+      assert.equal(await testbed.textOf(secret), 'text 3')
     },
   },
   {
@@ -63,13 +63,13 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'assumed: PutSecretValue says nothing of races',
     otherwise: 'Two runs that start together can both change the HSMs.',
     neededBy: WITH_STATE,
-    async test(lab) {
-      const secret = await lab.create()
+    async test(testbed) {
+      const secret = await testbed.create()
       for (let race = 1; race <= RACES; race++) {
         const texts = [...'abc'].map((writer) => `${writer}${race}`)
         const hasWon = await Promise.all(texts.map((text) => secret.put(version(race, text))))
         const winners = texts.filter((_, index) => hasWon[index])
-        assert.deepEqual(winners, [await lab.textOf(secret)])
+        assert.deepEqual(winners, [await testbed.textOf(secret)])
       }
     },
   },
@@ -79,12 +79,12 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'documented: PutSecretValue',
     otherwise: 'A retry can bring an outdated state or password back.',
     neededBy: WITH_STATE,
-    async test(lab) {
-      const secret = await lab.create()
+    async test(testbed) {
+      const secret = await testbed.create()
       for (const token of [1, 2, 3]) await secret.put(version(token, `text ${token}`))
       for (const token of [3, 2, 1]) {
         assert.equal(await secret.put(version(token, `text ${token}`)), true)
-        assert.equal(await lab.textOf(secret), 'text 3')
+        assert.equal(await testbed.textOf(secret), 'text 3')
       }
     },
   },
@@ -94,12 +94,12 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: "seen: Terraform's users report InvalidRequestException",
     otherwise: "lockstep's test for write access can damage an empty secret.",
     neededBy: WITH_STATE,
-    async test(lab) {
-      const secret = await lab.create()
-      const client = await lab.aws.secretsManager(secret.scope)
+    async test(testbed) {
+      const secret = await testbed.create()
+      const client = await testbed.aws.secretsManager(secret.scope)
       await assert.rejects(client.send(new PutSecretValueCommand({ SecretId: secret.name })))
       await assert.doesNotReject(secret.requireWritable(null))
-      assert.equal(await lab.textOf(secret), undefined)
+      assert.equal(await testbed.textOf(secret), undefined)
     },
   },
   {
@@ -108,10 +108,10 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'assumed: AWS documents no order',
     otherwise: 'lockstep notices a missing permission too late, after a login or a change.',
     neededBy: WITH_STATE,
-    async test(lab) {
-      const secret = await lab.create()
+    async test(testbed) {
+      const secret = await testbed.create()
       await secret.put(version(1, 'first'))
-      await lab.denyWrites(secret)
+      await testbed.denyWrites(secret)
       const isDenied = await secret.put(version(2, 'second')).then(
         () => false,
         (error) => hasCode(error, 'AWS_DENIED'),
@@ -127,8 +127,8 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'documented: DescribeSecret',
     otherwise: 'lockstep can overlook that two Regions share a secret, and break one of them.',
     neededBy: ['check', 'change', 'alternate'],
-    async test(lab) {
-      const { primary, replica } = await lab.createReplicated()
+    async test(testbed) {
+      const { primary, replica } = await testbed.createReplicated()
       const { primaryRegion, replicas } = await primary.describe()
       assert.equal(primaryRegion, null)
       assert.deepEqual(replicas, [{ region: replica.scope.region, status: 'InSync' }])
@@ -141,13 +141,13 @@ export const SECRET_ASSUMPTIONS: readonly Assumption<SecretLab>[] = [
     basis: 'documented: StopReplicationToReplica',
     otherwise: 'If lockstep tells you to promote a replica, create a separate secret instead.',
     neededBy: [],
-    async test(lab) {
-      const { primary, replica } = await lab.createReplicated()
-      await lab.promote(replica)
+    async test(testbed) {
+      const { primary, replica } = await testbed.createReplicated()
+      await testbed.promote(replica)
       assert.equal((await replica.describe()).primaryRegion, null)
-      assert.equal(await lab.textOf(replica), 'first')
+      assert.equal(await testbed.textOf(replica), 'first')
       await assert.doesNotReject(replica.put(version(2, 'second')))
-      assert.equal(await lab.textOf(primary), 'first')
+      assert.equal(await testbed.textOf(primary), 'first')
     },
   },
 ]

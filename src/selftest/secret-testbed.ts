@@ -10,9 +10,9 @@ import {
 import type { Aws, AwsScope } from '../aws/aws.js'
 import { awsError } from '../aws/errors.js'
 import { AwsSecret } from '../aws/secret.js'
-import { hasCode, LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
 import { formatList } from '../core/text/format.js'
-import { type Lab, Skipped } from './assumption.js'
+import { Skipped, type Testbed } from './assumption.js'
 
 /** The names of all test secrets begin with this. */
 export const SECRET_PREFIX = 'lockstep-selftest/'
@@ -35,7 +35,7 @@ const DENY_PUTS = JSON.stringify({
 export type TestRegions = readonly [AwsScope, ...AwsScope[]]
 
 /** Makes the throwaway secrets of one test, and touches no others. */
-export class SecretLab implements Lab {
+export class SecretTestbed implements Testbed {
   /** A secret is added before the request that creates it, since its answer may get lost. */
   readonly created = new Set<AwsSecret>()
 
@@ -93,7 +93,9 @@ export class SecretLab implements Lab {
   /** Deletes the secrets without a recovery window, and a primary before its former replica. */
   async cleanUp(): Promise<void> {
     for (const secret of this.created) {
-      const error = await orError(this.#delete(secret).catch(() => this.#deleteWithReplica(secret)))
+      const error = await catchExpected(
+        this.#delete(secret).catch(() => this.#deleteWithReplica(secret)),
+      )
       if (error) {
         const left = formatList([...this.created].map(({ label }) => label))
         throw new LockstepError(error.code, error.text, `Delete ${left}.`)
@@ -135,7 +137,7 @@ export class SecretLab implements Lab {
         RemoveReplicaRegions: replicas.map(({ region }) => region),
       })
       // This may fail for a replica that was just promoted. That one leaves the list by itself.
-      await orError(
+      await catchExpected(
         this.#call(secret, 'RemoveRegionsFromReplication', (client) => client.send(command)),
       )
       await this.wait(REPLICA_REMOVAL_MS)

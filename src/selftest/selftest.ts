@@ -4,8 +4,8 @@ import type { Aws } from '../aws/aws.js'
 import { hasCode, type LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import { systemClock } from '../core/io/clock.js'
-import { type ShieldedOperator, withShield } from '../core/io/interrupt-guard.js'
-import type { Operator } from '../core/io/io.js'
+import { type GuardedIo, withInterruptGuard } from '../core/io/interrupt-guard.js'
+import type { Io } from '../core/io/io.js'
 import { waitFor } from '../core/io/wait.js'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { AdminPasswords } from '../family/context/admin-passwords.js'
@@ -14,20 +14,20 @@ import { PORTS } from '../hsm/client-config/installation.js'
 import { findProgram } from '../hsm/driver/program.js'
 import { findUnreachable } from '../hsm/driver/routes.js'
 import { openClient } from '../hsm/open-client.js'
-import { type Assumption, CANCELED, type Lab, type Observation, runTest } from './assumption.js'
-import { HsmLab, type Surroundings, type TestClusters } from './hsm-testbed.js'
+import { type Assumption, CANCELED, type Observation, runTest, type Testbed } from './assumption.js'
+import { HsmTestbed, type TestbedDependencies, type TestClusters } from './hsm-testbed.js'
 import { findClusters, type SelftestPlan } from './plan.js'
 import { Recording } from './report.js'
-import { SecretLab } from './secret-testbed.js'
+import { SecretTestbed } from './secret-testbed.js'
 import { judge, type SelftestResult, type TestResult } from './verdict.js'
 
 interface SelftestOptions {
   readonly aws: Aws
-  readonly operator: Operator
+  readonly io: Io
   readonly admin: HsmUserRef
   readonly adminPasswords: readonly AdminPasswordFlag[]
   /** Null if nobody is there to ask, which skips the tests that have a manual step. */
-  readonly askPerson: Surroundings['askPerson'] | null
+  readonly askPerson: TestbedDependencies['askPerson'] | null
   onStart(assumption: Assumption, position: number): void
   onEnd(result: TestResult): void
 }
@@ -36,7 +36,7 @@ interface SelftestOptions {
 export class SelftestRun {
   /** Collects what `--out` writes. */
   readonly recording = new Recording()
-  readonly #operator: ShieldedOperator
+  readonly #io: GuardedIo
   readonly #tests: TestResult[] = []
   readonly #chores: Step[] = []
   readonly #cleanUpErrors: LockstepError[] = []
@@ -46,7 +46,7 @@ export class SelftestRun {
     private readonly plan: SelftestPlan,
     private readonly options: SelftestOptions,
   ) {
-    this.#operator = withShield(options.operator)
+    this.#io = withInterruptGuard(options.io)
     this.#clusters = plan.clusters
   }
 
@@ -59,11 +59,11 @@ export class SelftestRun {
     if (hsmTests.length > 0) await this.#testHsms()
     await this.#runInTurn(
       secretTests,
-      () => new SecretLab(this.options.aws, regions, (ms) => this.#wait(ms)),
+      () => new SecretTestbed(this.options.aws, regions, (ms) => this.#wait(ms)),
     )
     return judge(utility, {
       tests: this.#tests,
-      canceled: this.#operator.wasInterrupted,
+      canceled: this.#io.wasInterrupted,
       cleanUpErrors: this.#cleanUpErrors,
       chores: this.#chores,
     })
@@ -73,19 +73,19 @@ export class SelftestRun {
     const { plan, recording } = this
     const clientOptions = {
       utility: plan.utility,
-      operator: this.#operator,
+      io: this.#io,
       listed: () => this.#clusters,
       transcript: recording.transcript,
     }
     await findProgram(clientOptions)
-    const surroundings: Surroundings = {
+    const surroundings: TestbedDependencies = {
       client: await openClient(clientOptions),
       async reloadClient() {
         this.client = await openClient(clientOptions)
       },
       isCutOff: async (target) =>
         (await findUnreachable([target], PORTS[plan.utility], [])) !== null,
-      operator: this.#operator,
+      io: this.#io,
       adminOf: await this.#readAdminPasswords(),
       readClusters: () => this.#readClusters(),
       askPerson: async (step) => (await this.options.askPerson?.(step)) ?? false,
@@ -93,13 +93,13 @@ export class SelftestRun {
     await this.#runInTurn(plan.hsmTests, ({ id }) => {
       const prefix = `${plan.prefix}${this.#tests.length}_`
       recording.beginTest({ id, prefix, admin: this.options.admin.name }, this.#clusters)
-      return new HsmLab(surroundings, this.#clusters, prefix)
+      return new HsmTestbed(surroundings, this.#clusters, prefix)
     })
     // If the utility can't start, the first test has said so.
     recording.utilityVersion = await surroundings.client.version().catch(() => null)
   }
 
-  async #runInTurn<L extends Lab>(
+  async #runInTurn<L extends Testbed>(
     assumptions: readonly Assumption<L>[],
     openLab: (assumption: Assumption<L>) => L,
   ): Promise<void> {
@@ -111,17 +111,17 @@ export class SelftestRun {
         continue
       }
       this.options.onStart(assumption, this.#tests.length + 1)
-      const lab = openLab(assumption)
-      const { observation, cleanUpError } = await runTest(assumption, lab, this.#operator)
+      const testbed = openLab(assumption)
+      const { observation, cleanUpError } = await runTest(assumption, testbed, this.#io)
       this.#add(assumption, observation)
-      this.#chores.push(...(lab.chores ?? []))
+      this.#chores.push(...(testbed.chores ?? []))
       if (cleanUpError) this.#cleanUpErrors.push(cleanUpError)
       if (cleanUpError || blocksLaterTests(assumption, observation)) blockedBy = assumption.id
     }
   }
 
   #findReasonToSkip({ manualStep }: Assumption, blockedBy: string | null): Observation | null {
-    if (this.#operator.wasInterrupted) return CANCELED
+    if (this.#io.wasInterrupted) return CANCELED
     if (blockedBy) return { outcome: 'skipped', reason: `the test "${blockedBy}" had an error` }
     if (manualStep && this.options.askPerson === null)
       return { outcome: 'skipped', reason: '--yes leaves out the steps that need you' }
@@ -135,8 +135,8 @@ export class SelftestRun {
   }
 
   /** Reads the passwords before the first test, so that no prompt comes in the middle of one. */
-  async #readAdminPasswords(): Promise<Surroundings['adminOf']> {
-    const { aws, operator, admin, adminPasswords } = this.options
+  async #readAdminPasswords(): Promise<TestbedDependencies['adminOf']> {
+    const { aws, io, admin, adminPasswords } = this.options
     const clusters = this.plan.clusters.map(({ clusterId, region, profile }) => ({
       clusterId,
       region,
@@ -146,7 +146,7 @@ export class SelftestRun {
     }))
     const passwords = new AdminPasswords('test cluster', clusters, adminPasswords, {
       aws,
-      operator,
+      io,
     })
     for (const cluster of clusters) await passwords.read(cluster)
     return async ({ clusterId }) => {
@@ -170,10 +170,10 @@ export class SelftestRun {
 
   /** Gives Secrets Manager time to become consistent. The simulator needs none. */
   async #wait(ms: number): Promise<void> {
-    const operator = this.#operator
+    const io = this.#io
     const limitMs = this.plan.simulated ? 0 : ms
-    await waitFor({ clock: systemClock, operator }, { what: 'Secrets Manager to settle', limitMs })
-    throwIfInterrupted(operator.signal)
+    await waitFor({ clock: systemClock, io }, { what: 'Secrets Manager to settle', limitMs })
+    throwIfInterrupted(io.signal)
   }
 }
 

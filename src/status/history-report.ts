@@ -1,7 +1,7 @@
 import { type LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import type { Skip } from '../core/model/skip.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { HistoryEntry } from '../family/regions/history-entries.js'
 import { readStatus } from './status-report.js'
 
@@ -22,9 +22,9 @@ export interface HistoryReport {
  * Reads a family's history from its Regions' states. It connects to no HSM.
  * @throws {LockstepError} `USAGE` for a wrong `skip`, `INTERRUPTED`, or a Region's error if none can be read
  */
-export async function readHistory(family: OpenFamily, skip?: Skip): Promise<HistoryReport> {
+export async function readHistory(family: FamilyContext, skip?: Skip): Promise<HistoryReport> {
   const { history, regions } = await readStatus(family, skip)
-  throwIfInterrupted(family.operator.signal)
+  throwIfInterrupted(family.io.signal)
   const leftOut = regions.flatMap(({ region, state, error }) =>
     state === 'lost' || state === 'skipped' || state === 'unknown' ? { region, state, error } : [],
   )

@@ -1,18 +1,18 @@
 import {
+  catchExpected,
   hasCode,
   LockstepError,
-  orError,
   throwIfInterrupted,
   withoutErrors,
 } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import { Skip } from '../core/model/skip.js'
 import type { Families } from '../family/context/families.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import { readFamily } from '../family/regions/read-family.js'
 import type { Status } from '../family/regions/status.js'
-import { describeFamily } from '../family/regions/status.js'
+import { computeStatus } from '../family/regions/status.js'
 
 /** A family's status, with its one next step. */
 export interface StatusWithStep extends Status {
@@ -36,8 +36,8 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
   let simulated = false
   const ends = await chosen.readEach(async (family, skip) => {
     const status = await readStatus(family, skip)
-    throwIfInterrupted(family.operator.signal)
-    if ((await orError(family.aws.isSimulated(family.settings.members[0]))) === true)
+    throwIfInterrupted(family.io.signal)
+    if ((await catchExpected(family.aws.isSimulated(family.settings.members[0]))) === true)
       simulated = true
     return status
   })
@@ -56,9 +56,9 @@ export async function readStatusReport(chosen: Families): Promise<StatusReport> 
  * @throws {LockstepError} `USAGE` for a wrong `skip`
  */
 export async function readStatus(
-  family: OpenFamily,
+  family: FamilyContext,
   given = Skip.NOTHING,
 ): Promise<StatusWithStep> {
   const { allRegions, skip } = await readFamily(family, given)
-  return { ...describeFamily(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
+  return { ...computeStatus(family, allRegions, skip), next: nextStep(family, allRegions, skip) }
 }

@@ -1,5 +1,5 @@
 import { groupBy } from '../core/collections.js'
-import { LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, LockstepError } from '../core/errors/errors.js'
 import type { RegionName } from '../core/ids.js'
 import {
   findUser,
@@ -49,7 +49,7 @@ export class ActingAdmins {
     private readonly clones: OpenClones,
     private readonly options: AdminOptions,
   ) {
-    const { family, operator, aws } = clones
+    const { family, io, aws } = clones
     const clusters = clones.clusters.map((cluster) => this.clusterOf(cluster))
     const name =
       family?.settings.name ??
@@ -59,7 +59,7 @@ export class ActingAdmins {
         1,
       )
     const adminPasswords = new AdminPasswords(name, clusters, options.adminPasswords ?? [], {
-      operator,
+      io,
       aws,
       init: family?.command('init'),
     })
@@ -180,7 +180,7 @@ export class ActingAdmins {
   async forgetRefusalOf(user: HsmUserRef, target: Target): Promise<void> {
     if (user.type === 'CU') return
     const cluster = { ...this.clusterOf(target), admin: user }
-    await orError(clearAdminRefusal(this.clones.family, cluster))
+    await catchExpected(clearAdminRefusal(this.clones.family, cluster))
   }
 }
 

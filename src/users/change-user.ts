@@ -5,21 +5,21 @@ import { isDeepStrictEqual } from 'node:util'
 import { accountOf } from '../aws/arn.js'
 import { type AwsScope, findCaller } from '../aws/aws.js'
 import {
+  catchExpected,
   LockstepError,
   Message,
-  orError,
   Quotation,
   throwIfInterrupted,
 } from '../core/errors/errors.js'
 import { rerunStep } from '../core/io/io.js'
-import { withSecondTry } from '../core/io/reprompt.js'
+import { withReprompt } from '../core/io/reprompt.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import { stepAfterFailedWrite } from '../family/next-step/user-steps.js'
-import type { Ending, EndingSummary } from '../family/results/command-result.js'
+import type { CommandResult, ResultSummary } from '../family/results/command-result.js'
 import {
-  type CommandResult,
   type HsmSession,
   isRefusedAsLoggedIn,
+  type UtilityResult,
   type WriteOptions,
 } from '../hsm/api/hsm-client.js'
 import { SessionPool } from '../hsm/api/session-pool.js'
@@ -66,7 +66,7 @@ export interface UserPlan {
 type Sent = Record<TargetId, 'unknown' | 'confirmed' | 'verified' | 'accepted'>
 
 /** The result of a change. If an error occurs before the first write, it's thrown instead. */
-export interface UserResult extends EndingSummary, Pick<Ending, 'next'> {
+export interface UserResult extends ResultSummary, Pick<CommandResult, 'next'> {
   readonly plan: UserPlan
   readonly sent: Sent
 }
@@ -114,8 +114,8 @@ export async function changeUser(
   request: UserRequest,
   planChange: (sessions: SessionPool, admins: ActingAdmins) => Promise<UserChange>,
 ): Promise<UserResult> {
-  const { client, operator } = clones
-  const sessions = new SessionPool(client, operator)
+  const { client, io } = clones
+  const sessions = new SessionPool(client, io)
   const admins = new ActingAdmins(clones, request)
   try {
     const { plan, prepare } = await planChange(sessions, admins)
@@ -127,30 +127,30 @@ export async function changeUser(
     const write = await prepare()
     const written = writtenTargets(plan)
 
-    const session = await withSecondTry(operator, async (typo) => {
+    const session = await withReprompt(io, async (typo) => {
       if (typo) admins.forgetPasswords()
       // After a typo, the admin may still be logged in on some HSMs.
       await sessions.close()
       const targets = [plan.from ?? [], written].flat()
       for (const target of targets) await admins.readPasswords(target)
-      operator.report({ type: 'phase-started', phase: 'prepare' })
+      io.report({ type: 'phase-started', phase: 'prepare' })
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const now = await planChange(sessions, admins)
       requireSamePlan(clones, plan, now.plan)
-      askBeforeLastLogins(operator, now.session)
+      askBeforeLastLogins(io, now.session)
       await admins.logIn(now.session, targets)
       return now.session
     })
 
-    operator.report({ type: 'phase-started', phase: 'set' })
+    io.report({ type: 'phase-started', phase: 'set' })
     const sent: Sent = {}
     for (const [index, target] of written.entries()) {
       const options = writeOptions(clones, plan.user, target, sent)
-      const error = await orError(write({ target, session, admins, options, sent }))
+      const error = await catchExpected(write({ target, session, admins, options, sent }))
       if (!error) continue
       if (Object.keys(sent).length === 0) throw error
       const left = written.slice(index).map(({ id }) => id)
-      const next = stepAfterFailedWrite(operator, plan.user, error, left)
+      const next = stepAfterFailedWrite(io, plan.user, error, left)
       return { outcome: 'partial', error, changed: true, plan, sent, next }
     }
     return { outcome: 'done', error: null, changed: true, plan, sent, next: null }
@@ -168,7 +168,7 @@ export function writtenTargets({ to }: Pick<UserPlan, 'to'>): Target[] {
 export function unconfirmedError(
   target: Target,
   { name }: HsmUserRef,
-  answer: Exclude<CommandResult, { kind: 'done' }>,
+  answer: Exclude<UtilityResult, { kind: 'done' }>,
 ): LockstepError {
   const where = formatTarget(target)
   const words = new Quotation(answer.text)
@@ -197,28 +197,28 @@ export async function planContext(
   }
 }
 
-function requireSamePlan({ operator }: OpenClones, confirmed: UserPlan, now: UserPlan): void {
+function requireSamePlan({ io }: OpenClones, confirmed: UserPlan, now: UserPlan): void {
   const [before, after] = [confirmed, now].map(({ user, from, to }) => [
     [formatUser(user), user.userId],
     from,
     to,
   ])
   if (isDeepStrictEqual(before, after)) return
-  const remedy = rerunStep(operator, 'See the new plan')
+  const remedy = rerunStep(io, 'See the new plan')
   throw new LockstepError('IN_USE', 'the users have changed since the plan', remedy)
 }
 
 function writeOptions(
-  { operator }: OpenClones,
+  { io }: OpenClones,
   user: HsmUserRef,
   target: Target,
   sent: Sent,
 ): WriteOptions {
   return {
     async beforeSend(command) {
-      throwIfInterrupted(operator.signal)
+      throwIfInterrupted(io.signal)
       sent[target.id] = 'unknown'
-      operator.report({ type: 'write', command, user: formatUser(user), ...locationOf(target) })
+      io.report({ type: 'write', command, user: formatUser(user), ...locationOf(target) })
     },
   }
 }

@@ -1,16 +1,21 @@
 import pLimit from 'p-limit'
-import { cached } from '../core/collections.js'
+import { getOrCreate } from '../core/collections.js'
 import type { FamilyCommandName, FlagsOf } from '../core/errors/command.js'
 import { LockstepCommand } from '../core/errors/command.js'
-import { LockstepError, orError, throwIfInterrupted, withoutErrors } from '../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  throwIfInterrupted,
+  withoutErrors,
+} from '../core/errors/errors.js'
 import type { ClusterId } from '../core/ids.js'
-import type { Operator } from '../core/io/io.js'
+import type { Io } from '../core/io/io.js'
 import { inactiveError, inactiveHsms } from '../core/model/active.js'
 import { type Cluster, formatClusterRef } from '../core/model/cluster.js'
 import { Skip } from '../core/model/skip.js'
 import type { Secret } from '../core/text/secret.js'
 import { chooseClusters, type NamedClusters } from '../discovery/choose-clusters.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import type { CommandScope } from '../family/next-step/user-steps.js'
 import {
   isSecretName,
@@ -33,9 +38,9 @@ export interface OpenClones extends CommandScope {
    * All families of lockstep.yaml, plus the `admins` of each. Any of their states may hold a user's
    * password.
    */
-  readonly families: readonly OpenFamily[]
-  readonly aws: OpenFamily['aws']
-  readonly operator: Operator
+  readonly families: readonly FamilyContext[]
+  readonly aws: FamilyContext['aws']
+  readonly io: Io
   readonly client: HsmClient
   /** The host's client config, which defines CMU's server IDs. */
   readonly host: HostConfig
@@ -58,7 +63,7 @@ export type PasswordOf = (target: Target) => Promise<Secret>
 interface ClonesOptions {
   readonly skip?: Skip | undefined
   readonly transcript?: Transcript | undefined
-  readonly otherFamilies?: readonly OpenFamily[]
+  readonly otherFamilies?: readonly FamilyContext[]
 }
 
 /**
@@ -67,17 +72,17 @@ interface ClonesOptions {
  * @throws {LockstepError} as `chooseClusters` does
  */
 export async function openClones(
-  from: OpenFamily | NamedClusters,
+  from: FamilyContext | NamedClusters,
   { skip = Skip.NOTHING, transcript, otherFamilies = [] }: ClonesOptions = {},
 ): Promise<OpenClones> {
-  const { aws, operator } = from
+  const { aws, io } = from
   const family = 'settings' in from ? from : null
   const { clusters, listed, omitted } = await chooseClusters(from, skip)
   const client = family
     ? await family.openClient(clusters)
     : await openClient({
         utility: chooseUtility({}, clusters),
-        operator,
+        io,
         listed: () => listed,
         transcript,
       })
@@ -100,7 +105,7 @@ export async function openClones(
     const { region, profile, roleArn } = cluster
     if (family) return family.readPassword(source, which, region)
     const scope = { region, profile: profile ?? undefined, roleArn }
-    return readPassword(source, { ...which, operator, aws, scope })
+    return readPassword(source, { ...which, io, aws, scope })
   }
 
   function passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordOf {
@@ -108,7 +113,7 @@ export async function openClones(
     return ({ clusterId }) => {
       const own = clusters.find((one) => one.clusterId === clusterId)
       const cluster = own && isSecretName(source) ? own : clusters[0]
-      return cached(passwords, cluster, () => read(source, which, cluster))
+      return getOrCreate(passwords, cluster, () => read(source, which, cluster))
     }
   }
 
@@ -116,7 +121,7 @@ export async function openClones(
     family,
     families,
     aws,
-    operator,
+    io,
     client,
     utility: client.utility,
     host,
@@ -138,13 +143,13 @@ export async function openClones(
 export async function listEachTarget(
   clones: OpenClones,
 ): Promise<{ listings: UserListing[]; errors: LockstepError[] }> {
-  const { client, operator, targets, clusters, skip } = clones
+  const { client, io, targets, clusters, skip } = clones
   const inactive = clusters.flatMap((cluster) =>
     inactiveHsms(cluster, skip).map((hsm) => inactiveError(cluster, hsm)),
   )
   const results = await forEachTarget(clones, targets, async (target) => ({
     target,
-    users: await readUsers(client, target, operator.signal),
+    users: await readUsers(client, target, io.signal),
   }))
   const listings = withoutErrors(results)
   const errors = [...results.filter((result) => result instanceof LockstepError), ...inactive]
@@ -157,11 +162,13 @@ export async function listEachTarget(
  * @throws {LockstepError} `INTERRUPTED`
  */
 export async function forEachTarget<T>(
-  { operator }: OpenClones,
+  { io }: OpenClones,
   targets: readonly Target[],
   work: (target: Target) => Promise<T>,
 ): Promise<(T | LockstepError)[]> {
-  const results = await pLimit(UTILITIES_AT_ONCE).map(targets, (target) => orError(work(target)))
-  throwIfInterrupted(operator.signal)
+  const results = await pLimit(UTILITIES_AT_ONCE).map(targets, (target) =>
+    catchExpected(work(target)),
+  )
+  throwIfInterrupted(io.signal)
   return results
 }

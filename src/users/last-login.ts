@@ -2,7 +2,7 @@
 // refusal, so the utility's count of failed logins is all that they can go by.
 
 import { LockstepError } from '../core/errors/errors.js'
-import { type Operator, personAgrees } from '../core/io/io.js'
+import { confirmInteractively, type Io } from '../core/io/io.js'
 import { findUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { HsmSession, UserListing } from '../hsm/api/hsm-client.js'
 import { formatTarget } from '../hsm/api/target.js'
@@ -13,13 +13,13 @@ import { mayLockAtNextFailure } from '../hsm/users/listed-users.js'
  * @throws {LockstepError} `APPROVAL_NEEDED` if the answer is no, or there is no terminal
  */
 export async function confirmLastLogin(
-  operator: Operator,
+  io: Io,
   { target, users }: UserListing,
   user: HsmUserRef,
 ): Promise<void> {
   if (!mayLockAtNextFailure(findUser(users, user))) return
   const risk = `more failed login may lock ${user.name} on ${formatTarget(target)}`
-  if (await personAgrees(operator, `One ${risk}. Log in?`)) return
+  if (await confirmInteractively(io, `One ${risk}. Log in?`)) return
   throw new LockstepError(
     'APPROVAL_NEEDED',
     `one ${risk}, so lockstep didn't log in`,
@@ -31,10 +31,10 @@ export async function confirmLastLogin(
  * Makes a session ask before each last login. It looks at the count each time, since an admin may
  * need several tries.
  */
-export function askBeforeLastLogins(operator: Operator, session: HsmSession): void {
+export function askBeforeLastLogins(io: Io, session: HsmSession): void {
   const login = session.login.bind(session)
   session.login = async (target, user, password, options) => {
-    await confirmLastLogin(operator, { target, users: await session.listUsers(target) }, user)
+    await confirmLastLogin(io, { target, users: await session.listUsers(target) }, user)
     return login(target, user, password, options)
   }
 }

@@ -1,13 +1,13 @@
 // A user is *managed* if a family's state or secret has its password. The `users` commands don't
 // change such a user, and take their next step from the family.
 
-import { LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, LockstepError } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
 import { type HsmUserRef, sameUser } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import type { Skip } from '../core/model/skip.js'
-import type { OpenFamily } from '../family/context/family.js'
+import type { FamilyContext } from '../family/context/family.js'
 import { nextStep } from '../family/next-step/next-step.js'
 import type { TriedListing } from '../family/next-step/user-steps.js'
 import { stepsForUser } from '../family/next-step/user-steps.js'
@@ -66,7 +66,7 @@ export async function nextSteps(
     .filter((one) => !canLogIn(one, user))
     .map(({ target }) => target.region)
   for (const family of clones.families) {
-    if (!(await orError(findHolder(family, user, to)))) continue
+    if (!(await catchExpected(findHolder(family, user, to)))) continue
     const step = await stepOfFamily(family, clones.skip, user, unusableIn, listings)
     return step ? [step] : []
   }
@@ -78,13 +78,13 @@ export async function nextSteps(
  * @param unusableIn the Regions in which the user is missing or locked, or a person wants to change it
  */
 async function stepOfFamily(
-  family: OpenFamily,
+  family: FamilyContext,
   skip: Skip,
   user: HsmUserRef,
   unusableIn: readonly RegionName[],
   tried: readonly TriedListing[] = [],
 ): Promise<Step | null> {
-  const allRegions = await orError(readRegions(family, skip))
+  const allRegions = await catchExpected(readRegions(family, skip))
   if (allRegions instanceof LockstepError) return allRegions.remedy
   const regions = readableRegions(allRegions)
   const published = publishedAnywhere(family.settings, regions)
@@ -112,13 +112,13 @@ async function stepOfFamily(
       command: family.command('check', { skip: skip.names }),
     }
   }
-  const seen = new Map(unusableIn.map((name) => [name, { contact: 'refused' } as const]))
+  const seen = new Map(unusableIn.map((name) => [name, { probe: 'refused' } as const]))
   return nextStep(family, allRegions, skip, { seen, omitsRotation: true })
 }
 
 /** Names the state or secret that has a user's password for these targets, or returns null. */
 async function findHolder(
-  family: OpenFamily,
+  family: FamilyContext,
   user: HsmUserRef,
   to: readonly SyncDestination[],
   from?: Target,
@@ -144,7 +144,7 @@ async function findHolder(
 
 /** Tells whether a repair would have to be given this password, and could take it. */
 function isNewToFamily(
-  { settings }: OpenFamily,
+  { settings }: FamilyContext,
   regions: Region[],
   credential: Credential,
 ): boolean {
@@ -155,7 +155,7 @@ function isNewToFamily(
 }
 
 /** Tells whether this is the alternating user that applications aren't using. */
-function isInactiveUser({ settings }: OpenFamily, regions: Region[], user: HsmUserRef): boolean {
+function isInactiveUser({ settings }: FamilyContext, regions: Region[], user: HsmUserRef): boolean {
   if (!settings.alternate) return false
   const desired = credentialsOf(settings, desiredGeneration(historyOf(regions)))
   const [active] = [...desired, ...publishedAnywhere(settings, regions)]

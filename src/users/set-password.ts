@@ -1,9 +1,9 @@
 // The `users set-password` command, also called `users unlock`: writes a password that a person
 // gives, and verifies it by a login.
 
-import { hasCode, LockstepError, orError } from '../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
-import { personAgrees } from '../core/io/io.js'
+import { confirmInteractively } from '../core/io/io.js'
 import { requireActive } from '../core/model/active.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
@@ -99,8 +99,8 @@ async function confirmSplit(
   const { name } = plan.user
   const refusal = `${formatTarget(refusing)} doesn't accept this password, and isn't being changed`
   if (
-    await personAgrees(
-      clones.operator,
+    await confirmInteractively(
+      clones.io,
       `${refusal}. Set it anyway, so that ${name} may have two passwords?`,
     )
   )
@@ -127,14 +127,14 @@ async function tryOneLeftOut(
   )
   let locked: Target | null = null
   for (const target of new Set([...siblings, ...leftOut])) {
-    const login = await orError(
+    const login = await catchExpected(
       passwordOf(target).then((password) => tryLogin(clones, target, { user, password })),
     )
     if (hasCode(login, 'INTERRUPTED', 'APPROVAL_NEEDED')) throw login
     if (hasCode(login, 'LOGIN_REFUSED')) return target
     if (login instanceof LockstepError) {
       const message = login.text.withPrefix(`Can't try the password on ${target.id}: `)
-      clones.operator.report({ type: 'warning', message })
+      clones.io.report({ type: 'warning', message })
     } else if (login.outcome === 'refused') return target
     else if (login.outcome === 'accepted') return null
     else if (login.outcome === 'locked') locked = target
@@ -240,7 +240,7 @@ async function setAndVerify(
   if (outcome === 'accepted') {
     const type = answer.kind === 'done' ? 'verified' : 'accepted'
     sent[target.id] = type
-    clones.operator.report({ type, user: formatUser(user), ...locationOf(target) })
+    clones.io.report({ type, user: formatUser(user), ...locationOf(target) })
     return admins.forgetRefusalOf(user, target)
   }
   sent[target.id] = 'unknown'
@@ -271,7 +271,7 @@ async function stepAfterWrites(
   }
   if (writtenTargets(plan).length === clones.targets.length) return null
   // The user may be missing or locked on the targets that got no write.
-  const listed = await orError(listEachTarget(clones))
+  const listed = await catchExpected(listEachTarget(clones))
   if (listed instanceof LockstepError) return null
   return stepsForUser(clones, user, listed.listings)[0] ?? null
 }

@@ -1,13 +1,13 @@
 // The `users verify` command: tries a password that a person gives, once on each target.
 
-import { LockstepError, orError, withoutErrors } from '../core/errors/errors.js'
+import { catchExpected, LockstepError, withoutErrors } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import { logIn, refusedError } from '../family/logins/login.js'
 import { type TriedListing, userFlagOf, withSameSecret } from '../family/next-step/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
-import { speaksOfPassword, type UserListing } from '../hsm/api/hsm-client.js'
+import { indicatesBadPassword, type UserListing } from '../hsm/api/hsm-client.js'
 import { formatTarget, type Target } from '../hsm/api/target.js'
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { canLogIn, lacksUser } from '../hsm/users/listed-users.js'
@@ -108,25 +108,25 @@ export function isWrong({ outcome }: { outcome: LoginOutcome }): boolean {
  * @throws {LockstepError} if the target gives no answer that tells whether the password is right
  */
 export async function tryLogin(
-  { client, operator }: OpenClones,
+  { client, io }: OpenClones,
   target: Target,
   credential: Credential,
 ): Promise<TriedLogin> {
   const { user } = credential
-  const session = await client.open([target], operator.signal)
+  const session = await client.open([target], io.signal)
   try {
     const listing = { target, credential, users: await session.listUsers(target) }
     if (!canLogIn(listing, user))
       return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
-    await confirmLastLogin(operator, listing, user)
-    const failure = await logIn(operator, session, target, credential)
+    await confirmLastLogin(io, listing, user)
+    const failure = await logIn(io, session, target, credential)
     if (failure === null) {
-      await orError(session.logout())
+      await catchExpected(session.logout())
       return { ...listing, outcome: 'accepted' }
     }
     const refusal = refusedError(target, credential, failure)
     // A login that failed for another reason must not lead to a step that replaces a password.
-    if (!speaksOfPassword(failure.words)) throw new LockstepError(refusal.code, refusal.text)
+    if (!indicatesBadPassword(failure.words)) throw new LockstepError(refusal.code, refusal.text)
     return { ...listing, outcome: 'refused', refusal }
   } finally {
     await session.close()

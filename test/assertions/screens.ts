@@ -5,14 +5,14 @@ import type { Block } from '../../src/cli/render/blocks.js'
 import { drawLines } from '../../src/cli/render/lines.js'
 import type { CommandName, FlagValues } from '../../src/core/errors/command.js'
 import { formatCommand, isCommand, LockstepCommand } from '../../src/core/errors/command.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import type { Step } from '../../src/core/errors/step.js'
 import { stepLines } from '../../src/core/errors/step.js'
 import { projectPath } from '../harness/project.js'
 
 /** Returns a screen as a pipe gets it. */
 export function textOf(lines: readonly Block[]): string {
-  return drawLines(lines, NO_REPEATED_FLAGS).join('\n')
+  return drawLines(lines, NO_GLOBAL_FLAGS).join('\n')
 }
 
 /**
@@ -33,7 +33,7 @@ export function expectScreen(file: string, screen: string | readonly Block[]): v
 /** Returns the commands of a step, or those among a screen's lines. */
 export function commandsIn(shown: readonly Block[] | Step | null): string[] {
   const lines = shown === null || 'instruction' in shown ? stepLines(shown) : shown
-  return lines.filter(isCommand).map((command) => formatCommand(command, NO_REPEATED_FLAGS))
+  return lines.filter(isCommand).map((command) => formatCommand(command, NO_GLOBAL_FLAGS))
 }
 
 /** Returns a step as a pipe gets it. */
@@ -41,7 +41,7 @@ export function stepText(step: Step | null | undefined): string {
   return textOf(stepLines(step ?? null))
 }
 
-/** Stands for `Operator.rerun` outside the real program. It prints as `lockstep again`. */
+/** Stands for `Io.rerun` outside the real program. It prints as `lockstep again`. */
 export function again(added: FlagValues = {}): LockstepCommand {
   return new LockstepCommand('again' as CommandName, added)
 }

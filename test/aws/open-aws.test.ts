@@ -30,7 +30,7 @@ const PERSON = 'arn:aws:sts::111122223333:assumed-role/AWSReservedSSO_Hsm_0123/a
 const KEYS = '[profile keys]\naws_access_key_id = PROFILE\naws_secret_access_key = TEST-SECRET-keys'
 const MFA = `[profile mfa]\nrole_arn = ${ROLE}\nsource_profile = keys\nmfa_serial = device`
 const home = useAwsEnvironment()
-let operator: RecordingOperator
+let io: RecordingOperator
 let aws: Aws
 
 beforeEach(() => {
@@ -44,8 +44,8 @@ afterEach(() => {
 })
 
 function open(...answers: string[]): void {
-  operator = new RecordingOperator(answers)
-  aws = openAws(operator)
+  io = new RecordingOperator(answers)
+  aws = openAws(io)
 }
 
 async function keyAt(place: AwsScope): Promise<string> {
@@ -216,7 +216,7 @@ describe('signing in', () => {
       'role-arn': ROLE,
     }
     const file = parseSettings(JSON.stringify({ families: { main: keys } }), 'lockstep.yaml')
-    const family = openFamily(file.family(), operator)
+    const family = openFamily(file.family(), io)
     serveSts('eu-west-1')
     const calls = [/cloudhsmv2/, /secretsmanager/].map((host) =>
       nock(host)
@@ -396,7 +396,7 @@ describe('endpoints', () => {
       })
     const settings = settingsOf({ clusters: [{ region: EU.region, hsms: 0 }] })
     const member = { ...settings.members[0], profile: 'keys' }
-    const family = openFamily({ ...settings, members: [member] }, operator, { services: { aws } })
+    const family = openFamily({ ...settings, members: [member] }, io, { services: { aws } })
     expect((await startCluster(family, member)).error?.code).toBe('AWS_UNREACHABLE')
     expect(actions).toEqual(['DescribeClusters', 'CreateHsm'])
   })
@@ -469,9 +469,9 @@ describe('a proxy and a CA bundle', () => {
       message: expect.stringContaining('TLS certificate'),
     })
     process.env['AWS_CA_BUNDLE'] = home.path('missing.pem')
-    expect((await errorOf(describeClusters(openAws(operator), EU))).code).toBe('FILE_UNUSABLE')
+    expect((await errorOf(describeClusters(openAws(io), EU))).code).toBe('FILE_UNUSABLE')
     process.env['AWS_CA_BUNDLE'] = home.path('ca.pem')
-    expect(await describeClusters(openAws(operator), EU)).toEqual([])
+    expect(await describeClusters(openAws(io), EU)).toEqual([])
   })
 
   test("a proxy's refusal is reported as the proxy's, without its password", async () => {
@@ -529,7 +529,7 @@ describe('an unreachable Region', () => {
     await new Promise((resolve) => call.response.write('{', resolve))
     await jest.advanceTimersByTimeAsync(10_000)
     expect(await call.result).toBe('AWS_UNREACHABLE')
-    expect(operator.events).toMatchObject([
+    expect(io.events).toMatchObject([
       { type: 'wait-started', what: 'AWS in eu-west-1' },
       { type: 'wait-ended' },
     ])
@@ -572,7 +572,7 @@ describe('an unreachable Region', () => {
   test('the first Ctrl-C ends the wait for AWS, without a retry', async () => {
     process.env['AWS_MAX_ATTEMPTS'] = '3'
     using call = await startCall()
-    operator.interrupt()
+    io.interrupt()
     jest.advanceTimersByTime(3_000)
     expect(await call.result).toBe('INTERRUPTED')
   })
@@ -581,10 +581,10 @@ describe('an unreachable Region', () => {
     'before',
     'during',
   ])("Ctrl-C %s uninterrupted work doesn't end its slow call, but ends the next", async (when) => {
-    if (when === 'before') operator.interrupt()
+    if (when === 'before') io.interrupt()
     await aws.uninterrupted(async () => {
       using call = await startCall()
-      operator.interrupt()
+      io.interrupt()
       jest.advanceTimersByTime(9_000)
       call.response.end('{"Clusters": []}')
       expect(await call.result).toEqual([])
@@ -598,14 +598,14 @@ describe('an unreachable Region', () => {
   test("Ctrl-C doesn't end a slow write to a secret, such as a lease's release", async () => {
     const version = { id: 'version', text: new Secret('{}') }
     using call = await startCall(() => new AwsSecret(aws, EU, 'state').put(version))
-    operator.interrupt()
+    io.interrupt()
     jest.advanceTimersByTime(9_000)
     call.response.end('{}')
     expect(await call.result).toBe(true)
   })
 
   test('a call that begins after Ctrl-C still gets its answer', async () => {
-    operator.interrupt()
+    io.interrupt()
     using call = await startCall()
     jest.advanceTimersByTime(2_000)
     call.response.end('{"Clusters": []}')

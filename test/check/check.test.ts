@@ -5,12 +5,12 @@ import { reasonOf, renderCheck } from '../../src/cli/views/check.js'
 import { renderEmf, renderPrometheus } from '../../src/cli/views/check-metrics.js'
 import { renderCheckPage } from '../../src/cli/views/check-page.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { isoTime } from '../../src/core/io/clock.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { Families } from '../../src/family/context/families.js'
 import type { PasswordSource } from '../../src/family/settings/password-source.js'
-import type { Member } from '../../src/family/settings/settings.js'
+import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { HsmFailure } from '../../src/hsm/api/hsm-client.js'
 import { readStatus } from '../../src/status/status-report.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
@@ -650,7 +650,7 @@ test('in an outage, the screen and the page show which Regions work, and the pag
   expectScreen('check.txt', renderCheck(report))
   expectScreen(
     'check.html',
-    renderCheckPage(report, NO_REPEATED_FLAGS).replace(/^.*<body>\n|lockstep [\d.]+/gs, ''),
+    renderCheckPage(report, NO_GLOBAL_FLAGS).replace(/^.*<body>\n|lockstep [\d.]+/gs, ''),
   )
 })
 
@@ -735,5 +735,8 @@ function emptySecret(world: World, Name: string): void {
 
 function setAdminSource(world: World, adminPassword: PasswordSource): void {
   const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
-  world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
+  world.settings = {
+    ...world.settings,
+    members: members as [ClusterSettings, ...ClusterSettings[]],
+  }
 }

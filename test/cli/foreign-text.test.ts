@@ -16,8 +16,8 @@ import { formatFor } from '../../src/cli/render/lines.js'
 import { renderError } from '../../src/cli/views/errors.js'
 import { ExternalCommand } from '../../src/core/errors/command.js'
 import { LockstepError, Message } from '../../src/core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
-import { foreignText } from '../../src/core/text/printable.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
+import { sanitizeUntrusted } from '../../src/core/text/printable.js'
 import { encodingsOf } from '../../src/core/text/redactor.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { errorOf } from '../assertions/errors.js'
@@ -134,7 +134,7 @@ describe('hostile text gets no line, no color and no HTML, and shows no password
     const error = awsError(new Error(hostile.replaceAll('\n', ' '.repeat(70))), 'Put', {
       region: US,
     })
-    const screen = formatFor({ isTTY: true, columns: 40 }, renderError(error), NO_REPEATED_FLAGS)
+    const screen = formatFor({ isTTY: true, columns: 40 }, renderError(error), NO_GLOBAL_FLAGS)
     expectHarmless(screen)
     for (const line of screen.split('\n').slice(1, -2)) expect(line).toMatch(/^ {2}\| /)
   })
@@ -162,7 +162,7 @@ describe('masking', () => {
         remedy: { instruction: '[secret]' },
       })
     }
-    expect(foreignText(`ab ${password}`, 10)).toBe('ab [secret]...')
+    expect(sanitizeUntrusted(`ab ${password}`, 10)).toBe('ab [secret]...')
   })
 
   test("AWS's error shows no piece of the secret that its request carried", async () => {
@@ -181,7 +181,9 @@ describe('masking', () => {
 
   test("a password that is an ordinary word is masked only in others' text", () => {
     new Secret('quarterly')
-    const message = new Message(`the quarterly check is in use by ${foreignText('quarterly')}`)
+    const message = new Message(
+      `the quarterly check is in use by ${sanitizeUntrusted('quarterly')}`,
+    )
     expect(message.headline).toBe('the quarterly check is in use by [secret]')
   })
 

@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals'
 import { captureOutput } from '@oclif/test'
-import { TerminalOperator } from '../../src/cli/terminal/terminal-io.js'
+import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 
 test("each line of a hook gets its family's name, however its bytes arrive", async () => {
-  const operator = new TerminalOperator(new AbortController().signal)
-  const [a, b] = ['a', 'b'].map((family) => operator.forFamily(family))
+  const io = new TerminalIo(new AbortController().signal)
+  const [a, b] = ['a', 'b'].map((family) => io.forFamily(family))
   const { stderr } = await captureOutput(
     async () => {
       for (const byte of Buffer.from('grün\r\nopen')) a?.showHookOutput?.(Uint8Array.of(byte))
       b?.showHookOutput?.('\x1b[31m1%\r2%\n')
-      await operator.endProgress()
+      await io.endProgress()
     },
     { stripAnsi: false },
   )

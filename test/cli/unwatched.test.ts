@@ -1,6 +1,6 @@
 // What a run tells people who aren't at its terminal, and what it says about its role.
 import { afterAll, afterEach, expect, jest, test } from '@jest/globals'
-import { TerminalOperator } from '../../src/cli/terminal/terminal-io.js'
+import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { PASSWORDS, Site } from '../e2e/site.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -48,9 +48,9 @@ test.each([
 ])('a log repeats a wait every minute, until it ends (family: %s)', async (family) => {
   jest.useFakeTimers()
   stderr.isTTY = false
-  const terminal = new TerminalOperator(new AbortController().signal)
+  const terminal = new TerminalIo(new AbortController().signal)
   const note = jest.spyOn(terminal, 'note').mockReturnValue()
-  const operator = family ? terminal.forFamily(family) : terminal
+  const io = family ? terminal.forFamily(family) : terminal
   function nextMinute(): string {
     note.mockClear()
     jest.advanceTimersByTime(60_000)
@@ -58,10 +58,10 @@ test.each([
   }
 
   const what = 'the bake time'
-  operator.report({ type: 'wait-started', what, until: new Date(Date.now() + 600_000).toJSON() })
+  io.report({ type: 'wait-started', what, until: new Date(Date.now() + 600_000).toJSON() })
   for (let minute = 0; minute < 9; minute++)
     expect(nextMinute()).toContain(`${family ? 'payments:' : 'Z'} Waiting for ${what}`)
-  operator.report({ type: 'wait-ended', what })
+  io.report({ type: 'wait-ended', what })
   expect(nextMinute()).toBe('')
   await terminal.endProgress()
 })

@@ -9,7 +9,7 @@ import { canRedraw, joinText, paint, timeText } from '../../src/cli/render/style
 import { Progress } from '../../src/cli/terminal/progress.js'
 import { changeView, stepsToStart } from '../../src/cli/views/change-result.js'
 import { renderCheckPage } from '../../src/cli/views/check-page.js'
-import { renderEndings } from '../../src/cli/views/command-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import { renderError } from '../../src/cli/views/errors.js'
 import { renderHistory } from '../../src/cli/views/history.js'
 import { renderPlan } from '../../src/cli/views/plan.js'
@@ -17,7 +17,7 @@ import { planHeadline, questionAbout } from '../../src/cli/views/plan-wording.js
 import { renderStatus } from '../../src/cli/views/status.js'
 import { ExternalCommand, LockstepCommand } from '../../src/core/errors/command.js'
 import { ERROR_CODES, exitCodeOf, LockstepError } from '../../src/core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import type { RunEvent } from '../../src/core/io/io.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/model/change.js'
 import type { StatusWithStep } from '../../src/status/status-report.js'
@@ -100,10 +100,10 @@ describe('screens', () => {
     world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
     await world.startChange('rotate').stopped()
     for (const action of ['repair', 'rollback', 'failover'] as const)
-      await world.change(action, { ...dryRun, asksPerson: true })
+      await world.change(action, { ...dryRun, isInteractive: true })
     await world.run((family) => failOverOne(family, { lost: [AP], confirm: async () => false }))
     await world.run((family) =>
-      failBackOne(family, { ...dryRun, asksPerson: true, confirm: world.confirm }),
+      failBackOne(family, { ...dryRun, isInteractive: true, confirm: world.confirm }),
     )
     const lines = world.plans.map(
       (plan) => `${planHeadline(plan)}\n  ${String(questionAbout([plan]))}`,
@@ -161,18 +161,18 @@ describe('text', () => {
       '\\x1b[2J\\n<script>\\u202e',
     )
     const families = [{ ...(await world.run(checkFamily)), history: forged.history }]
-    const page = renderCheckPage({ checkedAt: '2027-02-01T12:00:00Z', families }, NO_REPEATED_FLAGS)
+    const page = renderCheckPage({ checkedAt: '2027-02-01T12:00:00Z', families }, NO_GLOBAL_FLAGS)
     expect(page).not.toContain('<script')
   })
 
   test("only lockstep's own colors reach a terminal, and none with NO_COLOR", () => {
     const line = joinText([paint('ok', 'a'), '\x1b[32mb\x1b[39m'])
     process.env['FORCE_COLOR'] = '1'
-    expect(formatFor(TERMINAL, [line], NO_REPEATED_FLAGS)).toBe(
+    expect(formatFor(TERMINAL, [line], NO_GLOBAL_FLAGS)).toBe(
       '\x1b[32ma\x1b[39m \\x1b[32mb\\x1b[39m\n',
     )
     process.env['NO_COLOR'] = '1'
-    expect(formatFor(TERMINAL, [line], NO_REPEATED_FLAGS)).toBe('a \\x1b[32mb\\x1b[39m\n')
+    expect(formatFor(TERMINAL, [line], NO_GLOBAL_FLAGS)).toBe('a \\x1b[32mb\\x1b[39m\n')
   })
 
   test('a long command is broken so that a shell still gets the same words', () => {
@@ -267,13 +267,13 @@ function screenOfRun(world: World, result: ChangeResult): string {
     return progress.lastingLines(event)
   })
   return onTerminal(
-    paragraphs(renderPlan(lastPlan(world)), steps, renderEndings([result], changeView())),
+    paragraphs(renderPlan(lastPlan(world)), steps, renderResults([result], changeView())),
     80,
   )
 }
 
 function onTerminal(blocks: readonly Block[], columns: number): string {
-  return formatFor({ isTTY: true, columns }, blocks, NO_REPEATED_FLAGS)
+  return formatFor({ isTTY: true, columns }, blocks, NO_GLOBAL_FLAGS)
 }
 
 function screenOf(status: StatusWithStep): string {

@@ -110,7 +110,7 @@ describe('for CloudHSM CLI', () => {
     const listed = [a, { ...b, hsms: a.hsms }]
     const options = {
       utility: 'cloudhsm-cli',
-      operator: new RecordingOperator(),
+      io: new RecordingOperator(),
       listed: () => listed,
     } as const
     const host = parse({ clusters: [element(a.clusterId, [A2, A3, A4])] })
@@ -133,7 +133,7 @@ describe('for CloudHSM CLI', () => {
     })
     const options = {
       utility: 'cloudhsm-cli',
-      operator: new RecordingOperator(),
+      io: new RecordingOperator(),
       listed: () => listed,
     } as const
     await expect(

@@ -9,8 +9,8 @@ import {
   formatCommand,
   LockstepCommand,
 } from '../../src/core/errors/command.js'
-import { mapRepeatedFlags, REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import { GLOBAL_FLAGS, mapGlobalFlags } from '../../src/core/errors/global-flags.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import type { Findings } from '../../src/family/results/findings.js'
 import { projectPath } from '../harness/project.js'
 
@@ -25,15 +25,15 @@ test.each(COMMANDS)('%s accepts each flag that a step may give it', (name, flags
 })
 
 test.each(COMMANDS)('%s is printed with each repeated flag that it accepts', (name) => {
-  const repeated = mapRepeatedFlags(() => 'x')
+  const repeated = mapGlobalFlags(() => 'x')
   const printed = formatCommand(new LockstepCommand(name as CommandName), repeated)
-  const accepted = Object.keys(REPEATED_FLAGS).filter((flag) => flagsOf(name).includes(flag))
+  const accepted = Object.keys(GLOBAL_FLAGS).filter((flag) => flagsOf(name).includes(flag))
   expect(printed).toBe(['lockstep', name, ...accepted.map((flag) => `--${flag} x`)].join(' '))
 })
 
 test("a command's own flag replaces the repeated one, and every value is quoted", () => {
   const command = new LockstepCommand('users list', { profile: ['a', 'b c'] }, ['$(x)'])
-  const repeated = mapRepeatedFlags((name) => (name === 'profile' ? 'other' : undefined))
+  const repeated = mapGlobalFlags((name) => (name === 'profile' ? 'other' : undefined))
   expect(formatCommand(command, repeated)).toBe(
     "lockstep users list '$(x)' --profile a --profile 'b c'",
   )
@@ -53,7 +53,7 @@ test('no sentence has a whole command, which would lack the repeated flags', () 
 })
 
 /** The build fails if one of these mistakes begins to compile. */
-function _mistakes(findings: Findings, family: OpenFamily): void {
+function _mistakes(findings: Findings, family: FamilyContext): void {
   // @ts-expect-error A finding that isn't a note needs a remedy.
   findings.add('error', 'BEHIND', 'behind')
   const repair = new LockstepCommand('repair')

@@ -4,17 +4,17 @@ import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
 import { recordIn } from '../../src/cli/output-files.js'
 import { renderDrillPage } from '../../src/cli/views/drill-page.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { sha256Hex } from '../../src/core/sha256.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { recordRun, runsOf } from '../../src/dr/record/record.js'
 import {
-  type DrillRecord,
+  type IncidentRecord,
   parseRecord,
   RECORD_FORMAT,
   recordSchema,
 } from '../../src/dr/record/record-schema.js'
-import { unchanged } from '../../src/family/results/command-result.js'
+import { unchangedResult } from '../../src/family/results/command-result.js'
 import { STATE_FORMAT, stateSchema } from '../../src/family/state/document.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { errorOf } from '../assertions/errors.js'
@@ -122,17 +122,17 @@ describe('a record', () => {
   })
 })
 
-function withAnotherRun(record: DrillRecord): DrillRecord {
+function withAnotherRun(record: IncidentRecord): IncidentRecord {
   const runs = runsOf(record)
-  const endings = [unchanged('payments', 'done')]
-  return recordRun(runs, runs[0] ?? record, [], endings, NO_REPEATED_FLAGS)
+  const endings = [unchangedResult('payments', 'done')]
+  return recordRun(runs, runs[0] ?? record, [], endings, NO_GLOBAL_FLAGS)
 }
 
 function fixture(file: string): string {
   return readFileSync(projectPath('fixtures/formats', file), 'utf8')
 }
 
-function readRecord(text: string): DrillRecord {
+function readRecord(text: string): IncidentRecord {
   const record = parseRecord(recordIn(text) ?? {})
   if (typeof record === 'string') throw new Error(`the file ${record}`)
   return record

@@ -4,10 +4,14 @@ import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterEach, describe, expect, jest, test } from '@jest/globals'
 import { parseUserRef } from '../../src/core/model/hsm-user.js'
-import { generatePassword, isTypable, requireNewPassword } from '../../src/core/model/password.js'
+import {
+  generatePassword,
+  isValidHsmPassword,
+  requireNewPassword,
+} from '../../src/core/model/password.js'
 import { errnoOf, readText, writeFileAtomically } from '../../src/core/os/files.js'
 import { runShell, terminalDescriptors } from '../../src/core/os/shell.js'
-import { formatDuration, shellWord } from '../../src/core/text/format.js'
+import { formatDuration, shellQuote } from '../../src/core/text/format.js'
 import { parseJson } from '../../src/core/text/json.js'
 import { formatJson, printable } from '../../src/core/text/printable.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -29,7 +33,7 @@ describe('passwords', () => {
     ['6 characters', 'x'.repeat(6)],
     ['33 characters', 'x'.repeat(33)],
   ])('a password with %s is never typed', (_, text) => {
-    expect(isTypable(new Secret(text))).toBe(false)
+    expect(isValidHsmPassword(new Secret(text))).toBe(false)
   })
 
   test.each([
@@ -39,7 +43,7 @@ describe('passwords', () => {
     ['an umlaut', 'TEST-\u00f6ne'],
     ['7 characters', 'TEST-on'],
   ])('a password with %s can be an old one, but not a new one', async (_, text) => {
-    expect(isTypable(new Secret(text))).toBe(true)
+    expect(isValidHsmPassword(new Secret(text))).toBe(true)
     const error = await errorOf(() => requireNewPassword(new Secret(text), 'it'))
     expect(error.code).toBe('PASSWORD_UNUSABLE')
   })
@@ -73,7 +77,7 @@ describe('text', () => {
     const words = ['plain', '', "it's", '$(id) `id`', '*', '~', 'a;b\\']
     const printed = execFileSync('/bin/sh', [
       '-c',
-      `printf '%s|' ${words.map(shellWord).join(' ')}`,
+      `printf '%s|' ${words.map(shellQuote).join(' ')}`,
     ])
     expect(String(printed)).toBe(`${words.join('|')}|`)
   })

@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals'
 import { Facts } from '../../src/cli/render/blocks.js'
 import { formatFor } from '../../src/cli/render/lines.js'
 import { LockstepError, Message, Quotation } from '../../src/core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
-import { foreignText } from '../../src/core/text/printable.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
+import { sanitizeUntrusted } from '../../src/core/text/printable.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { parseSecretText, updateSecretText } from '../../src/family/secrets/secret-text.js'
 
@@ -48,8 +48,8 @@ test.each([
   const text = fill(repeated)
   const screen = inTime(() => {
     const { headline, details } = new Message(text, new Quotation(text))
-    const lines = [headline, ...details, new Facts(['by', foreignText(text)])]
-    return formatFor({ isTTY: true, columns: 80 }, lines, NO_REPEATED_FLAGS)
+    const lines = [headline, ...details, new Facts(['by', sanitizeUntrusted(text)])]
+    return formatFor({ isTTY: true, columns: 80 }, lines, NO_GLOBAL_FLAGS)
   })
   expect(screen.length).toBeLessThan(5000)
 })

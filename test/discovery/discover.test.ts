@@ -17,18 +17,18 @@ import { cloudHsm, coldClone, fixture, serve } from './fixture-regions.js'
 const [US, EU] = [at('us-east-1'), at('eu-west-1')]
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 useAwsEnvironment()
-let operator: RecordingOperator
+let io: RecordingOperator
 let aws: Aws
 
 beforeEach(() => {
-  operator = new RecordingOperator()
-  aws = openAws(operator)
+  io = new RecordingOperator()
+  aws = openAws(io)
 })
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
 function named(...refs: string[]): NamedClusters {
-  return { aws, operator, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
+  return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 
 /** Returns `ab` for cluster-aaaaaaaaaaa and cluster-bbbbbbbbbbb. */
@@ -203,6 +203,6 @@ describe('--cluster', () => {
     const called = serve(undefined, { 'us-west-2': { error: 'InternalFailure' } })
     await chooseClusters(named(B), skipping('us-east-1'))
     expect(called).toEqual(new Set(['eu-west-1', 'us-west-2']))
-    expect(operator.warnings).toEqual([expect.stringContaining('us-west-2')])
+    expect(io.warnings).toEqual([expect.stringContaining('us-west-2')])
   })
 })

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { diagnoseSecrets } from '../../src/doctor/secrets.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import { requireOwnStates } from '../../src/init/check-new-family.js'
 import { prepareSecrets } from '../../src/init/prepare-secrets.js'
 import { syncKeys } from '../../src/key-sync/sync-keys.js'
@@ -39,7 +39,7 @@ const TABLE = (PAGE.match(/^\| `.*/gm) ?? []).flatMap((row) => {
 const user = { type: 'CU', name: USER } as const
 const confirm = async () => true
 
-const COMMANDS: Record<string, (family: OpenFamily, world: World) => Promise<unknown>> = {
+const COMMANDS: Record<string, (family: FamilyContext, world: World) => Promise<unknown>> = {
   init: (family) =>
     requireOwnStates(family).then(() => prepareSecrets(family, { confirm, offer: () => false })),
   'password get': (family) => getPassword(family, {}),

@@ -133,11 +133,11 @@ test("an expired certificate of this host isn't blamed on the cluster's CA", asy
 })
 
 test('without lockstep.yaml, one utility is enough', async () => {
-  const operator = new RecordingOperator()
+  const io = new RecordingOperator()
   process.env['LOCKSTEP_CLOUDHSM_CLI'] = join(fleet.dir, 'missing')
-  expect(problemsOf(await diagnoseHost(openAws(operator), operator))).toEqual([])
+  expect(problemsOf(await diagnoseHost(openAws(io), io))).toEqual([])
   process.env['LOCKSTEP_CMU'] = join(fleet.dir, 'missing')
-  expect(problemsOf(await diagnoseHost(openAws(operator), operator))).toEqual(['host utility'])
+  expect(problemsOf(await diagnoseHost(openAws(io), io))).toEqual(['host utility'])
 })
 
 async function useCaFile(text: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { renderEndings } from '../../src/cli/views/command-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import { failoverView } from '../../src/cli/views/failover.js'
 import { failBack } from '../../src/dr/failback/failback.js'
 import { failOver } from '../../src/dr/failover/failover.js'
@@ -56,7 +56,7 @@ test('a no changes no family, and the table still says where each works', async 
   world.calls.all.length = 0
   const ends = await failOverAll({ confirm: async () => false })
   expect(world.calls.hsmWrites).toEqual([])
-  expectScreen('failover-all.txt', renderEndings(ends, failoverView()))
+  expectScreen('failover-all.txt', renderResults(ends, failoverView()))
 })
 
 test('no session is open while a person reads the plans of several families', async () => {

@@ -136,7 +136,7 @@ describe('while a family is failed over', () => {
       'APPROVAL_NEEDED',
       [],
     ])
-    for (const flags of [{ asksPerson: true }, { skip: skipping(US) }]) {
+    for (const flags of [{ isInteractive: true }, { skip: skipping(US) }]) {
       const { outcome, next } = await world.change('rotate', flags)
       expect([outcome, commandsIn(next)]).toEqual(['partial', [FAILBACK]])
     }
@@ -358,7 +358,7 @@ describe('a failback', () => {
     const { world, started } = await failedOverAndBehind({ alternate: true })
     world.hsms.lock(INACTIVE, region)
     expect(commandsIn((await runFailback(world)).next)[0]).toBe('lockstep rotate start payments')
-    await world.change('rotate', { asksPerson: true })
+    await world.change('rotate', { isInteractive: true })
     expect([(await runFailback(world)).outcome, started]).toEqual(['done', [['new']]])
   })
 

@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { recordIn } from '../../src/cli/output-files.js'
 import type { Block } from '../../src/cli/render/blocks.js'
-import { renderEndings } from '../../src/cli/views/command-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import { renderDrillPage } from '../../src/cli/views/drill-page.js'
 import { failbackView, failoverView } from '../../src/cli/views/failover.js'
 import { renderRunbookPage } from '../../src/cli/views/runbook-page.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { isoTime } from '../../src/core/io/clock.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { VERSION } from '../../src/core/version.js'
@@ -18,7 +18,7 @@ import { identifyCaller, recordRun, runsOf } from '../../src/dr/record/record.js
 import { parseRecord, type RunRecord } from '../../src/dr/record/record-schema.js'
 import type { Recovery } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen, textOf } from '../assertions/screens.js'
 import { lockstep } from '../harness/lockstep.js'
@@ -81,15 +81,15 @@ async function killInStage(world: World, region: string): Promise<void> {
 }
 
 function screenOfFailover(result: Failover, verbose = false): Block[] {
-  return renderEndings([result], failoverView(verbose))
+  return renderResults([result], failoverView(verbose))
 }
 
 function screenOfFailback(result: Failback): Block[] {
-  return renderEndings([result], failbackView())
+  return renderResults([result], failbackView())
 }
 
-function runbookOf(family: OpenFamily): Promise<string> {
-  return buildRunbook([family], { isAll: false, repeated: NO_REPEATED_FLAGS })
+function runbookOf(family: FamilyContext): Promise<string> {
+  return buildRunbook([family], { isAll: false, repeated: NO_GLOBAL_FLAGS })
 }
 
 function works({ regions }: Failover): (boolean | null)[] {
@@ -399,7 +399,7 @@ test("a drill's record has the time until a cold Region worked, and the backup t
       { ...facts, ...times, timeline },
       callers,
       [result],
-      NO_REPEATED_FLAGS,
+      NO_GLOBAL_FLAGS,
     )
     runs = runsOf(drill)
     return { result, drill }

@@ -1,5 +1,5 @@
 import { expect } from '@jest/globals'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import { testWith } from '../harness/installed.js'
 import { startBin } from '../harness/lockstep.js'
@@ -10,7 +10,7 @@ testWith(
   "the runbook's edit of a secret changes only the HSM's password and PIN",
   async () => {
     const runbook = await new World().run((family) =>
-      buildRunbook([family], { isAll: false, repeated: NO_REPEATED_FLAGS }),
+      buildRunbook([family], { isAll: false, repeated: NO_GLOBAL_FLAGS }),
     )
     const [, filter = ''] = /PASSWORD jq -c '(.*?)'/s.exec(runbook) ?? []
     function secretWith(password: string): string {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { renderEndings } from '../../src/cli/views/command-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import { failoverView } from '../../src/cli/views/failover.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
 import type { Credential } from '../../src/core/model/password.js'
@@ -59,7 +59,7 @@ describe('dr failover --start', () => {
     expectScreen('failover-start.txt', [
       ...renderPlans([], plans),
       '',
-      ...renderEndings([result], failoverView()),
+      ...renderResults([result], failoverView()),
     ])
   })
 
@@ -235,7 +235,7 @@ describe('dr failover --start', () => {
     const world = await rotated({ clusters: [{ region: US, hsms: 1 }], backupRegions: [EU] })
     const result = await begin(world).result()
     expect(result.outcome).toBe('partial')
-    const screen = renderEndings([result], failoverView())
+    const screen = renderResults([result], failoverView())
     expectScreen('failover-backups.txt', screen)
   })
 

@@ -4,7 +4,11 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import { generateIdentity } from 'age-encryption'
 import type { Aws, AwsScope } from '../../src/aws/aws.js'
 import { Secret } from '../../src/core/text/secret.js'
-import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/context/family.js'
+import {
+  type FamilyContext,
+  type OpenOptions,
+  openFamily,
+} from '../../src/family/context/family.js'
 import {
   parseAdminPassword,
   parsePasswordSource,
@@ -43,12 +47,12 @@ import { World } from '../world/world.js'
 const LOGIN = { user: { type: 'CU', name: USER }, password: new Secret('TEST-one') } as const
 const newFolder = tempFolders()
 let folder: string
-let operator: RecordingOperator
+let io: RecordingOperator
 
 useCheapPassphrases()
 beforeEach(async () => {
   folder = await newFolder()
-  operator = new RecordingOperator(['TEST-one', 'TEST-two'])
+  io = new RecordingOperator(['TEST-one', 'TEST-two'])
   jest.replaceProperty(process, 'env', { PATH: process.env['PATH'], HOME: folder })
 })
 
@@ -70,10 +74,10 @@ describe('password sources', () => {
     await writeFile(join(folder, 'password'), 'TEST-one')
     await chmod(join(folder, 'password'), 0o644)
     await read('file:password')
-    expect(operator.warnings).toEqual([])
+    expect(io.warnings).toEqual([])
     await chmod(folder, 0o755)
     await read('file:password')
-    expect(operator.warnings).toHaveLength(1)
+    expect(io.warnings).toHaveLength(1)
   })
 
   test.each([
@@ -107,7 +111,7 @@ describe('password sources', () => {
 
   test('a signal ends the wait for a command', async () => {
     const reading = read('command:exec tail -f /dev/null')
-    operator.interrupt()
+    io.interrupt()
     expect((await errorOf(reading)).code).toBe('INTERRUPTED')
   })
 
@@ -201,18 +205,18 @@ describe('an open family', () => {
 
   test('all Regions share one prompt for the passphrase, which is confirmed only if new', async () => {
     for (const twice of [true, false]) {
-      operator = new RecordingOperator(['TEST-passphrase'])
+      io = new RecordingOperator(['TEST-passphrase'])
       const family = await open()
       const states = [US, EU].map((region) => family.stateOf(region))
       await Promise.all(
         states.map(async (state) => state.write(await state.read(), new Secret('{}'))),
       )
-      expect(operator.questions).toMatchObject([{ twice }])
+      expect(io.questions).toMatchObject([{ twice }])
     }
   })
 
   test("a rehearsal doesn't write the real file: state", async () => {
-    operator = new RecordingOperator([await generateIdentity()])
+    io = new RecordingOperator([await generateIdentity()])
     const real = await open()
     const aws = { ...real.aws, isSimulated: async () => true }
     const rehearsal = (await open({}, { services: { aws } })).stateOf(US)
@@ -233,7 +237,7 @@ describe('an open family', () => {
     })
     parseAdminPassword('env:OLD')
     let printed = ''
-    family.operator.showHookOutput = (text) => {
+    family.io.showHookOutput = (text) => {
       printed += text
     }
     const error = await errorOf(
@@ -282,13 +286,13 @@ describe('password get', () => {
 
   test("a command gets the password on stdin, and the user's name", async () => {
     const to = parsePasswordSink('command:(echo $LOCKSTEP_USERNAME; cat) > ~/out')
-    await deliverPassword(LOGIN, { to }, operator.signal)
+    await deliverPassword(LOGIN, { to }, io.signal)
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}\nTEST-one`)
   })
 
   test('a command can open /dev/stdin, so install can give the file another mode', async () => {
     const to = parsePasswordSink('command:install -m 640 /dev/stdin ~/out')
-    await deliverPassword(LOGIN, { to }, operator.signal)
+    await deliverPassword(LOGIN, { to }, io.signal)
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe('TEST-one')
     expect((await stat(join(folder, 'out'))).mode & 0o777).toBe(0o640)
   })
@@ -297,7 +301,7 @@ describe('password get', () => {
     await deliverPassword(
       LOGIN,
       { to: parsePasswordSink(`file:${folder}/out`), pin: true },
-      operator.signal,
+      io.signal,
     )
     expect(await readFile(join(folder, 'out'), 'utf8')).toBe(`${USER}:TEST-one`)
   })
@@ -307,9 +311,7 @@ describe('password get', () => {
     const show = `const p = fs.readFileSync(0, "utf8"); console.log("stdout")
       console.error("403 expired", p, JSON.stringify(p), btoa(p), btoa("x" + p), encodeURIComponent(p))`
     const to = parsePasswordSink(`command:'${process.execPath}' -e '${show}'; exit 2`)
-    const { message } = await errorOf(
-      deliverPassword({ ...LOGIN, password }, { to }, operator.signal),
-    )
+    const { message } = await errorOf(deliverPassword({ ...LOGIN, password }, { to }, io.signal))
     expect(message).toMatch(/code 2\n {2}\| 403 expired \[secret\] [^\n]+$/)
     expect(secretFinder([password.reveal()])(message)).toEqual([])
   })
@@ -320,7 +322,7 @@ describe('password get', () => {
     ['command:false', 'HOOK_FAILED'],
   ])('a delivery to %s fails with %s', async (to, code) => {
     const error = await errorOf(() =>
-      deliverPassword(LOGIN, { to: parsePasswordSink(to) }, operator.signal),
+      deliverPassword(LOGIN, { to: parsePasswordSink(to) }, io.signal),
     )
     expect(error.code).toBe(code)
   })
@@ -364,7 +366,7 @@ describe('password get', () => {
 })
 
 /** Writes settings with two families into the folder, and opens the one that has these keys. */
-async function open(keys: object = {}, options?: OpenOptions): Promise<OpenFamily> {
+async function open(keys: object = {}, options?: OpenOptions): Promise<FamilyContext> {
   const payments = {
     source: `${US}/${A}`,
     destinations: [`${EU}/${B}`, `${AP}/${C}`],
@@ -375,7 +377,7 @@ async function open(keys: object = {}, options?: OpenOptions): Promise<OpenFamil
   const text = JSON.stringify({ families: { other: {}, payments } })
   const path = join(folder, 'settings.yaml')
   await writeFile(path, text)
-  return openFamily(parseSettings(text, path).family('payments'), operator, options)
+  return openFamily(parseSettings(text, path).family('payments'), io, options)
 }
 
 async function read(source: string): Promise<string> {
@@ -388,7 +390,7 @@ async function read(source: string): Promise<string> {
   return password.reveal()
 }
 
-async function readAdminPasswords(family: OpenFamily): Promise<string[]> {
+async function readAdminPasswords(family: FamilyContext): Promise<string[]> {
   const reads = family.settings.members.map((member) => family.adminPasswords.read(member))
   return (await Promise.all(reads)).map((password) => password.reveal())
 }

@@ -1,9 +1,9 @@
 import { LockstepError } from '../../src/core/errors/errors.js'
-import type { Operator, RunEvent } from '../../src/core/io/io.js'
+import type { Io, RunEvent } from '../../src/core/io/io.js'
 import { Secret } from '../../src/core/text/secret.js'
 
 /** An operator who remembers all events and questions, and gives prepared answers. */
-export class RecordingOperator implements Operator {
+export class RecordingOperator implements Io {
   readonly events: RunEvent[] = []
   readonly questions: { readonly question: string; readonly twice: boolean }[] = []
   /** A test can replace this to act at an event. */

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { systemClock } from '../../src/core/io/clock.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
-import { type CommandResult, HsmFailure } from '../../src/hsm/api/hsm-client.js'
+import { HsmFailure, type UtilityResult } from '../../src/hsm/api/hsm-client.js'
 import { Transcript } from '../../src/hsm/api/transcript.js'
 import type { startInTerminal } from '../../src/hsm/pty/terminal.js'
 import type { Turn } from '../../src/hsm/pty/terminal-driver.js'
@@ -31,7 +31,7 @@ async function record(utility: UtilityName) {
   await (await client.open([b], new AbortController().signal)).close()
   await client.requirePasswordPrompt?.(b, new AbortController().signal)
   const run = async () => {
-    const answers: CommandResult[] = []
+    const answers: UtilityResult[] = []
     let failure: Error | null = null
     try {
       const session = await client.open([b], new AbortController().signal)

@@ -58,8 +58,8 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
   const sim = await simulate({ version: 1, behaviour, families: [family] })
   cleanups.push(sim.stop)
   const utilityPath = sim.env[LOCATIONS[utility].programVariable]
-  const operator = new RecordingOperator()
-  const client = await clientOf(utility, { utilityPath, operator, ...clientOptions })
+  const io = new RecordingOperator()
+  const client = await clientOf(utility, { utilityPath, io, ...clientOptions })
 
   /** The first target of a cluster, as AWS lists it now. */
   const targetIn = async (clusterId: ClusterId): Promise<Target> =>
@@ -99,7 +99,7 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
     sim,
     client,
     utilityPath,
-    operator,
+    io,
     a: await targetIn(A),
     b: await targetIn(B),
     targetIn,
@@ -113,7 +113,7 @@ export async function startFleet(utility: UtilityName, options: FleetOptions = {
 /** Opens a client that knows no clusters. It's loaded late, so that a test can replace terminals. */
 export async function clientOf(utility: UtilityName, options: Partial<ClientOptions>) {
   const { openClient } = await import('../../src/hsm/open-client.js')
-  return openClient({ utility, operator: new RecordingOperator(), listed: () => [], ...options })
+  return openClient({ utility, io: new RecordingOperator(), listed: () => [], ...options })
 }
 
 export function idsOf(...targets: readonly Target[]): HsmId[] {

@@ -341,7 +341,7 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
     import { Secret } from '${source}/core/text/secret.js'
     import { openClient } from '${source}/hsm/open-client.js'
     const [target, admin, user, utilityPath] = ${JSON.stringify([a, ADMIN, APP, path])}
-    const options = { utility: 'cloudhsm-cli', utilityPath, operator: { report() {} } }
+    const options = { utility: 'cloudhsm-cli', utilityPath, io: { report() {} } }
     const client = await openClient({ ...options, listed: () => [] })
     const session = await client.open([target], new AbortController().signal)
     const send = { async beforeSend() {} }

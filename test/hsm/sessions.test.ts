@@ -203,22 +203,22 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('a silent HSM is reported as a wait, and named when the time is up', async () => {
-    const { sim, a, b, open, operator } = await startFleet(utility, { responseTimeoutMs: 30_000 })
+    const { sim, a, b, open, io } = await startFleet(utility, { responseTimeoutMs: 30_000 })
     await sim.fault('silent', '--hsm', lastHsm(b))
     expect(await fastForward(() => failureOf(open([a, b])))).toMatchObject({
       kind: 'not-responding',
       where: { clusterId: b.clusterId, hsmIds: utility === 'cmu' ? idsOf(b) : [] },
     })
     const what = `an answer from ${b.id} (eu-west-1)`
-    expect(operator.events).toMatchObject([
+    expect(io.events).toMatchObject([
       { type: 'wait-started', what },
       { type: 'wait-ended', what },
     ])
   })
 
   test('a pool replaces the session that has lost a connection, and keeps the others', async () => {
-    const { sim, client, operator, a, b } = await startFleet(utility)
-    const pool = new SessionPool(client, operator)
+    const { sim, client, io, a, b } = await startFleet(utility)
+    const pool = new SessionPool(client, io)
     await using _closing = { [Symbol.asyncDispose]: () => pool.close() }
     const kept = await pool.get('admin', [a])
     await kept.login(a, ADMIN, ADMIN_PASSWORD, SEND)
@@ -244,24 +244,24 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test("a pool closes a silent session without waiting for the utility's answer", async () => {
-    const { sim, client, operator, a } = await startFleet(utility)
-    const pool = new SessionPool(client, operator)
+    const { sim, client, io, a } = await startFleet(utility)
+    const pool = new SessionPool(client, io)
     await using _closing = { [Symbol.asyncDispose]: () => pool.close() }
     await pool.get('user', [a])
     await sim.fault('silent', '--hsm', lastHsm(a))
     expect(await pool.closeBroken([a], IMPATIENT)).toBe(true)
-    expect(operator.events).toEqual([])
+    expect(io.events).toEqual([])
 
     await sim.fault('silent', '--off')
     expect(await (await pool.get('user', [a])).login(a, APP, OLD, SEND)).toEqual(DONE)
   })
 
   test('a login on one busy HSM is repeated, and costs no failed login', async () => {
-    const { sim, a, open, operator } = await startFleet(utility, { cluster: { hsms: 1 } })
+    const { sim, a, open, io } = await startFleet(utility, { cluster: { hsms: 1 } })
     const session = await open([a])
     await sim.fault('busy', '--cluster', A)
     expect(await session.login(a, APP, NEW, SEND)).toMatchObject({ reason: 'busy' })
-    expect(operator.events.filter(({ type }) => type === 'wait-started')).toHaveLength(6)
+    expect(io.events.filter(({ type }) => type === 'wait-started')).toHaveLength(6)
     expect(await mostFailures(sim)).toBe(0)
   })
 
@@ -289,14 +289,14 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('after the signal, a write is awaited until it is silent, and no command begins', async () => {
-    const { sim, a, open, operator } = await startFleet(utility)
+    const { sim, a, open, io } = await startFleet(utility)
     const stop = new AbortController()
     const [writing, idle] = [await open([a], stop.signal), await open([a], stop.signal)]
     await writing.login(a, ADMIN, ADMIN_PASSWORD, SEND)
     await sim.fault('die-after')
     const write = () => writing.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })
     expect(await failureOf(fastForward(write))).toMatchObject({ code: 'INTERRUPTED' })
-    expect(operator.events).toMatchObject([{ type: 'wait-started' }, { type: 'wait-ended' }])
+    expect(io.events).toMatchObject([{ type: 'wait-started' }, { type: 'wait-ended' }])
 
     const beforeSend = jest.fn(async () => undefined)
     await failureOf(idle.login(a, ADMIN, ADMIN_PASSWORD, { beforeSend }))

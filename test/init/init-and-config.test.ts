@@ -19,18 +19,18 @@ import { skipping } from '../harness/skip.js'
 
 const [A, B] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 const home = useAwsEnvironment()
-let operator: RecordingOperator
+let io: RecordingOperator
 let aws: Aws
 
 beforeEach(() => {
-  operator = new RecordingOperator()
-  aws = openAws(operator)
+  io = new RecordingOperator()
+  aws = openAws(io)
 })
 afterEach(() => nock.cleanAll())
 afterAll(() => nock.restore())
 
 function named(...refs: string[]): NamedClusters {
-  return { aws, operator, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
+  return { aws, io, refs: refs.flatMap((ref) => parseClusterRef(ref) ?? []) }
 }
 
 describe('init', () => {
@@ -125,7 +125,7 @@ describe('config generate', () => {
   function family() {
     const keys = { source: A, destinations: [B], users: ['app'], state: 'file:state' }
     const file = parseSettings(JSON.stringify({ families: { main: keys } }), 'lockstep.yaml')
-    return openFamily(file.family(), operator)
+    return openFamily(file.family(), io)
   }
 
   test("a new file has the family's HSMs, and is then up to date", async () => {

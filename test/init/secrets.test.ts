@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { SecretsManager } from '@aws-sdk/client-secrets-manager'
 import { afterAll, afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
-import { TerminalOperator } from '../../src/cli/terminal/terminal-io.js'
+import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { expectScreen } from '../assertions/screens.js'
@@ -182,11 +182,11 @@ describe("the admin's empty secret", () => {
 
 /** Answers the first yes-or-no question. */
 function onQuestion(answer: () => Promise<boolean>) {
-  return jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockImplementationOnce(answer)
+  return jest.spyOn(TerminalIo.prototype, 'askYesNo').mockImplementationOnce(answer)
 }
 
 function typeInTurn(...answers: string[]): void {
-  const prompt = jest.spyOn(TerminalOperator.prototype, 'askSecret')
+  const prompt = jest.spyOn(TerminalIo.prototype, 'askSecret')
   for (const answer of answers) prompt.mockResolvedValueOnce(new Secret(answer))
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
-import { renderEndings } from '../../src/cli/views/command-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import { KEYS_VIEW, renderKeyPlan } from '../../src/cli/views/keys.js'
 import type { Skip } from '../../src/core/model/skip.js'
 import { Secret } from '../../src/core/text/secret.js'
@@ -163,7 +163,7 @@ describe('keys sync', () => {
     expectScreen('keys-sync.txt', [
       ...renderKeyPlan(plans),
       '',
-      ...renderEndings([result], KEYS_VIEW),
+      ...renderResults([result], KEYS_VIEW),
     ])
   })
 

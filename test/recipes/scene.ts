@@ -7,7 +7,7 @@ import { CreateSecretCommand, SecretsManagerClient } from '@aws-sdk/client-secre
 import { expect } from '@jest/globals'
 import { parse } from 'yaml'
 import { runShell } from '../../src/core/os/shell.js'
-import { shellWord } from '../../src/core/text/format.js'
+import { shellQuote } from '../../src/core/text/format.js'
 import type { HookName } from '../../src/family/settings/settings.js'
 import { secretFinder } from '../e2e/secret-search.js'
 import { PASSWORDS, ROTATE, Site } from '../e2e/site.js'
@@ -72,7 +72,7 @@ export class Scene implements AsyncDisposable {
 
   /** Puts a shell script on the hooks' PATH. In it, `real` runs the program that it hides. */
   async addProgram(name: string, script: string): Promise<void> {
-    const real = `real() { exec "$(PATH=${shellWord(process.env['PATH'] ?? '')}; command -v ${name})" "$@"; }`
+    const real = `real() { exec "$(PATH=${shellQuote(process.env['PATH'] ?? '')}; command -v ${name})" "$@"; }`
     await writeFile(join(this.#bin, name), `#!/bin/sh\n${real}\n${script}\n`, { mode: 0o755 })
   }
 

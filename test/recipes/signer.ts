@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { shellWord } from '../../src/core/text/format.js'
+import { shellQuote } from '../../src/core/text/format.js'
 import { startBin } from '../harness/lockstep.js'
 import type { RunningFleet } from '../harness/simulator.js'
 
@@ -36,7 +36,7 @@ export class SignerApp {
     const child = spawn(program, ['interactive', '--cluster-id', this.clusterId])
     this.#process = child
     this.starts += 1
-    const [user = '', password = ''] = pin.split(':').map(shellWord)
+    const [user = '', password = ''] = pin.split(':').map(shellQuote)
     this.user = user
     child.stdin.write(`login --username ${user} --role crypto-user --password ${password}\n`)
     let output = ''

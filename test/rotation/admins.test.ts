@@ -3,7 +3,7 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { OpenOptions } from '../../src/family/context/family.js'
 import type { PasswordSource } from '../../src/family/settings/password-source.js'
-import type { Member } from '../../src/family/settings/settings.js'
+import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { getPassword, type PasswordRequest } from '../../src/password-delivery/get-password.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import { openClones } from '../../src/users/clones.js'
@@ -83,7 +83,10 @@ function failedLogins(world: World): number {
 
 function setSource(world: World, adminPassword: PasswordSource): void {
   const members = world.settings.members.map((member) => ({ ...member, adminPassword }))
-  world.settings = { ...world.settings, members: members as [Member, ...Member[]] }
+  world.settings = {
+    ...world.settings,
+    members: members as [ClusterSettings, ...ClusterSettings[]],
+  }
 }
 
 function warningsOf(world: World): string {

@@ -717,7 +717,7 @@ describe('leases', () => {
     const world = new World()
     world.calls.at({ name: 'setPassword' }, 'kill-after')
     await world.startChange('rotate').stopped()
-    await world.change('repair', { asksPerson: true })
+    await world.change('repair', { isInteractive: true })
     expect(world.plans.at(-1)?.takesOver).toHaveLength(1)
     expect(world.events.filter(({ type }) => type === 'wait-started')).toEqual([])
     expect(working(world)).toEqual(ALL)

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals'
 import { checkFamily } from '../../src/check/check-family.js'
 import { changeView } from '../../src/cli/views/change-result.js'
-import { renderEndings } from '../../src/cli/views/command-result.js'
+import { renderResults } from '../../src/cli/views/command-result.js'
 import { renderPlans } from '../../src/cli/views/plan.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { failOver } from '../../src/dr/failover/failover.js'
-import type { Ending } from '../../src/family/results/command-result.js'
+import type { CommandResult } from '../../src/family/results/command-result.js'
 import type { PlanSummary } from '../../src/rotation/model/change.js'
 import { rotateAll } from '../../src/rotation/rotate-all.js'
 import { type JobRequest, rotateIfDue } from '../../src/rotation/schedule.js'
@@ -338,7 +338,7 @@ describe('--all', () => {
     const results = await run({ due: true }, ['broken', ...Object.keys(clusters)])
     expectScreen(
       'rotate-all.txt',
-      textOf(renderEndings(results, changeView())).replace(/\d{8}-\w+/, 'ID'),
+      textOf(renderResults(results, changeView())).replace(/\d{8}-\w+/, 'ID'),
     )
   })
 })
@@ -370,7 +370,7 @@ async function runJobs(world: World, count: number): Promise<string[]> {
   return outcomes
 }
 
-function outcomesOf(results: readonly Ending[]): string[] {
+function outcomesOf(results: readonly CommandResult[]): string[] {
   return results.map(({ outcome }) => outcome)
 }
 

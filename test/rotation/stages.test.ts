@@ -3,7 +3,7 @@ import { checkFamily } from '../../src/check/check-family.js'
 import { renderPlan } from '../../src/cli/views/plan.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import type { PlanSummary } from '../../src/rotation/model/change.js'
 import { errorOf } from '../assertions/errors.js'
@@ -29,7 +29,7 @@ function running(world: World): string[] {
 }
 
 describe('the AWS credentials', () => {
-  function expireIn(region: string, family: OpenFamily): void {
+  function expireIn(region: string, family: FamilyContext): void {
     family.aws.renewCredentials = async (scope) => {
       if (scope.region === region) throw new LockstepError('AWS_SIGN_IN_FAILED', 'expired')
       return Infinity

@@ -5,9 +5,9 @@ import type { LockstepError } from '../../src/core/errors/errors.js'
 import { followedBy, type Step } from '../../src/core/errors/step.js'
 import type { ClusterId, RegionName } from '../../src/core/ids.js'
 import type { Credential } from '../../src/core/model/password.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import type { UserPasswordFlag } from '../../src/family/context/given-passwords.js'
-import { Failure } from '../../src/family/results/command-result.js'
+import { FailedResult } from '../../src/family/results/command-result.js'
 import { PROMPT } from '../../src/family/settings/password-source.js'
 import { type KeySync, type SyncedKey, syncKeys } from '../../src/key-sync/sync-keys.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
@@ -88,7 +88,7 @@ export interface Claims {
  */
 export async function runCommand(
   surroundings: ScenarioContext,
-  family: OpenFamily,
+  family: FamilyContext,
   line: CommandLine,
   plans: PlanSummary[],
 ): Promise<Claims> {
@@ -104,7 +104,7 @@ export async function runCommand(
   const request = {
     ...line,
     skip,
-    asksPerson: answersAfterMs !== undefined,
+    isInteractive: answersAfterMs !== undefined,
     async confirm(shown: readonly PlanSummary[]) {
       plans.push(...shown)
       await family.clock.wait(answersAfterMs ?? 0)
@@ -127,9 +127,9 @@ export async function runCommand(
       const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
       const families = await alone(family, skip)
       const endings = await syncKeys(families, { from, to, dryRun: false, confirm })
-      const [ending] = endings as [KeySync | Failure]
+      const [ending] = endings as [KeySync | FailedResult]
       const { outcome: summary, error, next } = ending
-      const sync = ending instanceof Failure ? {} : { sync: ending }
+      const sync = ending instanceof FailedResult ? {} : { sync: ending }
       return { ...claimsOf(null, null), summary, error, next, ...sync, shown: ending }
     }
     case 'admin':

@@ -1,8 +1,8 @@
 import { LockstepError } from '../../src/core/errors/errors.js'
 import type { Skip } from '../../src/core/model/skip.js'
 import { Families } from '../../src/family/context/families.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
-import type { Ending } from '../../src/family/results/command-result.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
+import type { CommandResult } from '../../src/family/results/command-result.js'
 import type { ChangeResult } from '../../src/rotation/model/change.js'
 import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { isHook } from '../world/calls.js'
@@ -25,7 +25,7 @@ export interface ScenarioContext {
  */
 export async function rotateWithNeighbor(
   { world, random, checker }: ScenarioContext,
-  family: OpenFamily,
+  family: FamilyContext,
   request: AllRequest & { skip: Skip; neighbor?: 'before' | 'after' | undefined },
 ): Promise<ChangeResult> {
   const { pid } = family.clock as Process
@@ -35,7 +35,7 @@ export async function rotateWithNeighbor(
   const wasStopped = stoppedRegions(world)
 
   let blocksOthers = false
-  function onEnd(result: Ending): void {
+  function onEnd(result: CommandResult): void {
     if (result.family === family.settings.name)
       blocksOthers = isStoppedOrTakenOver(world, pid, result)
   }
@@ -59,19 +59,19 @@ export async function rotateWithNeighbor(
 }
 
 /** Its cluster has the ID of the scenario's source, but lives in a world of its own. */
-async function openNeighbor(world: World): Promise<[World, OpenFamily]> {
+async function openNeighbor(world: World): Promise<[World, FamilyContext]> {
   const clusters = [{ region: US, hsms: 1, certificate: 'absent' as const }]
   const settings = { name: 'neighbor', everyMs: world.settings.everyMs }
   const neighbor = new World({ clusters, hooks: true, settings }, world.time)
   // The run never ends, so that its calls keep working.
-  const family = new Promise<OpenFamily>((resolve) =>
+  const family = new Promise<FamilyContext>((resolve) =>
     neighbor.start((own) => new Promise(() => resolve(own))),
   )
   return [neighbor, await family]
 }
 
 /** Tells whether the run has seen that its family was taken over, or is left stopped. */
-function isStoppedOrTakenOver(world: World, pid: number, result: Ending): boolean {
+function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult): boolean {
   if (result.error?.message.includes('has taken over')) return true
   const calls = world.calls.matching({ pid })
   const hasReadAll = calls.every((call) => isHook(call) || (call.isAnswered && !call.fault))

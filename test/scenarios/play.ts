@@ -1,5 +1,5 @@
 import type { RegionName } from '../../src/core/ids.js'
-import type { Member } from '../../src/family/settings/settings.js'
+import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
@@ -265,7 +265,7 @@ async function makeAndSyncKeys(scenario: Scenario): Promise<void> {
 /** The start of a cold Region meets a fault as it asks for an HSM, and the operator soon runs it again. */
 async function startTwice(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
-  const { region } = scenario.findStartable() as Member
+  const { region } = scenario.findStartable() as ClusterSettings
   const line = { ...scenario.failoverTo(region), start: [region] }
   const fault = random.pick([...FAULTS, 'kill-late', 'kill-late', 'drop-late'])
   const spoil = (call: Call) => injectFault(scenario, call, fault)

@@ -102,7 +102,7 @@ export class Restarts {
     const needsSecret =
       stop.undoCall === Infinity || stop.wasStopped || this.#writesOf(stop).length > 0
     const needed = calls.filter(({ secret }) => secret === STATE || (secret && needsSecret))
-    const isDenied = needed.some((call) => hasFailed(call) && !mayPass(call))
+    const isDenied = needed.some((call) => hasFailed(call) && !isRetryable(call))
     if (isDenied || (needed.some(hasFailed) && hasLastingOutage(calls))) return 'secrets-manager'
     // Exception "after-change": lockstep has no other way to start applications.
     if (hasHookKeptFailing(calls)) return 'after-change'
@@ -255,7 +255,7 @@ function wasOnlyMarked({ mark, wasStopped }: Stop, calls: readonly Call[]): bool
 }
 
 /** Tells whether a call to AWS has failed in a way that lockstep must wait out. */
-function mayPass(call: Call): boolean {
+function isRetryable(call: Call): boolean {
   const isAws = !isHook(call) && call.hsmIds === undefined
   return isAws && (!call.isAnswered || call.outcome === 'ThrottlingException')
 }
@@ -265,7 +265,7 @@ function hasLastingOutage(calls: readonly Call[]): boolean {
   let since = 0
   let last = 0
   for (const { sentAt, endedAt = sentAt } of calls.filter(
-    (one) => mayPass(one) || one.fault === 'suspend',
+    (one) => isRetryable(one) || one.fault === 'suspend',
   )) {
     if (sentAt - last > 60_000) since = sentAt
     last = endedAt

@@ -2,7 +2,7 @@ import { LockstepError } from '../../src/core/errors/errors.js'
 import type { HsmUserRef } from '../../src/core/model/hsm-user.js'
 import { firstLine } from '../../src/core/text/format.js'
 import { Secret } from '../../src/core/text/secret.js'
-import type { Member } from '../../src/family/settings/settings.js'
+import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import type { PlanSummary } from '../../src/rotation/model/change.js'
 import { again } from '../assertions/screens.js'
 import { isHook } from '../world/calls.js'
@@ -79,7 +79,7 @@ export class Scenario {
     const process = world.start(
       async (family) => {
         // A job takes none of the flags with which a person decides, and no run gets a second --retry.
-        family.operator.rerun = (added) =>
+        family.io.rerun = (added) =>
           line.command === 'job' || (line.retry && added?.['retry']) ? null : again(added)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
@@ -112,7 +112,7 @@ export class Scenario {
   }
 
   /** Returns a cold cluster that `--start` would give another HSM, if there is one. */
-  findStartable(): Member | undefined {
+  findStartable(): ClusterSettings | undefined {
     const { settings, hsms } = this.world
     return settings.members.find(
       ({ role, clusterId }) => role === 'cold' && hsms.in(clusterId).length < 2,

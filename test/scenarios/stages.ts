@@ -1,6 +1,6 @@
 import { drawLines } from '../../src/cli/render/lines.js'
 import { renderPlan } from '../../src/cli/views/plan.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import type { RunEvent } from '../../src/core/io/io.js'
 import { includesCredentials } from '../../src/family/secrets/credentials.js'
 import { IN_FLIGHT_WRITES } from '../../src/rotation/apply/waits.js'
@@ -137,7 +137,7 @@ export class Stages {
     const down = this.world.settings.regions.find((other) => this.#isDown(other, run))
     if (down === undefined) return
     const [plan] = plans.slice(-1)
-    const firstLines = plan ? drawLines(renderPlan(plan), NO_REPEATED_FLAGS).slice(1, 3).join() : ''
+    const firstLines = plan ? drawLines(renderPlan(plan), NO_GLOBAL_FLAGS).slice(1, 3).join() : ''
     const isLost =
       this.failovers.mayBeLostFor(run).length > 0 && firstLines.includes('your traffic')
     const wasTold =

@@ -3,12 +3,12 @@
 
 import { parseUser } from '../../src/cli/users-command.js'
 import { type FlagValues, formatCommand, LockstepCommand } from '../../src/core/errors/command.js'
-import { hasCode, LockstepError, orError } from '../../src/core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../src/core/errors/global-flags.js'
+import { catchExpected, hasCode, LockstepError } from '../../src/core/errors/errors.js'
+import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import type { Step } from '../../src/core/errors/step.js'
-import type { Operator } from '../../src/core/io/io.js'
+import type { Io } from '../../src/core/io/io.js'
 import { Secret } from '../../src/core/text/secret.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import { PROMPT } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
@@ -144,7 +144,7 @@ class Person {
 
   /** Runs a command, and then each next step. Returns false at one that this person can't take. */
   async #runAndFollow(command: LockstepCommand, isPrinted: boolean): Promise<boolean> {
-    const text = formatCommand(command, NO_REPEATED_FLAGS)
+    const text = formatCommand(command, NO_GLOBAL_FLAGS)
     const { summary, steps, error } = await this.#runAndWatch(command)
     const result = `${text}\n  ${summary}`
     this.lines.push(result, ...steps.flatMap((step) => (step ? `  > ${step.instruction}` : [])))
@@ -168,7 +168,7 @@ class Person {
   /** Runs a command, and asks the HSMs what it has done. */
   async #runAndWatch(command: LockstepCommand): Promise<Screen> {
     const before = this.#users()
-    const outcome = await orError(this.#world.run((family) => this.#run(family, command)))
+    const outcome = await catchExpected(this.#world.run((family) => this.#run(family, command)))
     // With `--to`, one login tries the password elsewhere. If that fails, the command must stop to ask.
     const allowed = Number(Boolean(command.flags['to']) && hasCode(outcome, 'APPROVAL_NEEDED'))
     for (const [place, user] of this.#users()) {
@@ -187,8 +187,8 @@ class Person {
     return { summary: outcome.text.headline, steps: [outcome.remedy], error: outcome }
   }
 
-  async #run(family: OpenFamily, command: LockstepCommand): Promise<Screen> {
-    Object.assign(family.operator, this.#terminal(command))
+  async #run(family: FamilyContext, command: LockstepCommand): Promise<Screen> {
+    Object.assign(family.io, this.#terminal(command))
     const opened = await openClones(family)
     const clones = this.#hasFamily ? opened : { ...opened, family: null, families: [] }
     if (command.name === 'users list') {
@@ -224,7 +224,7 @@ class Person {
   }
 
   /** Types the password that a prompt asks for, and takes the default of every other question. */
-  #terminal({ name, flags }: LockstepCommand): Partial<Operator> {
+  #terminal({ name, flags }: LockstepCommand): Partial<Io> {
     return {
       askSecret: async (question) => {
         if (question.includes(BATCH.name)) return this.#password

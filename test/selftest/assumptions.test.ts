@@ -2,7 +2,7 @@ import { afterAll, describe, expect, test } from '@jest/globals'
 import { UTILITIES } from '../../src/core/model/utility.js'
 import type { Assumption } from '../../src/selftest/assumption.js'
 import { HSM_ASSUMPTIONS } from '../../src/selftest/hsm-assumptions.js'
-import type { HsmLab } from '../../src/selftest/hsm-testbed.js'
+import type { HsmTestbed } from '../../src/selftest/hsm-testbed.js'
 import { SECRET_ASSUMPTIONS } from '../../src/selftest/secret-assumptions.js'
 import type { Switches } from '../../src/simulator/switches.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -20,11 +20,11 @@ describe.each(UTILITIES)('the simulated %s', (utility) => {
 
   test("a wrong admin's password costs a lab one failed login", async () => {
     const { sim, openHsmLab } = await startStandIns({ utility })
-    const lab = await openHsmLab(OLD)
-    await expect(lab.requireAdminEverywhere()).rejects.toThrow()
+    const testbed = await openHsmLab(OLD)
+    await expect(testbed.requireAdminEverywhere()).rejects.toThrow()
     const afterOne = await sim.state()
-    await expect(lab.openAsAdmin()).rejects.toThrow()
-    await lab.cleanUp()
+    await expect(testbed.openAsAdmin()).rejects.toThrow()
+    await testbed.cleanUp()
     expect(await sim.state()).toEqual(afterOne)
   })
 })
@@ -45,9 +45,9 @@ test('each entry of FAILS_WITH belongs to a test', () => {
   expect(ids).toEqual(expect.arrayContaining(Object.keys(FAILS_WITH)))
 })
 
-function testAssumptions<Lab>(
-  assumptions: readonly Assumption<Lab>[],
-  check: (assumption: Assumption<Lab>, switches?: Partial<Switches>) => Promise<void>,
+function testAssumptions<Testbed>(
+  assumptions: readonly Assumption<Testbed>[],
+  check: (assumption: Assumption<Testbed>, switches?: Partial<Switches>) => Promise<void>,
 ): void {
   for (const assumption of assumptions) {
     const failsWith = FAILS_WITH[assumption.id]
@@ -60,16 +60,16 @@ function testAssumptions<Lab>(
 
 /** Whether the assumption holds or not, every HSM must have its earlier users and keys afterward, and no others. */
 async function checkHsms(
-  assumption: Assumption<HsmLab>,
+  assumption: Assumption<HsmTestbed>,
   { sim, openHsmLab }: StandIns,
 ): Promise<void> {
   const [before] = (await sim.state()).hsms
   const [keysBefore] = sim.keys()
-  const lab = await openHsmLab()
+  const testbed = await openHsmLab()
   try {
-    await assumption.test(lab)
+    await assumption.test(testbed)
   } finally {
-    await lab.cleanUp()
+    await testbed.cleanUp()
     for (const { users } of (await sim.state()).hsms) expect(users).toEqual(before?.users)
     for (const keys of sim.keys()) expect(keys).toEqual(keysBefore)
   }

@@ -5,8 +5,8 @@ import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { AwsSecret } from '../../src/aws/secret.js'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import { UTILITIES, type UtilityName } from '../../src/core/model/utility.js'
-import { HsmLab } from '../../src/selftest/hsm-testbed.js'
-import { SecretLab } from '../../src/selftest/secret-testbed.js'
+import { HsmTestbed } from '../../src/selftest/hsm-testbed.js'
+import { SecretTestbed } from '../../src/selftest/secret-testbed.js'
 import { expectScreen } from '../assertions/screens.js'
 import { runOnFleet } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -94,7 +94,7 @@ describe.each(UTILITIES)('with %s', (utility) => {
 
 test('a signal while a secret has a replica leaves neither', async () => {
   const site = await openSite('cmu')
-  using _ = jest.spyOn(SecretLab.prototype, 'promote').mockImplementation(async () => {
+  using _ = jest.spyOn(SecretTestbed.prototype, 'promote').mockImplementation(async () => {
     process.emit('SIGTERM', 'SIGTERM')
   })
   expect((await site.run(`${BOTH} --only promotion`)).stdout).toContain('Canceled')
@@ -142,8 +142,10 @@ test('after a write without an answer, the screen says that a user may be left',
 
 test("an HSM that is joining during the cleanup isn't called clean", async () => {
   const site = await openSite('cloudhsm-cli')
-  const { reset } = HsmLab.prototype
-  using _ = jest.spyOn(HsmLab.prototype, 'reset').mockImplementation(async function (this: HsmLab) {
+  const { reset } = HsmTestbed.prototype
+  using _ = jest.spyOn(HsmTestbed.prototype, 'reset').mockImplementation(async function (
+    this: HsmTestbed,
+  ) {
     await site.sim.fault(...JOINING)
     return reset.call(this)
   })

@@ -6,7 +6,7 @@ import {
 import { beforeEach, describe, expect, test } from '@jest/globals'
 import type { AwsSecret } from '../../src/aws/secret.js'
 import type { Clock } from '../../src/core/io/clock.js'
-import { ForeignText } from '../../src/core/text/printable.js'
+import { UntrustedText } from '../../src/core/text/printable.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { openFamily } from '../../src/family/context/family.js'
 import { SecretsManagerBackend } from '../../src/family/state/secrets-manager-backend.js'
@@ -164,7 +164,7 @@ async function openState(secret: AwsSecret): Promise<StoredState> {
 
 async function takeLease(state: StoredState, holder: string): Promise<string> {
   await state.update((draft) => {
-    draft.lease = { holder: new ForeignText(holder), until: NOW }
+    draft.lease = { holder: new UntrustedText(holder), until: NOW }
   })
   state.holder = holder
   return holder

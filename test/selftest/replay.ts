@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, jest } from '@jest/globals'
 import nodePty, { type IPty } from '@lydell/node-pty'
 import { parse } from 'yaml'
-import { withShield } from '../../src/core/io/interrupt-guard.js'
+import { withInterruptGuard } from '../../src/core/io/interrupt-guard.js'
 import { generatePassword } from '../../src/core/model/password.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { Dialog } from '../../src/hsm/driver/dialog.js'
@@ -13,7 +13,11 @@ import { openClient } from '../../src/hsm/open-client.js'
 import { HIDDEN_INPUT } from '../../src/hsm/pty/terminal-driver.js'
 import { runTest } from '../../src/selftest/assumption.js'
 import { HSM_ASSUMPTIONS } from '../../src/selftest/hsm-assumptions.js'
-import { HsmLab, type Surroundings, type TestClusters } from '../../src/selftest/hsm-testbed.js'
+import {
+  HsmTestbed,
+  type TestbedDependencies,
+  type TestClusters,
+} from '../../src/selftest/hsm-testbed.js'
 import type { RecordedTest, SelftestReport } from '../../src/selftest/report.js'
 import { RecordingOperator } from '../harness/io.js'
 import { tempFolders } from '../harness/temp-folder.js'
@@ -34,7 +38,7 @@ export function parseReport(text: string): SelftestReport {
 export async function expectReplay(report: SelftestReport): Promise<void> {
   const { utility } = report
   using recorded = new RecordedUtility()
-  const operator = withShield(new RecordingOperator())
+  const io = withInterruptGuard(new RecordingOperator())
   const clientConfig = join(await newFolder(), 'client.cfg')
   let client = await openClientFor(utility, report.transcript[0]?.listings[0], clientConfig)
 
@@ -45,21 +49,21 @@ export async function expectReplay(report: SelftestReport): Promise<void> {
     const assumption = HSM_ASSUMPTIONS[utility].find((one) => one.id === id)
     if (assumption === undefined) throw new Error(`The selftest has no test ${id}.`)
     const unread = [...listings]
-    const surroundings: Surroundings = {
+    const surroundings: TestbedDependencies = {
       client,
       async reloadClient() {
         client = await openClientFor(utility, listings.at(-1), clientConfig)
         this.client = client
       },
       isCutOff: async () => true,
-      operator,
+      io,
       adminOf: async () => ({ user: { type: 'CO', name: admin }, password: generatePassword() }),
       readClusters: async () => withOneAddress(unread.shift() ?? listings.at(-1)),
       askPerson: async () => true,
     }
     recorded.load(sessions)
-    const lab = new HsmLab(surroundings, await surroundings.readClusters(), prefix)
-    const { observation } = await runTest(assumption, lab, operator)
+    const testbed = new HsmTestbed(surroundings, await surroundings.readClusters(), prefix)
+    const { observation } = await runTest(assumption, testbed, io)
     const seen = recorded.surprise ? { outcome: 'diverged', typed: recorded.surprise } : observation
     if (seen.outcome !== outcome)
       throw new Error(
@@ -85,7 +89,7 @@ function openClientFor(utility: UtilityName, listing: Listing | undefined, clien
     clientConfig: utility === 'cmu' ? undefined : clientConfig,
     // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
     responseTimeoutMs: 20_000,
-    operator: new RecordingOperator(),
+    io: new RecordingOperator(),
     listed: () => [],
   })
 }

@@ -3,9 +3,9 @@ import pLimit from 'p-limit'
 import type { Aws } from '../../src/aws/aws.js'
 import { openAws } from '../../src/aws/open-aws.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
-import { HsmLab, type Surroundings } from '../../src/selftest/hsm-testbed.js'
+import { HsmTestbed, type TestbedDependencies } from '../../src/selftest/hsm-testbed.js'
 import { findClusters } from '../../src/selftest/plan.js'
-import { SecretLab } from '../../src/selftest/secret-testbed.js'
+import { SecretTestbed } from '../../src/selftest/secret-testbed.js'
 import type { Switches } from '../../src/simulator/switches.js'
 import type { Moto } from '../harness/moto.js'
 import { ADMIN, ADMIN_PASSWORD, APP, startFleet } from '../hsm/fleet.js'
@@ -25,28 +25,32 @@ export async function startStandIns({ utility = 'cloudhsm-cli', switches, moto }
   const behaviour = { promotedListedMs: 0, ...switches }
   // A real cluster may have other users' keys, and every crypto user sees the public ones.
   const cluster = { keys: [{ label: 'signing', owner: APP.name }] }
-  const { sim, client, operator, a, b } = await startFleet(utility, { behaviour, cluster })
+  const { sim, client, io, a, b } = await startFleet(utility, { behaviour, cluster })
   jest.replaceProperty(process, 'env', {
     ...sim.env,
     PATH: process.env['PATH'],
     HOME: sim.dir,
     AWS_ENDPOINT_URL_SECRETS_MANAGER: (moto ?? sim.ready).endpoint,
   })
-  const aws = openAws(operator)
+  const aws = openAws(io)
   if (moto) sendInTurn(aws)
-  async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmLab> {
-    const surroundings: Surroundings = {
+  async function openHsmLab(password = ADMIN_PASSWORD): Promise<HsmTestbed> {
+    const surroundings: TestbedDependencies = {
       client,
-      operator,
+      io,
       reloadClient: async () => {},
       isCutOff: async () => true,
       adminOf: async () => ({ user: ADMIN, password }),
       readClusters: () => findClusters(aws, [a, b]),
       askPerson: ({ fault = '' }) => sim.fault(...fault.split(' ')).then(() => true),
     }
-    return new HsmLab(surroundings, await surroundings.readClusters(), 'selftest_')
+    return new HsmTestbed(surroundings, await surroundings.readClusters(), 'selftest_')
   }
-  const secrets = new SecretLab(aws, [{ region: a.region }, { region: b.region }], async () => {})
+  const secrets = new SecretTestbed(
+    aws,
+    [{ region: a.region }, { region: b.region }],
+    async () => {},
+  )
   return { sim, aws, secrets, openHsmLab }
 }
 

@@ -5,7 +5,7 @@ import { paragraphs } from '../../src/cli/render/blocks.js'
 import { historyTable, renderHistory } from '../../src/cli/views/history.js'
 import type { RegionName } from '../../src/core/ids.js'
 import { isoTime } from '../../src/core/io/clock.js'
-import { ForeignText } from '../../src/core/text/printable.js'
+import { UntrustedText } from '../../src/core/text/printable.js'
 import { historyEntries } from '../../src/family/regions/history-entries.js'
 import { emptyState, type RegionState } from '../../src/family/state/document.js'
 import { type Attribution, beginOutage } from '../../src/family/state/outages.js'
@@ -103,7 +103,7 @@ function failBackAt(state: RegionState, ms: number): void {
 }
 
 function aliceAt(ms: number): Attribution {
-  return { at: isoTime(ms), by: new ForeignText('alice') }
+  return { at: isoTime(ms), by: new UntrustedText('alice') }
 }
 
 function rowsOf(...states: RegionState[]): string[] {

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { renderSteps } from '../../src/cli/views/step.js'
 import { renderPasswordPlan, renderPasswordResult } from '../../src/cli/views/user-change.js'
 import { renderVerification } from '../../src/cli/views/users.js'
-import { orError } from '../../src/core/errors/errors.js'
+import { catchExpected } from '../../src/core/errors/errors.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { PROMPT } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
@@ -250,7 +250,7 @@ describe.each([
   test.each([undefined, false, true])('--to makes them only after a yes (%s)', async (answer) => {
     const world = newWorld({ utility })
     world.hsms.lock(BATCH.name, US)
-    const ending = orError(set(world, { to: [EU] }))
+    const ending = catchExpected(set(world, { to: [EU] }))
     if (answer !== undefined)
       Object.assign(world.processes[0] ?? {}, { askYesNo: async () => answer })
     expect(await ending).toMatchObject(answer ? { outcome: 'done' } : { code: 'APPROVAL_NEEDED' })
@@ -318,7 +318,7 @@ describe('the last login before a lock', () => {
     const world = newWorld()
     setFailures(world, BATCH.name, EU, 4)
     const { logins } = await world.run(async (family) => {
-      if (answer !== undefined) family.operator.askYesNo = async () => answer
+      if (answer !== undefined) family.io.askYesNo = async () => answer
       return verifyUser(await openClones(family), { user: BATCH, password: world.sourceOf(OTHER) })
     })
     expect(logins.map((login) => login.outcome)).toEqual(['refused', 'refused', outcome, 'refused'])

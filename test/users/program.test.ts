@@ -4,7 +4,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, jest, test } from '@jest/globals'
-import { TerminalOperator } from '../../src/cli/terminal/terminal-io.js'
+import { TerminalIo } from '../../src/cli/terminal/terminal-io.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { run } from '../harness/in-process-command.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
@@ -28,8 +28,8 @@ type Drift = Record<number, object[]>
 
 let fleet: RunningFleet
 const home = process.cwd()
-const askYesNo = jest.spyOn(TerminalOperator.prototype, 'askYesNo').mockResolvedValue(true)
-const askSecret = jest.spyOn(TerminalOperator.prototype, 'askSecret').mockImplementation(answer)
+const askYesNo = jest.spyOn(TerminalIo.prototype, 'askYesNo').mockResolvedValue(true)
+const askSecret = jest.spyOn(TerminalIo.prototype, 'askSecret').mockImplementation(answer)
 
 afterAll(runUtilitiesInProcess())
 afterEach(async () => {

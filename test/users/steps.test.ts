@@ -103,7 +103,7 @@ test('after a refused write, the step names the cause, and the same command for 
   world.applications.start(EU, [{ user: BATCH, password: FIRST_PASSWORD }])
   world.hsms.setPassword(BATCH.name, OTHER, US)
   const { next } = await world.run(async (family) => {
-    family.operator.rerun = () => again({ to: [EU, AP, US] })
+    family.io.rerun = () => again({ to: [EU, AP, US] })
     return syncUser(await openClones(family), { user: BATCH, from: US, confirm: async () => true })
   })
   expect(stepText(next)).toContain('Stop whatever logs in as app_batch')

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../src/core/collections.js'
 import type { HsmUser } from '../../src/core/model/hsm-user.js'
-import type { CommandResult, RefusalReason, TokenKey } from '../../src/hsm/api/hsm-client.js'
+import type { RefusalReason, TokenKey, UtilityResult } from '../../src/hsm/api/hsm-client.js'
 import { commonRefusal, refusalsIn } from '../../src/simulator/cloudhsm-cli/replies.js'
 import type { ListedUser } from '../../src/simulator/hsm/protocol.js'
 import { type HsmReply, type HsmStatus, STATUS } from '../../src/simulator/hsm/status.js'
@@ -17,7 +17,7 @@ const REASONS = new Map<HsmStatus, RefusalReason>([
 ])
 
 /** Any failed login is a refusal, unless the HSMs are busy. */
-export function loginAnswer(replies: readonly HsmReply[], switches: Switches): CommandResult {
+export function loginAnswer(replies: readonly HsmReply[], switches: Switches): UtilityResult {
   const [status] = refusalsIn(replies)
   const isHidden = switches.cliLoginRefusedByOne === 'success' && replies.some(({ ok }) => ok)
   if (status === undefined || isHidden) return { kind: 'done' }
@@ -26,7 +26,7 @@ export function loginAnswer(replies: readonly HsmReply[], switches: Switches): C
 }
 
 /** A failed write has a reason only if the utility shows one, and in known words. */
-export function writeAnswer(replies: readonly HsmReply[], switches: Switches): CommandResult {
+export function writeAnswer(replies: readonly HsmReply[], switches: Switches): UtilityResult {
   // Creating a user succeeds if it completes one that only some HSMs had.
   const anySucceeded = replies.some(({ ok }) => ok)
   const status = refusalsIn(replies).find((one) => !(anySucceeded && one === STATUS.nameTaken))

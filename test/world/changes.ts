@@ -1,5 +1,5 @@
 import { failoverKind } from '../../src/dr/failover/kind.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
 import { rehearsalKind, repairKind } from '../../src/rotation/kinds/repair.js'
 import { rollbackKind } from '../../src/rotation/kinds/rollback.js'
 import { type RotationOptions, rotationKind } from '../../src/rotation/kinds/rotate.js'
@@ -24,7 +24,7 @@ export type ChangeName = keyof typeof KINDS
 
 /** Calls `runChange` as the command of that name does. */
 export function change(
-  family: OpenFamily,
+  family: FamilyContext,
   name: ChangeName,
   options: ChangeOptions,
 ): Promise<ChangeResult> {

@@ -80,7 +80,7 @@ export class Cloud {
   /** Returns a run's way into this cloud. */
   open(process: Process): Aws {
     return {
-      givenUp: new Set(),
+      timedOutRegions: new Set(),
       cloudHsm: async ({ region }) => this.#client(CloudHSMV2Client.prototype, process, region),
       secretsManager: async ({ region }) =>
         this.#client(SecretsManagerClient.prototype, process, region),

@@ -2,7 +2,7 @@ import type * as z from 'zod'
 import type { ClusterId, RegionName } from '../../src/core/ids.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { Secret } from '../../src/core/text/secret.js'
-import type { FamilySettings, Member } from '../../src/family/settings/settings.js'
+import type { ClusterSettings, FamilySettings } from '../../src/family/settings/settings.js'
 import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
 import type { Fleet } from '../../src/simulator/fleet/fleet.js'
 import { fleetFile } from '../../src/simulator/fleet/schema.js'
@@ -114,7 +114,7 @@ export function settingsOf(layout: Layout): FamilySettings {
     admin: { type: 'CO', name: ADMIN },
     adminPassword: { kind: 'secretsmanager', value: ADMIN_SECRET },
   } as const
-  const members = clusters.flatMap(({ region, hsms, unlisted }, index): Member | [] => {
+  const members = clusters.flatMap(({ region, hsms, unlisted }, index): ClusterSettings | [] => {
     if (unlisted) return []
     const role = hsms === 0 ? 'cold' : 'destination'
     return {
@@ -128,7 +128,7 @@ export function settingsOf(layout: Layout): FamilySettings {
   return {
     name: 'payments',
     file: '/lockstep.yaml',
-    members: members as [Member, ...Member[]],
+    members: members as [ClusterSettings, ...ClusterSettings[]],
     backupRegions: backupRegions.map((region) => ({ region, ...admins })),
     regions: [...new Set([...members.map(({ region }) => region), ...backupRegions])],
     users: usersOf(layout),

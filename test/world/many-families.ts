@@ -1,8 +1,12 @@
 import { LockstepError } from '../../src/core/errors/errors.js'
 import type { Skip } from '../../src/core/model/skip.js'
 import { Families } from '../../src/family/context/families.js'
-import { type OpenFamily, type OpenOptions, openFamily } from '../../src/family/context/family.js'
-import type { FamilySettings, Member } from '../../src/family/settings/settings.js'
+import {
+  type FamilyContext,
+  type OpenOptions,
+  openFamily,
+} from '../../src/family/context/family.js'
+import type { ClusterSettings, FamilySettings } from '../../src/family/settings/settings.js'
 import { type AllRequest, rotateAll } from '../../src/rotation/rotate-all.js'
 import { EU, type Layout, US, USER } from './layout.js'
 import { World } from './world.js'
@@ -26,7 +30,7 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
     return {
       ...world.settings,
       name,
-      members: members as [Member, ...Member[]],
+      members: members as [ClusterSettings, ...ClusterSettings[]],
       regions: [...new Set(members.map(({ region }) => region))],
       users: [{ type: 'CU', name }],
       state: { kind: 'secretsmanager', value: name },
@@ -34,7 +38,12 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
     }
   }
 
-  function open(whole: OpenFamily, names: readonly string[], skip?: Skip, options?: OpenOptions) {
+  function open(
+    whole: FamilyContext,
+    names: readonly string[],
+    skip?: Skip,
+    options?: OpenOptions,
+  ) {
     async function openOne(name: string, shared: OpenOptions) {
       const services = {
         aws: whole.aws,
@@ -42,7 +51,7 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
         runShell: whole.runCommand.bind(whole),
       }
       const neighbors = all.filter((other) => other !== name).map(settingsOf)
-      const family = openFamily({ ...settingsOf(name), neighbors }, whole.operator, {
+      const family = openFamily({ ...settingsOf(name), neighbors }, whole.io, {
         services,
         ...options,
         ...shared,

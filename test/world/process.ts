@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { LockstepError } from '../../src/core/errors/errors.js'
 import type { Clock } from '../../src/core/io/clock.js'
-import type { Operator, RunEvent } from '../../src/core/io/io.js'
+import type { Io, RunEvent } from '../../src/core/io/io.js'
 import type { Secret } from '../../src/core/text/secret.js'
 import type { Call, Calls, Subject } from './calls.js'
 import type { VirtualTime } from './virtual-time.js'
@@ -14,7 +14,7 @@ interface OpenSession {
 }
 
 /** One run of lockstep on some host. All its calls and waits go through here, and meet their faults. */
-export class Process<Result = unknown> implements Clock, Operator {
+export class Process<Result = unknown> implements Clock, Io {
   state: 'running' | 'suspended' | 'killed' | 'ended' = 'running'
   /** What the command has returned or thrown, once it has ended. */
   end: { readonly value: Result } | { readonly error: unknown } | null = null

@@ -4,18 +4,21 @@ import { failOver } from '../../src/dr/failover/failover.js'
 import type { Failover } from '../../src/dr/failover/failover-result.js'
 import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
 import { Families } from '../../src/family/context/families.js'
-import type { OpenFamily } from '../../src/family/context/family.js'
-import { Failure } from '../../src/family/results/command-result.js'
+import type { FamilyContext } from '../../src/family/context/family.js'
+import { FailedResult } from '../../src/family/results/command-result.js'
 
 /** Fails one family over as the command does, and throws its error. */
-export async function failOverOne(family: OpenFamily, flags: FailoverRequest): Promise<Failover> {
+export async function failOverOne(
+  family: FamilyContext,
+  flags: FailoverRequest,
+): Promise<Failover> {
   const skip = (flags.skip ?? Skip.NOTHING).withRegions(flags.lost)
   return onlyResult(await failOver(await alone(family, skip), flags))
 }
 
 /** Fails one family back as the command does, and throws its error. */
 export async function failBackOne(
-  family: OpenFamily,
+  family: FamilyContext,
   flags: Omit<FailbackRequest, 'confirmKeys'> & Partial<FailbackRequest>,
 ): Promise<Failback> {
   return onlyResult(
@@ -24,11 +27,11 @@ export async function failBackOne(
 }
 
 /** Opens one family, as a command without `--all` does. */
-export function alone(family: OpenFamily, skip?: Skip): Promise<Families> {
+export function alone(family: FamilyContext, skip?: Skip): Promise<Families> {
   return Families.open([family.settings.name], async () => family, skip)
 }
 
-function onlyResult<Result>([ending]: readonly (Result | Failure)[]): Result {
-  if (ending instanceof Failure) throw ending.error
+function onlyResult<Result>([ending]: readonly (Result | FailedResult)[]): Result {
+  if (ending instanceof FailedResult) throw ending.error
   return ending as Result
 }

@@ -5,7 +5,6 @@ import type { Secret } from '../../src/core/text/secret.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
-  type CommandResult,
   HsmFailure,
   type HsmFailureKind,
   type KeyCommands,
@@ -13,6 +12,7 @@ import {
   type Quorum,
   type SendOptions,
   type TokenKey,
+  type UtilityResult,
   type UtilitySession,
   type WriteOptions,
 } from '../../src/hsm/api/hsm-client.js'
@@ -163,7 +163,7 @@ export class MemorySession implements UtilitySession {
     to: Target,
     user: HsmUser,
     options: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const { switches } = this.hsms.fleet
     const serverId = [...this.#connections.keys()].indexOf(to.id)
     const command = this.#isCmu ? `syncUser ${user.userId} ${serverId}` : 'user replicate'
@@ -307,7 +307,7 @@ export class MemorySession implements UtilitySession {
     target: Target,
     request: HsmRequest,
     subject: Subject & LoginOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     return this.#run(
       target,
       subject,
@@ -316,7 +316,7 @@ export class MemorySession implements UtilitySession {
     )
   }
 
-  #deliver(connections: readonly Connection[], request: HsmRequest, call: Call): CommandResult {
+  #deliver(connections: readonly Connection[], request: HsmRequest, call: Call): UtilityResult {
     const replies = connections.map((connection) => {
       if (this.process.now() >= (this.#tokenEnds.get(connection) ?? Infinity))
         connection.to.hsm.tokens.remove(({ session }) => session === connection.session)
@@ -385,7 +385,7 @@ function quorumOf(connections: readonly Connection[], service: number): number {
 }
 
 /** Records an answer as the call's outcome. */
-function noted(call: Call, answer: CommandResult): CommandResult {
+function noted(call: Call, answer: UtilityResult): UtilityResult {
   call.outcome = answer.kind === 'refused' ? answer.reason : answer.kind
   return answer
 }

@@ -1,5 +1,5 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { cached } from '../../src/core/collections.js'
+import { getOrCreate } from '../../src/core/collections.js'
 import type { ShellOptions, ShellResult } from '../../src/core/os/shell.js'
 import { signDigest } from '../../src/hsm/approvals/rsa.js'
 import type { Signer } from '../../src/hsm/approvals/signers.js'
@@ -12,7 +12,7 @@ const keyPairs = new Map<string, { privateKey: KeyObject; publicKey: string }>()
 
 /** Returns an admin's keys. All worlds share them, since they take long to generate. */
 export function keysOf(name: string) {
-  return cached(keyPairs, name, () => {
+  return getOrCreate(keyPairs, name, () => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     return { privateKey, publicKey: publicKey.export({ type: 'spki', format: 'pem' }).toString() }
   })

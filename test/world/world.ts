@@ -1,12 +1,12 @@
-import { cached } from '../../src/core/collections.js'
+import { getOrCreate } from '../../src/core/collections.js'
 import type { RunEvent } from '../../src/core/io/io.js'
 import { formatUser } from '../../src/core/model/hsm-user.js'
 import type { Credential } from '../../src/core/model/password.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import type { ShellOptions, ShellResult } from '../../src/core/os/shell.js'
-import type { ForeignText } from '../../src/core/text/printable.js'
+import type { UntrustedText } from '../../src/core/text/printable.js'
 import { Secret } from '../../src/core/text/secret.js'
-import { type OpenFamily, openFamily } from '../../src/family/context/family.js'
+import { type FamilyContext, openFamily } from '../../src/family/context/family.js'
 import type { PasswordSource } from '../../src/family/settings/password-source.js'
 import type { FamilySettings } from '../../src/family/settings/settings.js'
 import type { RegionState } from '../../src/family/state/document.js'
@@ -39,7 +39,7 @@ export const RESPONSE_TIMEOUT_MS = 60_000
 export const MAX_READ_LAG_MS = 5_000
 
 /** What a run does with its family. */
-type Command<Result> = (family: OpenFamily) => Promise<Result>
+type Command<Result> = (family: FamilyContext) => Promise<Result>
 
 /** How a run is started. `skewMs` is how far its host's clock is ahead. */
 type RunOptions = Parameters<typeof openFamily>[2] & { readonly skewMs?: number }
@@ -146,7 +146,7 @@ export class World {
   /** Returns what a Region's state, or its `ADMIN_STATE`, really has, with its passwords as plain text. */
   state(region: string, name = STATE): Stored<RegionState> | null {
     const text = this.cloud.read(region, name) ?? 'null'
-    return cached(this.#parsed, text, () => JSON.parse(text))
+    return getOrCreate(this.#parsed, text, () => JSON.parse(text))
   }
 
   /** Returns the name of a user's secret. */
@@ -288,6 +288,6 @@ export async function rotated(layout?: Layout): Promise<World> {
 }
 
 /** A value as its JSON has it. */
-type Stored<T> = T extends Secret | ForeignText | string
+type Stored<T> = T extends Secret | UntrustedText | string
   ? string
   : { [Key in keyof T]: Stored<T[Key]> }

@@ -1,8 +1,8 @@
 // The building blocks of the HTML pages. `markup` escapes every value that goes into a page.
 
 import { formatCommand, isCommand } from '../../core/errors/command.js'
-import type { RepeatedFlags } from '../../core/errors/global-flags.js'
-import { NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import type { GlobalFlags } from '../../core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import { sha256 } from '../../core/sha256.js'
 import { formatDay } from '../../core/text/format.js'
 import { printable } from '../../core/text/printable.js'
@@ -89,7 +89,7 @@ function escaped(content: Content): string {
 export function section(
   title: Block,
   content: readonly (Block | Markup)[],
-  repeated = NO_REPEATED_FLAGS,
+  repeated = NO_GLOBAL_FLAGS,
 ): Content {
   const heading = title instanceof Headline ? [icon(title.tone), title.text] : String(title)
   const body = markup`${toHtml(content, repeated)}`
@@ -97,11 +97,11 @@ export function section(
 }
 
 /** Draws the blocks of a screen for a page. */
-export function toHtml(blocks: readonly (Block | Markup)[], repeated = NO_REPEATED_FLAGS): Content {
+export function toHtml(blocks: readonly (Block | Markup)[], repeated = NO_GLOBAL_FLAGS): Content {
   return blocks.map((block) => drawBlock(block, repeated))
 }
 
-function drawBlock(block: Block | Markup, repeated: RepeatedFlags): Content {
+function drawBlock(block: Block | Markup, repeated: GlobalFlags): Content {
   if (block instanceof Markup) return block
   if (isCommand(block)) return codeBlock(formatCommand(block, repeated))
   if (block instanceof Headline)

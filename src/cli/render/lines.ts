@@ -4,7 +4,7 @@ import { styleText } from 'node:util'
 import stringWidth from 'fast-string-width'
 import { formatCommand, isCommand } from '../../core/errors/command.js'
 import { formatDetail, Listing, Quotation } from '../../core/errors/errors.js'
-import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import { formatRelative } from '../../core/text/format.js'
 import { printable } from '../../core/text/printable.js'
 import type { Block, Row } from './blocks.js'
@@ -19,18 +19,14 @@ interface Canvas {
   readonly inColor: boolean
   /** Whether a time is shown as "2 days ago", which only helps a person who reads it now. */
   readonly isRelative: boolean
-  readonly repeated: RepeatedFlags
+  readonly repeated: GlobalFlags
 }
 
 /** Matches one word of a shell command, which may have spaces within quotes. */
 const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\S)+/g
 
 /** Returns the text to write to a stream, in which each line ends with a newline. */
-export function formatFor(
-  stream: Stream,
-  blocks: readonly Block[],
-  repeated: RepeatedFlags,
-): string {
+export function formatFor(stream: Stream, blocks: readonly Block[], repeated: GlobalFlags): string {
   return drawLines(blocks, repeated, stream)
     .map((line) => `${line}\n`)
     .join('')
@@ -39,7 +35,7 @@ export function formatFor(
 /** Escapes, colors and wraps blocks. Without a stream, they get no colors and aren't wrapped. */
 export function drawLines(
   blocks: readonly Block[],
-  repeated: RepeatedFlags,
+  repeated: GlobalFlags,
   stream?: Stream,
 ): string[] {
   const canvas = {

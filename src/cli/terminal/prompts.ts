@@ -1,8 +1,8 @@
 // Questions go to stderr, so that stdout stays free for the command's result.
 
 import { createInterface } from 'node:readline/promises'
-import { LockstepError, orError } from '../../core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import { catchExpected, LockstepError } from '../../core/errors/errors.js'
+import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import type { SecretQuestion } from '../../core/io/io.js'
 import { printable } from '../../core/text/printable.js'
 import { Secret } from '../../core/text/secret.js'
@@ -48,10 +48,10 @@ export async function askSecret(
   while (true) {
     const answer = await askHidden(printable(question), signal)
     if (answer === '' && validate === undefined) continue
-    const fault = await orError(Promise.resolve(new Secret(answer)).then(validate))
+    const fault = await catchExpected(Promise.resolve(new Secret(answer)).then(validate))
     if (fault instanceof LockstepError) {
       process.stderr.write(
-        formatFor(process.stderr, [`Try again: ${fault.text.headline}.`], NO_REPEATED_FLAGS),
+        formatFor(process.stderr, [`Try again: ${fault.text.headline}.`], NO_GLOBAL_FLAGS),
       )
       continue
     }

@@ -1,7 +1,7 @@
 import { EventEmitter, setMaxListeners } from 'node:events'
 import { LockstepError, Message } from '../../core/errors/errors.js'
-import { NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
-import type { Operator, RunEvent, SecretQuestion } from '../../core/io/io.js'
+import { NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
+import type { Io, RunEvent, SecretQuestion } from '../../core/io/io.js'
 import { printable } from '../../core/text/printable.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
@@ -26,16 +26,16 @@ interface Heard {
 }
 
 /**
- * The `Operator` of the CLI, which prints events and asks questions on stderr. Text and questions
+ * The `Io` of the CLI, which prints events and asks questions on stderr. Text and questions
  * go through one queue, so that they don't mix with each other or with the animated task list.
  */
-export class TerminalOperator extends EventEmitter<Heard> implements Operator {
+export class TerminalIo extends EventEmitter<Heard> implements Io {
   /** Whether to print detailed, timestamped log lines, even in a terminal that could animate. */
   verbose = false
   /** Whether this is a scheduled job. Some schedulers give it a terminal, but nobody is there. */
   isJob = false
   /** The flags that this run was given, and that every command which it prints repeats. */
-  repeated = NO_REPEATED_FLAGS
+  repeated = NO_GLOBAL_FLAGS
   readonly #progress = new Progress()
   /** The progress of each family, if several run at the same time. */
   readonly #families = new Map<string, Progress>()
@@ -54,7 +54,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
 
   constructor(
     readonly signal: AbortSignal,
-    readonly rerun: NonNullable<Operator['rerun']> = () => undefined,
+    readonly rerun: NonNullable<Io['rerun']> = () => undefined,
   ) {
     super()
     // Every HSM session and AWS call listens to this signal, so lift Node's limit on listeners.
@@ -130,7 +130,7 @@ export class TerminalOperator extends EventEmitter<Heard> implements Operator {
    * Returns an operator for one of several families that run at the same time. It has one line in the
    * task list, and adds the family's name to its other lines and its events.
    */
-  forFamily(family: string): Operator {
+  forFamily(family: string): Io {
     this.#families.set(family, new Progress(`${family}: `))
     const hookOutput = new HookOutput(`  ${printable(family)} | `)
     return {

@@ -7,7 +7,7 @@ import { formatDay, formatList } from '../../core/text/format.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type { RegionStatus, Status } from '../../family/regions/status.js'
 import { regionsWhere } from '../../family/regions/status.js'
-import type { Ending } from '../../family/results/command-result.js'
+import type { CommandResult } from '../../family/results/command-result.js'
 import { exitCodeFor } from '../../family/results/command-result.js'
 import type { ChangingKind } from '../../family/state/document.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
@@ -16,7 +16,7 @@ import type { ChangeResult, PlanSummary } from '../../rotation/model/change.js'
 import { type Marked, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
-import type { EndingView } from './command-result.js'
+import type { ResultView } from './command-result.js'
 import { countDone } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
@@ -33,10 +33,10 @@ const VERBS: Record<ChangingKind, string> = {
 type Applied = ChangeResult & { readonly plan: PlanSummary }
 
 /**
- * With `--all`, a family that was left alone may have nothing but an `Ending`.
+ * With `--all`, a family that was left alone may have nothing but an `CommandResult`.
  * @param verb how the verdict about several families begins
  */
-export function changeView(verb = 'Rotated'): EndingView<Ending | ChangeResult> {
+export function changeView(verb = 'Rotated'): ResultView<CommandResult | ChangeResult> {
   return {
     verdict: (results, count) =>
       count > 1
@@ -95,7 +95,7 @@ export function warnOfStopped({ regions }: Status): Marked[] {
  * Without hooks, a person has stopped applications, perhaps for an earlier run. After a pause, this leaves
  * out the Regions that have yet to change, since their applications would be in the way of a resume.
  */
-export function stepsToStart(result: Ending | ChangeResult): Step[] {
+export function stepsToStart(result: CommandResult | ChangeResult): Step[] {
   if (!wasApplied(result)) return []
   const { plan, status, converged, error } = result
   const regions = status.regions
@@ -116,7 +116,7 @@ function describeBriefly(result: Applied): string {
     .join('; ')
 }
 
-function wasApplied(result: Ending | ChangeResult): result is Applied {
+function wasApplied(result: CommandResult | ChangeResult): result is Applied {
   return result.changed && 'plan' in result
 }
 
@@ -131,7 +131,7 @@ function isDeliberate(error: LockstepError): boolean {
   return DELIBERATE_PAUSES.includes(error.code) && error.text.details.length === 0
 }
 
-function verdictOnChange(result: Ending | ChangeResult): Verdict {
+function verdictOnChange(result: CommandResult | ChangeResult): Verdict {
   const { family, outcome, reason, error, findings } = result
   if (outcome === 'not-due') return { tone: 'ok', text: `${family} isn't due: ${reason}` }
   if (!wasApplied(result))

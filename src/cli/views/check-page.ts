@@ -1,7 +1,7 @@
 // The readiness page for auditors. It begins with an overview, and has the blocks of the screen below that.
 
 import type { FamilyCheck } from '../../check/check-family.js'
-import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import { userName } from '../../core/model/hsm-user.js'
 import { formatDay, formatDuration, formatMinute } from '../../core/text/format.js'
 import type { Row } from '../render/blocks.js'
@@ -41,7 +41,7 @@ const TERMS = new Facts(
 /** Renders a check as one HTML file. */
 export function renderCheckPage(
   { checkedAt, families }: CheckReport,
-  repeated: RepeatedFlags,
+  repeated: GlobalFlags,
 ): string {
   const sorted = worstLast(families.toReversed()).reverse()
   function all(key: 'family' | 'by' | 'accounts'): string {

@@ -1,7 +1,7 @@
 import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
 import type { Step } from '../../core/errors/step.js'
 import { activeHsms, type Cluster, flagsForClones, isCold } from '../../core/model/cluster.js'
-import { counted } from '../../core/text/format.js'
+import { pluralize } from '../../core/text/format.js'
 import { type Discovery, formatFailures } from '../../discovery/discover.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, Table, warnings } from '../render/blocks.js'
@@ -21,7 +21,7 @@ export function renderClusters(
   const { groups, unseenOrigins, searched, failures } = discovery
   const clones = groups.filter(({ clusters }) => clusters.length > 1)
   const single = groups.flatMap(({ clusters }) => (clusters.length === 1 ? clusters : []))
-  const found = `Found ${counted(discovery.clusters.length, 'cluster')} in a search of ${counted(searched.length, 'Region')}`
+  const found = `Found ${pluralize(discovery.clusters.length, 'cluster')} in a search of ${pluralize(searched.length, 'Region')}`
   return paragraphs(
     failures.length > 0
       ? new Headline('warning', `${found}, but couldn't search everywhere`)

@@ -1,9 +1,14 @@
 // The last screen of a change, for one family or for several, and each family's notification.
 
 import type { Step } from '../../core/errors/step.js'
-import type { Ending } from '../../family/results/command-result.js'
-import { byOutcome, exitCodeFor, Failure, OUTCOMES } from '../../family/results/command-result.js'
-import { TakenOver } from '../../family/state/stored-state.js'
+import type { CommandResult } from '../../family/results/command-result.js'
+import {
+  byOutcome,
+  exitCodeFor,
+  FailedResult,
+  OUTCOMES,
+} from '../../family/results/command-result.js'
+import { LeaseLostError } from '../../family/state/stored-state.js'
 import type { NoticeView } from '../outbox.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, type Marked, paragraphs, Table } from '../render/blocks.js'
@@ -14,7 +19,7 @@ import { listProblems } from './findings.js'
 import { lastStep, renderSteps } from './step.js'
 
 /** The parts of the last screen that differ between commands. */
-export interface EndingView<Result extends Ending> {
+export interface ResultView<Result extends CommandResult> {
   /** @param count how many families the command had. Those without a result have failed. */
   verdict(results: readonly [Result, ...Result[]], count: number): Verdict
   /** The titles of the columns that follow the family's name. */
@@ -29,22 +34,22 @@ export interface EndingView<Result extends Ending> {
 }
 
 /** Renders the last screen. It's empty after a plan that was only shown, unless a family has failed. */
-export function renderEndings<Result extends Ending>(
-  endings: readonly (Result | Failure)[],
-  view: EndingView<Result>,
+export function renderResults<Result extends CommandResult>(
+  endings: readonly (Result | FailedResult)[],
+  view: ResultView<Result>,
 ): Block[] {
   if (!endings.some(wasCarriedOut)) return []
   const [only] = endings.length === 1 ? endings : []
-  if (only instanceof Failure) return renderError(only.error)
+  if (only instanceof FailedResult) return renderError(only.error)
 
-  const results = endings.filter((one): one is Result => !(one instanceof Failure))
+  const results = endings.filter((one): one is Result => !(one instanceof FailedResult))
   const [first, ...others] = results
   const { tone, text }: Verdict = first
     ? view.verdict([first, ...others], endings.length)
     : { tone: 'failed', text: 'The command failed for every family' }
   const rows = endings.map((one) => [
     one.family,
-    ...(one instanceof Failure ? [paint('failed', 'failed')] : view.cells(one)),
+    ...(one instanceof FailedResult ? [paint('failed', 'failed')] : view.cells(one)),
   ])
   const hasNews = results.some(({ outcome }) => outcome !== 'up-to-date')
   const unplanned = endings.filter(({ outcome }) => outcome !== 'planned')
@@ -52,7 +57,7 @@ export function renderEndings<Result extends Ending>(
     new Headline(tone, text),
     hasNews && ((only && view.details?.(only)) ?? new Table(['Family', ...view.columns], rows)),
     listProblems(endings, (one) =>
-      one instanceof Failure ? [errorProblem(one.error)] : view.problems(one),
+      one instanceof FailedResult ? [errorProblem(one.error)] : view.problems(one),
     ),
     renderSteps(
       ...results.flatMap((one) => [one.delivery, ...(view.firstSteps?.(one) ?? [])]),
@@ -67,7 +72,7 @@ export function renderEndings<Result extends Ending>(
  */
 export function countDone(
   verb: string,
-  results: readonly Ending[],
+  results: readonly CommandResult[],
   count: number,
   done = results.filter(({ outcome }) => outcome === 'done'),
 ): Verdict {
@@ -83,24 +88,24 @@ export function countDone(
 }
 
 /** Builds a family's notification, which says what its own screen would. Null if it gets none. */
-export function noticeOf<Result extends Ending>(
-  ending: Result | Failure,
-  view: EndingView<Result>,
+export function noticeOf<Result extends CommandResult>(
+  ending: Result | FailedResult,
+  view: ResultView<Result>,
 ): NoticeView | null {
-  if (ending instanceof Failure) return failureNotice(ending.error)
+  if (ending instanceof FailedResult) return failureNotice(ending.error)
   const { outcome, error, findings } = ending
   if (!OUTCOMES[outcome].notifies) return null
   const cause = error ?? findings.find(({ severity }) => severity !== 'note')
-  return { outcome, code: cause?.code ?? null, lines: renderEndings([ending], view) }
+  return { outcome, code: cause?.code ?? null, lines: renderResults([ending], view) }
 }
 
 /** Builds the notification for an error that a run has thrown. */
 export function failureNotice(error: unknown): NoticeView {
-  const wasTakenOver = error instanceof TakenOver
+  const wasTakenOver = error instanceof LeaseLostError
   return { outcome: 'failed', code: reportOf(error).code, lines: renderError(error), wasTakenOver }
 }
 
 /** Tells whether there is more to show than the plan, which the operator has just seen. */
-export function wasCarriedOut({ outcome }: Pick<Ending, 'outcome'>): boolean {
+export function wasCarriedOut({ outcome }: Pick<CommandResult, 'outcome'>): boolean {
   return outcome !== 'declined' && outcome !== 'planned'
 }

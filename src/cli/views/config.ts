@@ -1,6 +1,6 @@
 import { stepsToTry } from '../../config-generation/generate-config.js'
 import type { ConfigResult } from '../../config-generation/write-config.js'
-import { counted } from '../../core/text/format.js'
+import { pluralize } from '../../core/text/format.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { hostnameOf } from '../../hsm/client-config/addresses.js'
 import type { Installation } from '../../hsm/client-config/installation.js'
@@ -19,7 +19,7 @@ export function renderConfig(
   installation: Installation = {},
 ): Block[] {
   const { config, servers, isNew, diff, changed } = result
-  const hsms = counted(servers.length, 'HSM')
+  const hsms = pluralize(servers.length, 'HSM')
   const problems = warnings(...result.warnings)
   if (diff === '') return paragraphs(new Headline('ok', `${out} is up to date (${hsms})`), problems)
 

@@ -1,7 +1,7 @@
 // The screen of `doctor`.
 
 import { distinctBy, groupBy } from '../../core/collections.js'
-import { capitalized, counted } from '../../core/text/format.js'
+import { capitalized, pluralize } from '../../core/text/format.js'
 import type { Diagnosis } from '../../doctor/diagnose.js'
 import { needsInit } from '../../doctor/diagnose.js'
 import type { DoctorCheck } from '../../doctor/doctor-check.js'
@@ -44,7 +44,7 @@ export function renderDiagnosis({ checks, next }: Diagnosis, verbose = false): B
     )
   return paragraphs(
     failed.length > 0
-      ? new Headline('failed', `Found ${counted(failed.length, 'problem')}`)
+      ? new Headline('failed', `Found ${pluralize(failed.length, 'problem')}`)
       : new Headline('ok', 'Found no problem with the utility, the routes or the access to AWS'),
     new Table(['Region', ...TOPICS.map(capitalized)], rows),
     new Facts(...distinctBy(facts, String)),

@@ -4,18 +4,18 @@ import { groupBy } from '../../core/collections.js'
 import { ExternalCommand } from '../../core/errors/command.js'
 import { Message } from '../../core/errors/errors.js'
 import {
-  counted,
   formatDuration,
   formatList,
   formatMinute,
   formatSecond,
+  pluralize,
   shortenList,
 } from '../../core/text/format.js'
 import { formatJson } from '../../core/text/printable.js'
 import { hasSucceeded, resultsByFamily, runsOf } from '../../dr/record/record.js'
 import type {
-  DrillRecord,
   FamilyRecord,
+  IncidentRecord,
   MeasuredRegion,
   RunRecord,
 } from '../../dr/record/record-schema.js'
@@ -68,7 +68,7 @@ const TERMS = new Facts(
  * Renders the record as one HTML file. The page embeds the record as JSON, so that the next run can
  * read it back and add to it.
  */
-export function renderDrillPage(record: DrillRecord): string {
+export function renderDrillPage(record: IncidentRecord): string {
   const { startedAt: at, simulated } = record
   const runs = runsOf(record)
   const families = resultsByFamily(runs)
@@ -137,9 +137,9 @@ function troublesOf(family: string, runs: readonly RunRecord[]): Marked[] {
           3,
         )
         if (result === 'shared')
-          return `The ${run} shared ${counted(alike.length, 'key')} on ${to}: ${labels}.`
+          return `The ${run} shared ${pluralize(alike.length, 'key')} on ${to}: ${labels}.`
         const fate = result === 'copied' ? result : "didn't copy"
-        return `${to} lacked ${counted(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
+        return `${to} lacked ${pluralize(alike.length, 'key')}, which the ${run} ${fate}: ${labels}.`
       }),
       !hasSucceeded(outcome) && `The ${run} ${OUTCOMES[outcome].text}${causeOf(result)}.`,
     ]
@@ -186,7 +186,7 @@ function failbackSection(failbacks: readonly FamilyRecord[]): Content {
   const rows = failbacks.map(({ family, regions }) => {
     const working = regions
       .filter(({ works }) => works)
-      .map(({ region, keys }) => (keys === null ? region : `${region} (${counted(keys, 'key')})`))
+      .map(({ region, keys }) => (keys === null ? region : `${region} (${pluralize(keys, 'key')})`))
     return [paint('heading', family), formatList(working)]
   })
   return section('Failback', [new Table(['Family', 'Works in'], rows)])
@@ -205,12 +205,12 @@ function limitsSection(runs: readonly RunRecord[]): Content {
   return section("What wasn't checked", notes)
 }
 
-function auditLogSection({ auditLog }: DrillRecord): Content {
+function auditLogSection({ auditLog }: IncidentRecord): Content {
   const lead =
     "lockstep wrote this record. The HSMs keep their own log of logins and changes. To read it for this time, run this with the cluster's account:"
   const [first, ...others] = auditLog.map((command) => ExternalCommand.of(command))
   if (first === undefined) return false
-  const folded = markup`<details><summary>The same for ${counted(others.length, 'other cluster')}</summary>${toHtml(others)}</details>`
+  const folded = markup`<details><summary>The same for ${pluralize(others.length, 'other cluster')}</summary>${toHtml(others)}</details>`
   return section("The HSMs' audit log", [lead, first, others.length > 0 ? folded : ''])
 }
 

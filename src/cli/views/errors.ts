@@ -6,7 +6,7 @@ import { ExternalCommand, LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError, Message } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import { stepLines } from '../../core/errors/step.js'
-import { formatList, nearest } from '../../core/text/format.js'
+import { closestMatches, formatList } from '../../core/text/format.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, Marked, paragraphs } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'
@@ -177,7 +177,8 @@ function guessCommand(first: string, second: string, names: readonly string[]): 
   const inTopic = names.flatMap((name) =>
     name.startsWith(`${first} `) ? name.slice(first.length + 1) : [],
   )
-  if (inTopic.length === 0) return nearest(both, names)[0] ?? mostSimilar(first, names) ?? '--help'
+  if (inTopic.length === 0)
+    return closestMatches(both, names)[0] ?? mostSimilar(first, names) ?? '--help'
   if (first === 'rotate' && second === '') return 'rotate start'
   // In `rotate status`, the second word is a command of its own, and no misspelled `start`.
   if (names.includes(second)) return second
@@ -191,7 +192,7 @@ function mostSimilar(typed: string, names: readonly string[]): string | undefine
     return words.filter((word) => word.length > 2 && typed.toLowerCase().includes(word)).length
   }
   const sharing = names.filter(sharedWords).sort((a, b) => sharedWords(b) - sharedWords(a))
-  return nearest(typed, names)[0] ?? sharing[0]
+  return closestMatches(typed, names)[0] ?? sharing[0]
 }
 
 /**
@@ -199,5 +200,5 @@ function mostSimilar(typed: string, names: readonly string[]): string | undefine
  * resemble a known word or be shorter than seven characters, the minimum for an HSM password.
  */
 function isSafeToShow(word: string, known: readonly string[]): boolean {
-  return /^[a-z-]+$/i.test(word) && (word.length < 7 || nearest(word, known).length > 0)
+  return /^[a-z-]+$/i.test(word) && (word.length < 7 || closestMatches(word, known).length > 0)
 }

@@ -10,7 +10,7 @@ import type { Text, Verdict } from '../render/style.js'
 import { paint } from '../render/style.js'
 import { stepsToStart, warnOfStopped } from './change-result.js'
 import { listWorkingRegions } from './check.js'
-import type { EndingView } from './command-result.js'
+import type { ResultView } from './command-result.js'
 import { countDone } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
@@ -29,7 +29,7 @@ const REMAINING: Record<Condition, Verdict> = {
 }
 
 /** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
-export function failoverView(verbose = false): EndingView<Failover> {
+export function failoverView(verbose = false): ResultView<Failover> {
   return {
     verdict: verdictOnFailover,
     columns: ['Send traffic to', 'Keys', 'Not usable'],
@@ -58,7 +58,7 @@ export function failoverView(verbose = false): EndingView<Failover> {
 }
 
 /** @param verbose whether to show each finding's remedy */
-export function failbackView(verbose = false): EndingView<Failback> {
+export function failbackView(verbose = false): ResultView<Failback> {
   return {
     verdict: verdictOnFailback,
     columns: ['Send traffic to', 'Password', 'Keys copied'],

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { groupBy } from '../../core/collections.js'
 import type { Step } from '../../core/errors/step.js'
-import { counted, shortenList } from '../../core/text/format.js'
+import { pluralize, shortenList } from '../../core/text/format.js'
 import type { Finding } from '../../family/results/findings.js'
 import type { Block } from '../render/blocks.js'
 import { Marked, problem } from '../render/blocks.js'
@@ -68,5 +68,5 @@ export function withoutRepeats(problems: readonly Marked[]): Marked[] {
 
 /** Says how many notes a screen leaves out, if any. */
 export function countNotes(count: number): Block[] {
-  return count > 0 ? [paint('detail', `Add --verbose to see ${counted(count, 'note')}.`)] : []
+  return count > 0 ? [paint('detail', `Add --verbose to see ${pluralize(count, 'note')}.`)] : []
 }

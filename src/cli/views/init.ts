@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../core/collections.js'
 import type { LockstepError } from '../../core/errors/errors.js'
-import { counted, formatList, shortenList } from '../../core/text/format.js'
+import { formatList, pluralize, shortenList } from '../../core/text/format.js'
 import type { AddedFamily } from '../../init/add-family.js'
 import type { ListedSecret, PreparedSecrets } from '../../init/prepare-secrets.js'
 import type { AdminOffer } from '../../init/store-admin-password.js'
@@ -36,7 +36,7 @@ export function renderMissingSecrets(family: string, missing: readonly ListedSec
   return paragraphs(
     new Headline(
       null,
-      `Create ${counted(missing.length, 'secret')} of ${family} in Secrets Manager`,
+      `Create ${pluralize(missing.length, 'secret')} of ${family} in Secrets Manager`,
     ),
     new Table(['Region', 'Account', 'Secret', 'For'], rows),
     unread.size > 0 && problem('warning', warning),

@@ -1,15 +1,15 @@
 // The plan and the last screen of `keys sync`.
 
 import { groupBy } from '../../core/collections.js'
-import { capitalized, counted, formatList } from '../../core/text/format.js'
-import { foreignText } from '../../core/text/printable.js'
+import { capitalized, formatList, pluralize } from '../../core/text/format.js'
+import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { KeySync, SyncedKey } from '../../key-sync/sync-keys.js'
 import { hasArrived } from '../../key-sync/sync-keys.js'
 import type { Block } from '../render/blocks.js'
 import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.js'
 import type { Verdict } from '../render/style.js'
 import { cellOf } from '../render/style.js'
-import type { EndingView } from './command-result.js'
+import type { ResultView } from './command-result.js'
 import { countDone, wasCarriedOut } from './command-result.js'
 import { errorProblem } from './errors.js'
 import { problemsOf } from './findings.js'
@@ -27,7 +27,7 @@ export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
       const action = first.shareWith === null ? 'Copy' : 'Share'
       const title = first.reason === null ? action : 'Hold back'
       return [
-        new Headline(null, `${title} ${counted(alike.length, 'key')} of ${family}`),
+        new Headline(null, `${title} ${pluralize(alike.length, 'key')} of ${family}`),
         routeOf(first),
         ...warnings(first.reason ?? (first.repeatsLabel && NOT_UNIQUE)),
         new Table(['Label', 'Class', 'Reference', 'Owner', 'Shared with'], alike.map(cellsOfKey)),
@@ -47,7 +47,7 @@ export function keyPlanHeadline(plans: readonly KeySync[]): string {
   return describeSums(planned, 'copy', 'share')
 }
 
-export const KEYS_VIEW: EndingView<KeySync> = {
+export const KEYS_VIEW: ResultView<KeySync> = {
   verdict: (results, count) =>
     count > 1 ? countDone('Synced the keys of', results, count) : verdictOnSync(results[0]),
   columns: ['Result'],
@@ -80,7 +80,7 @@ function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
 /** Writes `40 keys to us-east-1, 1 key to eu-west-1`. */
 export function countByRegion(keys: readonly SyncedKey[]): string {
   return [...groupBy(keys, ({ region }) => region)]
-    .map(([region, alike]) => `${counted(alike.length, 'key')} to ${region}`)
+    .map(([region, alike]) => `${pluralize(alike.length, 'key')} to ${region}`)
     .join(', ')
 }
 
@@ -89,7 +89,7 @@ function describeSums(keys: readonly SyncedKey[], copy: string, share: string): 
   const copies = keys.filter(({ shareWith }) => shareWith === null)
   const sums = [
     copies.length > 0 && `${copy} ${countByRegion(copies)}`,
-    copies.length < keys.length && `${share} ${counted(keys.length - copies.length, 'key')}`,
+    copies.length < keys.length && `${share} ${pluralize(keys.length - copies.length, 'key')}`,
   ]
   return capitalized(sums.filter(Boolean).join(', and '))
 }
@@ -100,7 +100,7 @@ function routeOf({ from, to, shareWith }: SyncedKey): string {
 
 function cellsOfKey({ label, keyClass, reference, owner, sharedUsers }: SyncedKey): string[] {
   return [
-    foreignText(label) || '-',
+    sanitizeUntrusted(label) || '-',
     keyClass,
     reference,
     owner ?? '-',

@@ -3,10 +3,10 @@
 import { summarizeUsers } from '../../core/model/hsm-user.js'
 import {
   capitalized,
-  counted,
   formatDay,
   formatDuration,
   formatList,
+  pluralize,
 } from '../../core/text/format.js'
 import { USUAL_HSM_MS } from '../../dr/failover/cold-start.js'
 import type { StartPlan } from '../../dr/failover/start-plan.js'
@@ -63,7 +63,7 @@ export function actionOf(
 export function startAction({ creates, restores, backupAt }: StartPlan): string {
   if (creates === 0) return 'set the current password'
   const backup = restores && backupAt ? ` from the backup of ${formatDay(backupAt)}` : ''
-  return `create ${counted(creates, 'HSM')}${backup} (about ${formatDuration(creates * USUAL_HSM_MS)})`
+  return `create ${pluralize(creates, 'HSM')}${backup} (about ${formatDuration(creates * USUAL_HSM_MS)})`
 }
 
 /** Returns the one question that follows plans, or null if each of them has a blocker. */

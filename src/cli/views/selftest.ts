@@ -4,7 +4,7 @@ import { groupBy } from '../../core/collections.js'
 import { Message } from '../../core/errors/errors.js'
 import { type Step, stepLines } from '../../core/errors/step.js'
 import { formatCluster } from '../../core/model/cluster.js'
-import { counted, formatList, shortenList } from '../../core/text/format.js'
+import { formatList, pluralize, shortenList } from '../../core/text/format.js'
 import { COMMAND_GROUPS, UnexpectedResult } from '../../selftest/assumption.js'
 import type { ManualStep } from '../../selftest/hsm-testbed.js'
 import { assumptionsOf, type SelftestPlan } from '../../selftest/plan.js'
@@ -42,7 +42,7 @@ export function renderSelftestPlan(plan: SelftestPlan, isUnattended: boolean): B
   return paragraphs(
     new Headline(
       null,
-      `Run ${counted(hsmTests.length + secretTests.length, 'test')} of lockstep's assumptions`,
+      `Run ${pluralize(hsmTests.length + secretTests.length, 'test')} of lockstep's assumptions`,
     ),
     new Facts(
       ['Identity', (plan.simulated ? 'SIMULATOR, ' : '') + plan.caller],
@@ -111,7 +111,7 @@ export function renderSelftest(
 
 function headlineOf({ tests, canceled, cleanUpErrors }: SelftestResult, where: string): Headline {
   const byOutcome = groupBy(tests, ({ outcome }) => outcome)
-  const all = counted(tests.length, 'test')
+  const all = pluralize(tests.length, 'test')
   const failed = byOutcome.get('failed')?.length
   if (failed) return new Headline('failed', `${failed} of ${all} failed${where}`)
   const passed = byOutcome.get('passed')?.length ?? 0

@@ -1,5 +1,5 @@
 import { formatMinute } from '../../core/text/format.js'
-import { foreignText } from '../../core/text/printable.js'
+import { sanitizeUntrusted } from '../../core/text/printable.js'
 import { codeOf, type SigningRequest } from '../../hsm/approvals/folder.js'
 import type { Block } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'
@@ -16,7 +16,7 @@ const EFFECTS = {
 export function renderRequest(request: SigningRequest): Block[] {
   return [
     '',
-    foreignText(request.purpose, MAX_PURPOSE_LENGTH),
+    sanitizeUntrusted(request.purpose, MAX_PURPOSE_LENGTH),
     `The HSMs don't enforce that purpose. ${EFFECTS[request.kind]}`,
     joinText(
       [

@@ -4,7 +4,7 @@ import type { FamilyCheck } from '../../check/check-family.js'
 import { distinctBy } from '../../core/collections.js'
 import { type ErrorCode, Message, Quotation } from '../../core/errors/errors.js'
 import { formatList } from '../../core/text/format.js'
-import { foreignText } from '../../core/text/printable.js'
+import { sanitizeUntrusted } from '../../core/text/printable.js'
 import { isRefusing } from '../../family/regions/condition.js'
 import type {
   GenerationStatus,
@@ -197,7 +197,7 @@ export function problemsOfStatus(status: Status, verbose = false): Marked[] {
   const approvers = regions.flatMap(({ clusters }) =>
     clusters.flatMap(({ verified }) => verified?.approvedBy ?? []),
   )
-  const approval = `${foreignText(formatList([...new Set(approvers)]))} approved the last change`
+  const approval = `${sanitizeUntrusted(formatList([...new Set(approvers)]))} approved the last change`
   return [
     ...errors.map(({ text }) => problem('failed', text)),
     ...renderOutage(outage),

@@ -10,7 +10,7 @@ import {
   summarizeUsers,
   userName,
 } from '../../core/model/hsm-user.js'
-import { counted, shortenList } from '../../core/text/format.js'
+import { pluralize, shortenList } from '../../core/text/format.js'
 import type { Target } from '../../hsm/api/target.js'
 import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
 import { isLocked, LOCKING_FAILURES, rowsByUser } from '../../hsm/users/listed-users.js'
@@ -126,7 +126,7 @@ function verdictOnUsers(
   { listings, differing, errors, steps }: UserReport,
   count: number,
 ): Headline {
-  const users = counted(count, 'user')
+  const users = pluralize(count, 'user')
   if (steps.length > 0)
     return new Headline(
       'failed',
@@ -134,7 +134,7 @@ function verdictOnUsers(
     )
   if (differing.length > 0)
     return new Headline('warning', `The HSMs list ${summarizeUsers(differing)} differently`)
-  const text = `Found the same ${users} on ${counted(hsmNames(listings).length, 'HSM')}`
+  const text = `Found the same ${users} on ${pluralize(hsmNames(listings).length, 'HSM')}`
   return errors.length > 0
     ? new Headline('unknown', `${text}, but couldn't list the others`)
     : new Headline('ok', text)
@@ -199,7 +199,7 @@ export function describeUser(row: HsmUser | undefined): Text {
   if (isLocked(row) && !row.inconsistent.includes('locked'))
     words.push(paint('failed', row.locked ? 'locked' : 'probably locked'))
   else if (row.loginFailureCount)
-    words.push(paint('warning', counted(row.loginFailureCount, 'failed login')))
+    words.push(paint('warning', pluralize(row.loginFailureCount, 'failed login')))
   if (row.mfa) words.push('MFA')
   if (row.mofnPubKey) words.push('quorum key')
   return words.length > 0 ? joinText(words, ', ') : 'ok'

@@ -2,7 +2,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { clusterFlags, searchRegionFlag } from '../../cli/clusters-command.js'
 import { verboseFlag } from '../../cli/flags.js'
 import { clustersJson, renderClusters } from '../../cli/views/clusters.js'
-import { EXIT, LockstepError, orError, tryOrNull } from '../../core/errors/errors.js'
+import { catchExpected, EXIT, LockstepError, tryOrNull } from '../../core/errors/errors.js'
 import { searchProfiles } from '../../discovery/discover.js'
 
 export default class ClustersList extends BaseCommand {
@@ -31,7 +31,7 @@ export default class ClustersList extends BaseCommand {
 
   /** Returns the cluster IDs in lockstep.yaml, ignoring a file or family that can't be read. */
   async #knownClusters(): Promise<string[]> {
-    const file = await orError(this.readSettings())
+    const file = await catchExpected(this.readSettings())
     if (file instanceof LockstepError) return []
     const members = file.names.flatMap((name) => tryOrNull(() => file.family(name).members) ?? [])
     return members.map(({ clusterId }) => clusterId)

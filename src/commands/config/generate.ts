@@ -44,7 +44,7 @@ export default class ConfigGenerate extends ClustersCommand {
     const installation = 'settings' in from ? from.settings : {}
     if (flags.out === undefined) {
       await this.writeDocument(formatJson(config.document))
-      for (const message of warnings) this.operator.report({ type: 'warning', message })
+      for (const message of warnings) this.io.report({ type: 'warning', message })
     } else this.print(...renderConfig(result, flags.out, installation))
     if (flags.check && diff !== '') process.exitCode = EXIT.doneWithIssues
     return { path: flags.out ?? null, ...config, servers, warnings, diff, changed, backup }

@@ -5,7 +5,7 @@ import { failbackView } from '../../cli/views/failover.js'
 import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import { failBack } from '../../dr/failback/failback.js'
-import type { DrillRecord } from '../../dr/record/record-schema.js'
+import type { IncidentRecord } from '../../dr/record/record-schema.js'
 import type { KeySync } from '../../key-sync/sync-keys.js'
 
 export default class FailBack extends ChangeCommand {
@@ -25,7 +25,7 @@ export default class FailBack extends ChangeCommand {
     all: { ...allFlag, exclusive: ['current-password'] },
   }
 
-  async run(): Promise<DrillRecord | undefined> {
+  async run(): Promise<IncidentRecord | undefined> {
     const { args, flags } = await this.parse(FailBack)
     const { yes, except, 'current-password': currentPasswords } = flags
     const recorder = await this.startRecording('failback', flags)

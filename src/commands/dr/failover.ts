@@ -4,7 +4,7 @@ import { Marked } from '../../cli/render/blocks.js'
 import { failoverView, verdictOnRemaining } from '../../cli/views/failover.js'
 import { failOver } from '../../dr/failover/failover.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
-import type { DrillRecord } from '../../dr/record/record-schema.js'
+import type { IncidentRecord } from '../../dr/record/record-schema.js'
 
 export default class FailOver extends ChangeCommand {
   static override summary = 'Go on without a lost Region, and repair the others.'
@@ -34,14 +34,14 @@ export default class FailOver extends ChangeCommand {
   protected override readonly unchangedText =
     'No HSM has changed, but a recorded failover stays until you fail back.'
 
-  async run(): Promise<DrillRecord | undefined> {
+  async run(): Promise<IncidentRecord | undefined> {
     const { args, flags } = await this.parse(FailOver)
     const { lost = [], start = [], all, verbose } = flags
     const recorder = await this.startRecording('failover', flags)
     const { families, request } = await this.prepareChange(args.family, flags)
     const onRegion = (region: RemainingRegion, family: string) => {
       const { tone, text } = verdictOnRemaining(region)
-      if (region.condition !== 'cold') this.operator.note(new Marked(tone, `${family}: ${text}`))
+      if (region.condition !== 'cold') this.io.note(new Marked(tone, `${family}: ${text}`))
       recorder.addToTimeline({ family, type: 'region-checked', text })
     }
     const endings = await failOver(families, { ...request, lost, start, all, onRegion })

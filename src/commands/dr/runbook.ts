@@ -22,7 +22,7 @@ export default class Runbook extends BaseCommand {
     const names = isAll ? (await this.readSettings()).names : [...new Set(args.family)]
     // A mistake in one family is an error here, since a runbook without it would look complete.
     const families = await Promise.all(names.map((name) => this.openFamily(name)))
-    const markdown = await buildRunbook(families, { isAll, repeated: this.operator.repeated })
+    const markdown = await buildRunbook(families, { isAll, repeated: this.io.repeated })
     await this.writeDocument(this.format === 'html' ? renderRunbookPage(names, markdown) : markdown)
     return { markdown }
   }

@@ -13,7 +13,7 @@ import {
 } from '../../cli/flags.js'
 import { KEYS_VIEW, keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepCommand } from '../../core/errors/command.js'
-import type { Ending } from '../../family/results/command-result.js'
+import type { CommandResult } from '../../family/results/command-result.js'
 import { syncKeys } from '../../key-sync/sync-keys.js'
 
 export default class Sync extends ChangeCommand {
@@ -53,7 +53,7 @@ export default class Sync extends ChangeCommand {
     exited: ['Exited. To see which keys are still missing:', new LockstepCommand('check')],
   }
 
-  async run(): Promise<{ families: Ending[] }> {
+  async run(): Promise<{ families: CommandResult[] }> {
     const { args, flags } = await this.parse(Sync)
     const families = await this.openChosen(args.family, flags)
     const results = await syncKeys(families, {

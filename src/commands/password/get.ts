@@ -47,7 +47,7 @@ export default class GetPassword extends BaseCommand {
     const { args, flags } = await this.parse(GetPassword)
     const family = await this.openFamily(args.family ?? process.env['LOCKSTEP_FAMILY'])
     const credential = await getPassword(family, flags)
-    await deliverPassword(credential, flags, this.operator.signal)
+    await deliverPassword(credential, flags, this.io.signal)
 
     const { region, generation } = credential
     const user = formatUser(credential.user)

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core'
 import { ChangeCommand } from '../../cli/change-command.js'
 import { changeFlags, familyArg, pauseBeforeFlag } from '../../cli/flags.js'
 import { changeView } from '../../cli/views/change-result.js'
-import type { Ending } from '../../family/results/command-result.js'
+import type { CommandResult } from '../../family/results/command-result.js'
 import { resumeKind } from '../../rotation/kinds/repair.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 import { resumeAll } from '../../rotation/rotate-all.js'
@@ -27,7 +27,7 @@ export default class Resume extends ChangeCommand {
     ...changeFlags,
   }
 
-  async run(): Promise<ChangeResult | { families: Ending[] }> {
+  async run(): Promise<ChangeResult | { families: CommandResult[] }> {
     const { args, flags } = await this.parse(Resume)
     if (!flags.all)
       return this.change(args.family, flags, (family, request) =>

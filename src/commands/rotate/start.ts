@@ -12,7 +12,7 @@ import { hasTerminal } from '../../cli/terminal/prompts.js'
 import { changeView } from '../../cli/views/change-result.js'
 import type { FlagValues, LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
-import type { Ending } from '../../family/results/command-result.js'
+import type { CommandResult } from '../../family/results/command-result.js'
 import { rotationKind } from '../../rotation/kinds/rotate.js'
 import type { ChangeResult } from '../../rotation/model/change.js'
 import { rotateAll } from '../../rotation/rotate-all.js'
@@ -63,7 +63,7 @@ export default class Start extends ChangeCommand {
 
   #flags: StartFlags | undefined
 
-  async run(): Promise<ChangeResult | { families: Ending[] }> {
+  async run(): Promise<ChangeResult | { families: CommandResult[] }> {
     const { args, flags } = await this.parse(Start)
     this.#flags = flags
     if (flags.all) return this.#rotateAll(args.family, flags)
@@ -85,7 +85,10 @@ export default class Start extends ChangeCommand {
     return all ? undefined : super.rerun(added)
   }
 
-  async #rotateAll(name: string | undefined, flags: StartFlags): Promise<{ families: Ending[] }> {
+  async #rotateAll(
+    name: string | undefined,
+    flags: StartFlags,
+  ): Promise<{ families: CommandResult[] }> {
     // Otherwise a job that lacks --yes would pass its trial, and fail on the day on which it's due.
     if (flags.due && !flags.yes && !flags['dry-run'])
       throw new LockstepError('USAGE', '--all with --due needs --yes or --dry-run')

@@ -1,9 +1,9 @@
 // The commands that a step can name. One of lockstep's own is data until it's printed, and only
 // `formatCommand` makes text of it. That is where it gets the run's repeated flags.
 
-import { shellWord } from '../text/format.js'
+import { shellQuote } from '../text/format.js'
 import { printable } from '../text/printable.js'
-import type { RepeatedFlagName, RepeatedFlags } from './global-flags.js'
+import type { GlobalFlagName, GlobalFlags } from './global-flags.js'
 
 /**
  * The commands that change no password and no key, and so have no plan. Each has the flags that a step
@@ -61,12 +61,12 @@ export type FlagsOf<Name extends CommandName> = {
 }
 
 /** The commands that don't work on a family accept only these of the repeated flags. */
-const REPEATS_ONLY: { readonly [Name in CommandName]?: readonly RepeatedFlagName[] } = {
+const REPEATS_ONLY: { readonly [Name in CommandName]?: readonly GlobalFlagName[] } = {
   approve: [],
   'clusters list': ['profile'],
 }
 
-/** One of lockstep's own commands. To build one for a family, use `OpenFamily.command`. */
+/** One of lockstep's own commands. To build one for a family, use `FamilyContext.command`. */
 export class LockstepCommand<Name extends CommandName = CommandName> {
   readonly flags: FlagValues
 
@@ -112,25 +112,25 @@ export function isCommand(value: unknown): value is AnyCommand {
  * Returns a command as one line, ready to paste. Control characters are escaped, so the command
  * won't work as printed if a path contains one.
  */
-export function formatCommand(command: AnyCommand, repeated: RepeatedFlags): string {
+export function formatCommand(command: AnyCommand, repeated: GlobalFlags): string {
   if (command instanceof ExternalCommand) return command.text
   const { name, args, flags } = command
   const added = Object.entries(repeated).filter(
     ([flag]) => !flags[flag] && (REPEATS_ONLY[name]?.some((one) => one === flag) ?? true),
   )
   const words = [...formatFlags(flags), ...formatFlags(Object.fromEntries(added))]
-  return printable(['lockstep', name, ...args.map(shellWord), ...words].join(' '))
+  return printable(['lockstep', name, ...args.map(shellQuote), ...words].join(' '))
 }
 
 /** Returns each flag with its value, quoted for the shell, such as `--skip eu-west-1`. */
 export function formatFlags(flags: FlagValues): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
     if (value === true) return `--${name}`
-    return [value || []].flat().map((one) => `--${name} ${shellWord(one)}`)
+    return [value || []].flat().map((one) => `--${name} ${shellQuote(one)}`)
   })
 }
 
 /** Returns a replacer for `JSON.stringify` that writes each command as a string. */
-export function commandsAsText(repeated: RepeatedFlags): (key: string, value: unknown) => unknown {
+export function commandsAsText(repeated: GlobalFlags): (key: string, value: unknown) => unknown {
   return (_, value) => (isCommand(value) ? formatCommand(value, repeated) : value)
 }

@@ -1,6 +1,6 @@
 import { shortenList } from '../text/format.js'
 import { printable } from '../text/printable.js'
-import { maskAndCut } from '../text/redactor.js'
+import { redactAndTruncate } from '../text/redactor.js'
 import type { Step } from './step.js'
 import { joinSteps } from './step.js'
 
@@ -69,7 +69,7 @@ export class Quotation {
   readonly text: string
 
   constructor(text: string) {
-    this.text = printable(maskAndCut(text.trimEnd(), MAX_QUOTATION_LENGTH, 'others'))
+    this.text = printable(redactAndTruncate(text.trimEnd(), MAX_QUOTATION_LENGTH, 'others'))
   }
 
   toString(): string {
@@ -162,7 +162,7 @@ export class Message {
 /** Masks, shortens and escapes a sentence. */
 function safeLine<Line extends Detail>(line: Line): Line | string {
   if (typeof line !== 'string') return line
-  return printable(maskAndCut(line, MAX_LINE_LENGTH, 'lockstep'))
+  return printable(redactAndTruncate(line, MAX_LINE_LENGTH, 'lockstep'))
 }
 
 /** Makes a step's sentences safe. Its command stays whole, or it couldn't be pasted. */
@@ -235,7 +235,7 @@ export function exitCodeOf(error: unknown): number {
  * Awaits `work`, and returns a `LockstepError` instead of throwing it. Any other error is a bug,
  * and is rethrown.
  */
-export async function orError<T>(work: Promise<T>): Promise<T | LockstepError> {
+export async function catchExpected<T>(work: Promise<T>): Promise<T | LockstepError> {
   try {
     return await work
   } catch (error) {
@@ -244,7 +244,7 @@ export async function orError<T>(work: Promise<T>): Promise<T | LockstepError> {
   }
 }
 
-/** Returns those results of `orError` that aren't errors. */
+/** Returns those results of `catchExpected` that aren't errors. */
 export function withoutErrors<T>(results: Iterable<T | LockstepError>): T[] {
   return [...results].filter((result): result is T => !(result instanceof LockstepError))
 }
@@ -253,7 +253,7 @@ export function withoutErrors<T>(results: Iterable<T | LockstepError>): T[] {
  * Works like `Promise.all`, but waits for every promise to settle before it throws, so that nothing
  * is still running when the caller handles the error.
  */
-export async function waitForAll<T>(work: readonly Promise<T>[]): Promise<T[]> {
+export async function settleAll<T>(work: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(work)
   return Promise.all(work)
 }

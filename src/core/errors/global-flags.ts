@@ -3,7 +3,7 @@
 // accepts them, every command that lockstep prints repeats them, and hooks get them as variables.
 // All of that follows from the one table below.
 
-interface RepeatedFlag {
+interface GlobalFlag {
   /** The flag's line in the help. */
   readonly summary: string
   /** What the help calls its value. */
@@ -12,7 +12,7 @@ interface RepeatedFlag {
   readonly form?: { readonly pattern: RegExp; readonly description: string }
 }
 
-export const REPEATED_FLAGS = {
+export const GLOBAL_FLAGS = {
   file: {
     summary: 'Read this file instead of lockstep.yaml',
     helpValue: 'FILE',
@@ -26,35 +26,35 @@ export const REPEATED_FLAGS = {
     helpValue: 'NAME',
     form: { pattern: /^[\w+=,.@-]{1,64}$/, description: "a role's name, such as lockstep-rotate" },
   },
-} as const satisfies Record<string, RepeatedFlag>
+} as const satisfies Record<string, GlobalFlag>
 
-export type RepeatedFlagName = keyof typeof REPEATED_FLAGS
+export type GlobalFlagName = keyof typeof GLOBAL_FLAGS
 
-/** The values that one run has for `REPEATED_FLAGS`. A flag that wasn't given is undefined. */
-export type RepeatedFlags = Readonly<Record<RepeatedFlagName, string | undefined>>
+/** The values that one run has for `GLOBAL_FLAGS`. A flag that wasn't given is undefined. */
+export type GlobalFlags = Readonly<Record<GlobalFlagName, string | undefined>>
 
-/** Builds an object that has a value for each of `REPEATED_FLAGS`. */
-export function mapRepeatedFlags<Value>(
-  toValue: (name: RepeatedFlagName, flag: RepeatedFlag) => Value,
-): Record<RepeatedFlagName, Value> {
-  const names = Object.keys(REPEATED_FLAGS) as RepeatedFlagName[]
-  const entries = names.map((name) => [name, toValue(name, REPEATED_FLAGS[name])])
+/** Builds an object that has a value for each of `GLOBAL_FLAGS`. */
+export function mapGlobalFlags<Value>(
+  toValue: (name: GlobalFlagName, flag: GlobalFlag) => Value,
+): Record<GlobalFlagName, Value> {
+  const names = Object.keys(GLOBAL_FLAGS) as GlobalFlagName[]
+  const entries = names.map((name) => [name, toValue(name, GLOBAL_FLAGS[name])])
   return Object.fromEntries(entries)
 }
 
 /** The values of a run that was given none of the flags, or hasn't parsed them. */
-export const NO_REPEATED_FLAGS: RepeatedFlags = mapRepeatedFlags(() => undefined)
+export const NO_GLOBAL_FLAGS: GlobalFlags = mapGlobalFlags(() => undefined)
 
 /**
  * Returns the variable in which a hook gets a flag, such as `LOCKSTEP_ROLE_NAME`. It's also that flag's
  * default.
  */
-export function variableOf(name: RepeatedFlagName): string {
+export function variableOf(name: GlobalFlagName): string {
   return `LOCKSTEP_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
 /** Returns the variables in which a hook gets these values. A missing value unsets its variable. */
-export function asVariables(values: RepeatedFlags): NodeJS.ProcessEnv {
-  const pairs = mapRepeatedFlags((name) => [variableOf(name), values[name]])
+export function asVariables(values: GlobalFlags): NodeJS.ProcessEnv {
+  const pairs = mapGlobalFlags((name) => [variableOf(name), values[name]])
   return Object.fromEntries(Object.values(pairs))
 }

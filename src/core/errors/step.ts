@@ -4,7 +4,7 @@
 import type { RegionName } from '../ids.js'
 import type { AnyCommand, CommandWithoutPlan, ExternalCommand, LockstepCommand } from './command.js'
 import { commandsAsText } from './command.js'
-import type { RepeatedFlags } from './global-flags.js'
+import type { GlobalFlags } from './global-flags.js'
 
 /**
  * A short instruction, usually with a command. It doesn't predict what that command would stop or
@@ -20,7 +20,7 @@ export interface Step<Command extends AnyCommand = AnyCommand> {
 }
 
 /** A change of the family that cures a finding. `nextStep` chooses the exact command for it. */
-export type Need =
+export type RequiredChange =
   | { readonly needs: 'repair' | 'rotation' | 'admin-rotation' | 'failback' }
   /** The inactive alternating user needs a new password, which a rotation gives it. */
   | { readonly needs: 'inactive-password' }
@@ -31,7 +31,7 @@ export type Need =
  * The way out of a finding: something that a person does, or a change that the family needs. A
  * finding can't name a change's command itself, since another change may have to come first.
  */
-export type Remedy = OwnRemedy | Need
+export type Remedy = OwnRemedy | RequiredChange
 
 /** Something that a person does about a finding: a sentence, or a step that changes no HSM. */
 export type OwnRemedy = string | Step<LockstepCommand<CommandWithoutPlan> | ExternalCommand>
@@ -57,7 +57,7 @@ interface PrintedStep {
 }
 
 /** Returns what `--json` would print for a step. */
-export function printedStep(step: Step | null, repeated: RepeatedFlags): PrintedStep | null {
+export function printedStep(step: Step | null, repeated: GlobalFlags): PrintedStep | null {
   return JSON.parse(JSON.stringify(step, commandsAsText(repeated)))
 }
 

@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events'
-import type { Operator } from './io.js'
+import type { Io } from './io.js'
 
 /**
  * Holds an interruption back while work runs that must not be left half done, such as starting
  * applications again. At all other times, `signal` follows the signal that it was made from.
  */
-class Shield {
+class InterruptGuard {
   #controller = newController()
   /** How many calls of `during` are running. */
   #holders = 0
@@ -42,29 +42,29 @@ class Shield {
 }
 
 /** An operator whose `signal` is behind a shield. */
-export interface ShieldedOperator extends Operator {
-  readonly shield: Shield
+export interface GuardedIo extends Io {
+  readonly interruptGuard: InterruptGuard
   /** Whether the run was interrupted, even if the shield is holding that back. */
   readonly wasInterrupted: boolean
 }
 
 /** Puts a shield before an operator's signal, and passes everything else on. */
-export function withShield(operator: Operator): ShieldedOperator {
-  const shield = new Shield(operator.signal)
+export function withInterruptGuard(io: Io): GuardedIo {
+  const interruptGuard = new InterruptGuard(io.signal)
   return {
-    shield,
+    interruptGuard,
     get signal() {
-      return shield.signal
+      return interruptGuard.signal
     },
     get wasInterrupted() {
-      return operator.signal.aborted
+      return io.signal.aborted
     },
-    report: (event) => operator.report(event),
-    askSecret: (question, options) => operator.askSecret(question, options),
-    askYesNo: async (question) => (await operator.askYesNo?.(question)) ?? false,
-    showHookOutput: (text) => operator.showHookOutput?.(text),
-    flush: async () => operator.flush?.(),
-    rerun: (added) => operator.rerun?.(added),
+    report: (event) => io.report(event),
+    askSecret: (question, options) => io.askSecret(question, options),
+    askYesNo: async (question) => (await io.askYesNo?.(question)) ?? false,
+    showHookOutput: (text) => io.showHookOutput?.(text),
+    flush: async () => io.flush?.(),
+    rerun: (added) => io.rerun?.(added),
   }
 }
 

@@ -1,6 +1,6 @@
 import type { FlagValues, LockstepCommand } from '../errors/command.js'
 import { formatFlags } from '../errors/command.js'
-import { type ErrorCode, hasCode, type Message, orError } from '../errors/errors.js'
+import { catchExpected, type ErrorCode, hasCode, type Message } from '../errors/errors.js'
 import type { Step } from '../errors/step.js'
 import type { ClusterId, HsmId, RegionName } from '../ids.js'
 import type { Secret } from '../text/secret.js'
@@ -9,7 +9,7 @@ import type { Secret } from '../text/secret.js'
  * The person or job that runs lockstep. Code outside the user interface reports progress, asks for
  * secrets and learns of an interruption through this interface.
  */
-export interface Operator {
+export interface Io {
   /**
    * Aborts when the run is interrupted. Waits then end, and a change pauses once its applications
    * run again.
@@ -43,7 +43,7 @@ export interface Operator {
   rerun?(added?: FlagValues): LockstepCommand | null | undefined
 }
 
-/** Options for `Operator.askSecret`. */
+/** Options for `Io.askSecret`. */
 export interface SecretQuestion {
   readonly twice?: boolean
   /**
@@ -58,16 +58,16 @@ export interface SecretQuestion {
  * them. If the command must not be shown, the step names only those flags.
  * @param purpose the start of the sentence, for example `Go on without hsm-343golkf4hq`
  */
-export function rerunStep(operator: Operator, purpose: string, added?: FlagValues): Step | null {
-  const command = operator.rerun?.(added)
+export function rerunStep(io: Io, purpose: string, added?: FlagValues): Step | null {
+  const command = io.rerun?.(added)
   if (command) return { instruction: `${purpose}:`, command }
   if (command === null || added === undefined) return null
   return { instruction: `${purpose}: add ${formatFlags(added).join(' ')}.` }
 }
 
 /** Asks a question that `--yes` doesn't answer. Without a terminal, the answer is no. */
-export async function personAgrees(operator: Operator, question: string): Promise<boolean> {
-  const answer = operator.askYesNo && (await orError(operator.askYesNo(question)))
+export async function confirmInteractively(io: Io, question: string): Promise<boolean> {
+  const answer = io.askYesNo && (await catchExpected(io.askYesNo(question)))
   if (hasCode(answer, 'INTERRUPTED')) throw answer
   return answer === true
 }
@@ -115,7 +115,7 @@ export interface KeyEvent {
 }
 
 /**
- * An event that a run reports to its `Operator`. Events can be written as JSON, have no
+ * An event that a run reports to its `Io`. Events can be written as JSON, have no
  * passwords, and their times are ISO 8601 in UTC.
  */
 export type RunEvent =

@@ -1,5 +1,5 @@
 import { LockstepError } from '../errors/errors.js'
-import type { Operator } from './io.js'
+import type { Io } from './io.js'
 
 /** Thrown if an HSM refuses a password that a person typed, before anything has been changed. */
 export class MistypedPassword extends LockstepError {}
@@ -9,8 +9,8 @@ export class MistypedPassword extends LockstepError {}
  * so the admin's password and the user's password each get only one more try.
  * @param work receives the last typo, or null at first, and must ask for that password again
  */
-export async function withSecondTry<T>(
-  operator: Operator,
+export async function withReprompt<T>(
+  io: Io,
   work: (typo: MistypedPassword | null) => Promise<T>,
 ): Promise<T> {
   const typos: MistypedPassword[] = []
@@ -24,7 +24,7 @@ export async function withSecondTry<T>(
       const message = error.text.withDetails(
         'Type the password again, carefully: about five failed logins lock a user.',
       )
-      operator.report({ type: 'warning', message })
+      io.report({ type: 'warning', message })
     }
   }
 }

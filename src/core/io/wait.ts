@@ -1,6 +1,6 @@
 import { throwIfInterrupted } from '../errors/errors.js'
 import { type Clock, isoTime } from './clock.js'
-import type { Operator } from './io.js'
+import type { Io } from './io.js'
 
 interface Wait {
   /** The words that complete "Waiting for …". */
@@ -19,20 +19,20 @@ interface Wait {
  * @throws {LockstepError} `INTERRUPTED`
  */
 export async function waitFor(
-  { clock, operator }: { readonly clock: Clock; readonly operator: Operator },
+  { clock, io }: { readonly clock: Clock; readonly io: Io },
   { what, limitMs, usualMs, pollMs = limitMs, isOver }: Wait,
 ): Promise<boolean> {
   if (limitMs <= 0) return false
   const end = clock.now() + limitMs
-  operator.report({ type: 'wait-started', what, until: isoTime(end), ...(usualMs && { usualMs }) })
+  io.report({ type: 'wait-started', what, until: isoTime(end), ...(usualMs && { usualMs }) })
   try {
     while (clock.now() < end) {
-      await clock.wait(Math.min(end - clock.now(), pollMs), operator.signal)
-      throwIfInterrupted(operator.signal)
+      await clock.wait(Math.min(end - clock.now(), pollMs), io.signal)
+      throwIfInterrupted(io.signal)
       if (await isOver?.()) return true
     }
     return false
   } finally {
-    operator.report({ type: 'wait-ended', what })
+    io.report({ type: 'wait-ended', what })
   }
 }

@@ -1,4 +1,4 @@
-import { counted } from '../text/format.js'
+import { pluralize } from '../text/format.js'
 
 /**
  * A user's type as cloudhsm_mgmt_util (CMU) writes it: crypto officer (admin), crypto user,
@@ -65,7 +65,7 @@ export function normalizeUserType(type: HsmUserType): HsmUserType {
 
 /** Formats up to two users by name, and more as a count, such as `3 users`. */
 export function summarizeUsers(users: readonly string[]): string {
-  return users.length > 2 ? counted(users.length, 'user') : users.map(userName).join(' and ')
+  return users.length > 2 ? pluralize(users.length, 'user') : users.map(userName).join(' and ')
 }
 
 /**

@@ -66,7 +66,7 @@ export function withoutUserName(text: string, { name }: HsmUserRef): string {
 /**
  * Tells whether an HSM can have this password. Only such a password is ever typed into a utility.
  */
-export function isTypable(password: Secret): boolean {
+export function isValidHsmPassword(password: Secret): boolean {
   return findFault(TYPABLE, password) === undefined
 }
 
@@ -75,7 +75,7 @@ export function isTypable(password: Secret): boolean {
  * @param label the password's name in the error, for example `the password of admin`
  * @throws {LockstepError} `PASSWORD_UNUSABLE`
  */
-export function requireTypable(password: Secret, label: string): void {
+export function requireValidHsmPassword(password: Secret, label: string): void {
   const fault = findFault(TYPABLE, password)
   if (fault) throw new LockstepError('PASSWORD_UNUSABLE', `${label} ${fault}`)
 }

@@ -2,10 +2,10 @@
 import { distance } from 'fastest-levenshtein'
 import prettyMs from 'pretty-ms'
 
-export { quote as shellWord } from 'shlex'
+export { quote as shellQuote } from 'shlex'
 
 /** Writes `1 HSM` or `5 HSMs`. */
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 }
 
@@ -29,7 +29,7 @@ export function formatDuration(ms: number): string {
  * Returns up to three names for "Did you mean", nearest first. Case is ignored. A candidate may differ
  * in two characters, or in a third of those typed if that is more.
  */
-export function nearest(typed: string, known: readonly string[]): string[] {
+export function closestMatches(typed: string, known: readonly string[]): string[] {
   const tolerance = Math.max(2, typed.length / 3)
   return [...new Set(known)]
     .map((name) => ({ name, wrong: distance(typed.toLowerCase(), name.toLowerCase()) }))
@@ -59,7 +59,7 @@ export function formatRelative(at: string, now: number): string {
   const days = Math.abs(ms) / (24 * 3_600_000)
   const span =
     days >= 1
-      ? counted(Math.round(days), 'day')
+      ? pluralize(Math.round(days), 'day')
       : prettyMs(Math.abs(ms), { unitCount: 1, verbose: true })
   return ms > 0 ? `${span} ago` : `in ${span}`
 }

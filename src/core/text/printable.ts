@@ -1,4 +1,4 @@
-import { maskAndCut } from './redactor.js'
+import { redactAndTruncate } from './redactor.js'
 
 /**
  * Control characters, invisible and bidirectional formatting characters, lone surrogates, and
@@ -19,17 +19,17 @@ export function printable(text: string): string {
  * Prepares free text that others wrote, such as a lease's holder or a secret's key, for use within
  * a sentence or a table: one line of limited length, without passwords and without padding.
  */
-export function foreignText(text: string, length = 200): string {
-  return printable(maskAndCut(text, length, 'others').replace(/ +/g, ' ').trim())
+export function sanitizeUntrusted(text: string, length = 200): string {
+  return printable(redactAndTruncate(text, length, 'others').replace(/ +/g, ' ').trim())
 }
 
-/** Stored free text that others may have written. It shows itself only as `foreignText` makes it. */
-export class ForeignText {
+/** Stored free text that others may have written. It shows itself only as `sanitizeUntrusted` makes it. */
+export class UntrustedText {
   /** @param raw the text as it's stored, which must not be shown */
   constructor(readonly raw: string) {}
 
   toString(): string {
-    return foreignText(this.raw)
+    return sanitizeUntrusted(this.raw)
   }
 
   toJSON(): string {

@@ -1,4 +1,4 @@
-import { cached } from '../collections.js'
+import { getOrCreate } from '../collections.js'
 
 /** What stands in place of a password. */
 export const MASK = '[secret]'
@@ -19,12 +19,12 @@ const known = new Set<string>()
 /** The lengths of the `known` texts by their first characters, so that one pass finds them all. */
 const lengthsByStart = new Map<string, Set<number>>()
 
-/** Makes `maskAndCut` find this password from now on. Every `Secret` calls this. */
+/** Makes `redactAndTruncate` find this password from now on. Every `Secret` calls this. */
 export function rememberPassword(password: string): void {
   if (password.length < SHORTEST || password.length > LONGEST || known.has(password)) return
   for (const form of encodingsOf(password)) {
     known.add(form)
-    cached(lengthsByStart, form.slice(0, SHORTEST), () => new Set<number>()).add(form.length)
+    getOrCreate(lengthsByStart, form.slice(0, SHORTEST), () => new Set<number>()).add(form.length)
   }
 }
 
@@ -37,7 +37,11 @@ export function rememberPassword(password: string): void {
  * pass through here, so an ID, a Region or an ARN that equals a password is shown.
  * @param author who wrote the text. In lockstep's own sentences, `ORDINARY` passwords stay.
  */
-export function maskAndCut(text: string, length: number, author: 'lockstep' | 'others'): string {
+export function redactAndTruncate(
+  text: string,
+  length: number,
+  author: 'lockstep' | 'others',
+): string {
   const shown = text.slice(0, length)
   const found: Span[] = []
   for (let from = 0; from < shown.length; from += 1) {
@@ -60,7 +64,7 @@ const PIECE = 8
 
 /**
  * Removes passwords from the output of a program that lockstep has given them to. Unlike
- * `maskAndCut`, it also finds their pieces.
+ * `redactAndTruncate`, it also finds their pieces.
  */
 export class Redactor {
   readonly #pieces = new Set<string>()

@@ -6,13 +6,13 @@ import type { Step } from '../../core/errors/step.js'
 import { afterTraffic, canRotate, rotate } from '../../family/next-step/change-steps.js'
 import type { StepInputs } from '../../family/next-step/facts.js'
 import type { Status } from '../../family/regions/status.js'
-import type { Ending } from '../../family/results/command-result.js'
+import type { CommandResult } from '../../family/results/command-result.js'
 
 /** A step names at most this many keys in `--except`. */
 const MAX_EXCEPTED = 10
 
 /** Pauses a failback for keys that aren't there. */
-export class KeysLeft extends LockstepError {
+export class UnsyncedKeysError extends LockstepError {
   /**
    * @param references those of the keys that couldn't be copied. Empty if keys couldn't be listed, and
    *   null if a person has declined.
@@ -30,13 +30,13 @@ export class KeysLeft extends LockstepError {
 /** Completes the family's next step with what only the failback knows. */
 export function stepAfterFailback(
   inputs: StepInputs,
-  { outcome, error, next, findings, status }: Ending & { readonly status: Status },
+  { outcome, error, next, findings, status }: CommandResult & { readonly status: Status },
 ): Step | null {
   // A password that has fallen due meanwhile is left to the next job.
   if (outcome === 'done' || next === null) return null
   const { command } = next
   if (!(command instanceof LockstepCommand)) return next
-  if (command.name === 'dr failback' && error instanceof KeysLeft)
+  if (command.name === 'dr failback' && error instanceof UnsyncedKeysError)
     return {
       ...(rotateForOwner(inputs, error) ?? next),
       alternative: error.references ? leaveKeys(inputs, command, error.references) : undefined,
@@ -60,7 +60,7 @@ export function stepAfterFailback(
 }
 
 /** A rotation gives the inactive user a password, which the next failback brings to the other Regions. */
-function rotateForOwner(inputs: StepInputs, { lacksOwner }: KeysLeft): Step | null {
+function rotateForOwner(inputs: StepInputs, { lacksOwner }: UnsyncedKeysError): Step | null {
   const remaining = {
     ...inputs,
     regions: inputs.regions.filter((one) => !inputs.answering.includes(one)),

@@ -9,15 +9,19 @@ import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegions } from '../../family/regions/read-family.js'
 import { damageError, lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
-import { describeFamily, interruptedIn, type Status } from '../../family/regions/status.js'
-import { endingOf, type Failure, unchanged } from '../../family/results/command-result.js'
+import { computeStatus, interruptedIn, type Status } from '../../family/regions/status.js'
+import {
+  type FailedResult,
+  toCommandResult,
+  unchangedResult,
+} from '../../family/results/command-result.js'
 import { type Finding, Findings, withNextStep } from '../../family/results/findings.js'
 import type { SyncedKey } from '../../key-sync/sync-keys.js'
-import { applyInTurn, confirmJointly, planJointly } from '../../rotation/batch-plan.js'
+import { confirmBatch, planBatch, replanAndApply } from '../../rotation/batch-plan.js'
 import type { RepairOptions } from '../../rotation/kinds/repair.js'
 import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
 import { inputsOf } from '../../rotation/model/remedies.js'
@@ -25,7 +29,7 @@ import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUnseenCopy, type Recovery } from '../recovery.js'
 import { stepAfterFailback } from './after-failback.js'
 import { failbackKind } from './kind.js'
-import { type FailbackKeyOptions, FamilyWayBack } from './rejoin.js'
+import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
 
 /** What `dr failback` was asked to do. */
 export interface FailbackRequest extends ChangeRequest, RepairOptions, FailbackKeyOptions {}
@@ -43,7 +47,7 @@ export interface Failback extends Recovery {
 /** What is known about a family that is failed over, before its failback. */
 interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
   readonly plan: PlannedChange
-  readonly wayBack: FamilyWayBack
+  readonly rejoin: FailbackRejoin
 }
 
 /**
@@ -56,24 +60,24 @@ interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
 export async function failBack(
   families: Families,
   request: FailbackRequest,
-): Promise<(Failback | Failure)[]> {
-  const plans = new Map<OpenFamily, FailbackPlan | null>()
-  const joint = await planJointly(families, async (family, skip) => {
+): Promise<(Failback | FailedResult)[]> {
+  const plans = new Map<FamilyContext, FailbackPlan | null>()
+  const joint = await planBatch(families, async (family, skip) => {
     plans.set(family, await planFailback(family, skip, request))
     return plans.get(family)?.plan ?? null
   })
-  const isConfirmed = await confirmJointly(joint, request)
+  const isConfirmed = await confirmBatch(joint, request)
   const ends = await families.changeEach(async (family) => {
-    const change = await applyInTurn(joint, family, isConfirmed)
+    const change = await replanAndApply(joint, family, isConfirmed)
     const planned = plans.get(family)
     return planned && change ? conclude(planned, change) : notFailedOver(family)
   })
-  return ends.map(endingOf)
+  return ends.map(toCommandResult)
 }
 
 /** Returns null if the family isn't failed over. */
 async function planFailback(
-  family: OpenFamily,
+  family: FamilyContext,
   skip: Skip,
   request: FailbackRequest,
 ): Promise<FailbackPlan | null> {
@@ -82,7 +86,7 @@ async function planFailback(
   const outage = outageOf(regions)
   if (outage === null) {
     // A Region that couldn't be read may be the only one that knows of an outage.
-    const { error } = describeFamily(family, allRegions).regions.find((one) => one.error) ?? {}
+    const { error } = computeStatus(family, allRegions).regions.find((one) => one.error) ?? {}
     if (error) throw error
     if (skip.regions.length === 0) return null
     const message = `only a Region that you have skipped can know of an outage of ${family.settings.name}`
@@ -104,15 +108,15 @@ async function planFailback(
     const instruction = "Rebuild it from the other Regions' states:"
     throw new LockstepError(damage.code, damage.text, { instruction, command })
   }
-  const wayBack = new FamilyWayBack(outage, returning, request)
-  const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, wayBack, flags })
+  const rejoin = new FailbackRejoin(outage, returning, request)
+  const kind = failbackKind({ currentPasswords: request.currentPasswords, outage, rejoin, flags })
   const plan = await planChange(family, kind, { ...request, skip }, allRegions)
-  return { plan, wayBack, lost: outage.lost, interrupted: interruptedIn(regions) }
+  return { plan, rejoin, lost: outage.lost, interrupted: interruptedIn(regions) }
 }
 
-function notFailedOver({ settings }: OpenFamily): Failback {
+function notFailedOver({ settings }: FamilyContext): Failback {
   return {
-    ...unchanged(settings.name, 'up-to-date'),
+    ...unchangedResult(settings.name, 'up-to-date'),
     reason: "it isn't failed over",
     isOver: true,
     lost: [],
@@ -125,7 +129,7 @@ function notFailedOver({ settings }: OpenFamily): Failback {
 }
 
 function conclude(
-  { plan, wayBack, lost, interrupted }: FailbackPlan,
+  { plan, rejoin, lost, interrupted }: FailbackPlan,
   change: ChangeResult,
 ): Failback {
   const { family, outcome, error, changed, status, delivery } = change
@@ -137,13 +141,13 @@ function conclude(
       region,
       works: CONDITIONS[condition].works,
       hsms: state === 'unknown' ? null : clusters.flatMap(({ hsms }) => hsms).length,
-      keys: wayBack.syncs.at(-1)?.counts[region] ?? null,
+      keys: rejoin.syncs.at(-1)?.counts[region] ?? null,
       workedAt: hasEnded && condition === 'works' ? endedAt : null,
       backupAt: null,
     }))
-  const keys = wayBack.syncs.toReversed().flatMap((sync) => sync.keys)
+  const keys = rejoin.syncs.toReversed().flatMap((sync) => sync.keys)
   const next = changed ? stepAfterFailback(inputsOf(plan), change) : change.next
-  const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, wayBack, status) : [])]
+  const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, rejoin, status) : [])]
   return {
     family,
     outcome,
@@ -151,7 +155,7 @@ function conclude(
     changed,
     isOver: status.outage === null && status.state !== 'unknown',
     lost,
-    returned: hasEnded ? wayBack.returning : [],
+    returned: hasEnded ? rejoin.returning : [],
     interrupted,
     change,
     regions,
@@ -165,7 +169,7 @@ function conclude(
 /** Says what is left for the Regions with the traffic, and what the verdict doesn't rest on. */
 function findingsAfter(
   { family, regions }: PlannedChange,
-  { syncs }: FamilyWayBack,
+  { syncs }: FailbackRejoin,
   status: Status,
 ): Finding[] {
   const findings = new Findings(null)

@@ -11,71 +11,70 @@ import { desiredGeneration } from '../../family/state/history.js'
 import { isSameOutage } from '../../family/state/outages.js'
 import { type RepairOptions, repairKind } from '../../rotation/kinds/repair.js'
 import {
-  type Choice,
+  type ChangeContext,
   conditionInChange,
+  type DesiredPasswords,
   type ListedRegion,
-  type Situation,
   storedHistory,
 } from '../../rotation/model/change-context.js'
-import type { ChangeKind, WayBack } from '../../rotation/model/change-kind.js'
+import type { ChangeKind, RejoinHandler } from '../../rotation/model/change-kind.js'
 import { failOverIfLost, familyStep } from '../../rotation/model/remedies.js'
 import { hasNoLogin, hasStages } from '../../rotation/plan/stages.js'
 
 interface FailbackOptions extends RepairOptions {
-  /** The outage that `wayBack` ends. */
+  /** The outage that `rejoin` ends. */
   readonly outage: Outage
-  readonly wayBack: WayBack
+  readonly rejoin: RejoinHandler
   /** The flags with which a step repeats this failback. */
   readonly flags: FlagsOf<'dr failback'>
 }
 
 /** Returns the kind of change that ends one outage. */
 export function failbackKind(options: FailbackOptions): ChangeKind {
-  const { outage, wayBack, flags } = options
+  const { outage, rejoin, flags } = options
   const plain = repairKind(options)
   return {
     ...plain,
     name: 'failback',
     skipsLost: false,
     retriesStoredOnce: true,
-    requireReady(situation, given) {
+    requireReady(context, given) {
       // With `--all`, a family is read again when its turn comes.
-      if (!isSameOutage(outage, outageOf(situation.regions.map(({ region }) => region))))
+      if (!isSameOutage(outage, outageOf(context.regions.map(({ region }) => region))))
         throw new LockstepError(
           'IN_USE',
           'another run has just failed over or back',
-          familyStep(situation),
+          familyStep(context),
         )
-      plain.requireReady(situation, given)
+      plain.requireReady(context, given)
     },
-    leavesAlone: (situation, listed, choice) => isLeftAlone(situation, listed, choice, options),
-    remedyForUnusableRegion(situation, unusable) {
+    needsNoChange: (context, listed, choice) => isLeftAlone(context, listed, choice, options),
+    remedyForUnusableRegion(context, unusable) {
       const { name, mayBeLost } = unusable
-      if (!mayBeLost || !wayBack.returning.includes(name))
-        return failOverIfLost(situation, unusable)
-      const others = situation.regions.filter(({ region }) => region.name !== name)
-      return familyStep({ ...situation, regions: others })
+      if (!mayBeLost || !rejoin.returning.includes(name)) return failOverIfLost(context, unusable)
+      const others = context.regions.filter(({ region }) => region.name !== name)
+      return familyStep({ ...context, regions: others })
     },
     // `rotate resume` would leave the returning Regions out, and stop those that have the traffic.
     toRepeat: { kind: 'failback', flags },
-    wayBack,
+    rejoin,
   }
 }
 
 /** A Region that has returned, or is cold, is left alone only if it needs nothing. */
 function isLeftAlone(
-  situation: Situation,
+  context: ChangeContext,
   listed: ListedRegion,
-  choice: Choice,
-  { wayBack, currentPasswords = [] }: FailbackOptions,
+  choice: DesiredPasswords,
+  { rejoin, currentPasswords = [] }: FailbackOptions,
 ): boolean {
-  const { family } = situation
+  const { family } = context
   const { region, clusters } = listed
   // If a family was never rotated, its secrets' password needs no adoption, unless a person asks for one.
-  const history = currentPasswords.length > 0 ? choice.history : storedHistory(situation)
-  if (hasNoLogin(situation, listed)) return false
-  const { needsRepair } = CONDITIONS[conditionInChange(situation, listed)]
-  if (clusters.length === 0 || wayBack.returning.includes(region.name))
+  const history = currentPasswords.length > 0 ? choice.history : storedHistory(context)
+  if (hasNoLogin(context, listed)) return false
+  const { needsRepair } = CONDITIONS[conditionInChange(context, listed)]
+  if (clusters.length === 0 || rejoin.returning.includes(region.name))
     return isUpToDate(family, region, history) && !needsRepair
   // Without stages, all Regions may get their password from one place, so they must have the same.
   const desired = desiredGeneration(history)?.id ?? null

@@ -5,18 +5,18 @@ import { Listing, LockstepError, Message, Quotation } from '../../core/errors/er
 import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
-import { counted, formatList } from '../../core/text/format.js'
-import { ForeignText } from '../../core/text/printable.js'
+import { formatList, pluralize } from '../../core/text/format.js'
+import { UntrustedText } from '../../core/text/printable.js'
 import type { MissingKey } from '../../family/keys/compare-keys.js'
 import { CHECK_KEY_USERS, COPY_BY_HAND } from '../../family/keys/key-findings.js'
 import { formatKey, isOwnedBy } from '../../family/keys/keys.js'
 import { type Finding, Findings } from '../../family/results/findings.js'
-import { fillsAllSlots } from '../../family/secrets/credentials.js'
+import { hasAllCredentials } from '../../family/secrets/credentials.js'
 import { type Outage, storedReason } from '../../family/state/document.js'
 import { endOutage, outagesSinceFailback } from '../../family/state/outages.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import { type OpenClusters, withCredentials } from '../../key-sync/clusters.js'
-import { isExcepted, type Route, requireExceptedExist } from '../../key-sync/compare.js'
+import { isExcepted, type KeySyncScope, requireExceptedExist } from '../../key-sync/compare.js'
 import {
   confirmAndSync,
   hasArrived,
@@ -25,12 +25,16 @@ import {
   planSync,
   type SyncedKey,
 } from '../../key-sync/sync-keys.js'
-import type { RegionAccess, RunAccess, WayBack } from '../../rotation/model/change-kind.js'
+import type {
+  RegionSnapshot,
+  RejoinContext,
+  RejoinHandler,
+} from '../../rotation/model/change-kind.js'
 import { regionNames } from '../../rotation/plan/stages.js'
-import { KeysLeft } from './after-failback.js'
+import { UnsyncedKeysError } from './after-failback.js'
 
 /** What a failback was told about keys. */
-export interface FailbackKeyOptions extends Pick<Route, 'yes' | 'except'> {
+export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'> {
   /** False for `--no-keys`. */
   readonly keys?: boolean | undefined
   /** Whether the command has several families, so that a key of `except` may be another family's. */
@@ -40,7 +44,7 @@ export interface FailbackKeyOptions extends Pick<Route, 'yes' | 'except'> {
 }
 
 /** One family's way back from an outage. */
-export class FamilyWayBack implements WayBack {
+export class FailbackRejoin implements RejoinHandler {
   /** The results of the syncs so far, oldest first. */
   readonly syncs: KeySync[] = []
 
@@ -55,13 +59,13 @@ export class FamilyWayBack implements WayBack {
   }
 
   /** If this Region lacks keys, all Regions get theirs now, so that a person is asked only once. */
-  async beforeStart(run: RunAccess, region: RegionName): Promise<void> {
+  async beforeStart(run: RejoinContext, region: RegionName): Promise<void> {
     const plan = await this.#plan(run)
     if (plan && [...plan.missing, ...plan.unshared].some(({ to }) => to.region === region))
       await this.#sync(plan, [region])
   }
 
-  async finish(run: RunAccess): Promise<Finding[]> {
+  async finish(run: RejoinContext): Promise<Finding[]> {
     const returning = run.regions.filter(({ region }) => this.returning.includes(region.name))
     const remaining = run.regions.filter((one) => !returning.includes(one))
     const broken = returning.find(({ clusters, isAccepted }) => clusters.length > 0 && !isAccepted)
@@ -79,7 +83,7 @@ export class FamilyWayBack implements WayBack {
     await run.confirmLeases()
     const { family, caller, request } = run
     const at = isoTime(family.clock.now())
-    const who = { at, by: new ForeignText(caller), reason: storedReason(request.reason) }
+    const who = { at, by: new UntrustedText(caller), reason: storedReason(request.reason) }
     for (const { region } of [...returning, ...remaining]) {
       await region.state.update((draft) => {
         endOutage(draft, this.outage, request.skip.regions, who)
@@ -95,7 +99,7 @@ export class FamilyWayBack implements WayBack {
    * cold. We recognize such a Region by a verified password in its state, so there is no warning if
    * lockstep has never stored the family's password.
    */
-  #findColdAgain(regions: readonly RegionAccess[]): Finding[] {
+  #findColdAgain(regions: readonly RegionSnapshot[]): Finding[] {
     const findings = new Findings(null)
     for (const { region, clusters } of this.copiesKeys ? regions : []) {
       const { document } = region.state
@@ -114,14 +118,14 @@ export class FamilyWayBack implements WayBack {
   }
 
   /** Compares the keys of all running clusters. Null with CMU or `--no-keys`. */
-  async #plan(run: RunAccess): Promise<KeySyncPlan | null> {
+  async #plan(run: RejoinContext): Promise<KeySyncPlan | null> {
     const { family, sessions, regions } = run
     const { yes, except, all } = this.request
     if (!this.copiesKeys || !capabilitiesOf(sessions.client.utility).listsKeys) return null
     const running = regions.filter(({ clusters }) => clusters.length > 0)
-    const unknown = running.find((one) => !fillsAllSlots(family.settings, one.credentials))
+    const unknown = running.find((one) => !hasAllCredentials(family.settings, one.credentials))
     if (unknown)
-      throw new KeysLeft(
+      throw new UnsyncedKeysError(
         `lockstep has no password with which to list the keys of ${unknown.region.name}`,
       )
     const names = regionNames(running)
@@ -153,7 +157,7 @@ export class FamilyWayBack implements WayBack {
       // Only the person knows which of these keys was the reason, so no step may leave any out.
       const message = describeLeft('you declined to copy', missing)
       const instruction = 'If a key was deleted on purpose, add --except with its label.'
-      throw new KeysLeft(message, null).withRemedy({ instruction })
+      throw new UnsyncedKeysError(message, null).withRemedy({ instruction })
     }
 
     const reasons = distinctBy(left, ({ reason }) => String(reason)).flatMap(
@@ -163,7 +167,7 @@ export class FamilyWayBack implements WayBack {
       },
     )
     const references = [...new Set(left.map(({ reference }) => reference))]
-    throw new KeysLeft(
+    throw new UnsyncedKeysError(
       describeLeft("lockstep couldn't copy", left).withDetails(...reasons),
       references,
       plan.missing.some((gap) => references.includes(gap.key.reference) && lacksOwner(plan, gap)),
@@ -173,7 +177,7 @@ export class FamilyWayBack implements WayBack {
 
 function describeLeft(what: string, keys: readonly SyncedKey[]): Message {
   const lacking = formatList([...new Set(keys.map(({ region }) => region))])
-  const headline = `${what} ${counted(keys.length, 'key')} to ${lacking}`
+  const headline = `${what} ${pluralize(keys.length, 'key')} to ${lacking}`
   return new Message(headline, new Listing('Keys', keys.map(formatKey)))
 }
 
@@ -194,7 +198,7 @@ function lacksOwner({ family, listings }: KeySyncPlan, { key, from, to }: Missin
 }
 
 /** A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords. */
-async function openClusters(run: RunAccess): Promise<OpenClusters> {
+async function openClusters(run: RejoinContext): Promise<OpenClusters> {
   const { family, sessions, guard, regions, confirmLeases } = run
   const clusters = regions.flatMap(({ clusters, credentials }) =>
     clusters.map((one) => withCredentials(family.settings, one, credentials, credentials)),

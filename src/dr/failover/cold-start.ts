@@ -1,15 +1,20 @@
 // `dr failover --start`: gives a cold cluster its HSMs.
 
 import { awsError } from '../../aws/errors.js'
-import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  Message,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import { type HsmId, isHsmId } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
 import { DESIRED_HSMS, inactiveError, inactiveHsms } from '../../core/model/active.js'
 import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
 import { formatDuration } from '../../core/text/format.js'
-import type { OpenFamily } from '../../family/context/family.js'
-import type { Member } from '../../family/settings/settings.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import type { ClusterSettings } from '../../family/settings/settings.js'
 
 const MINUTE_MS = 60_000
 /** In two public measurements, an HSM took 313 and 342 seconds. */
@@ -34,14 +39,21 @@ export interface ClusterStart {
  * Creates HSMs in a cold cluster, one after the other, until it has two. It counts
  * the HSMs that AWS lists, so a second run goes on where the first has stopped.
  */
-export async function startCluster(family: OpenFamily, member: Member): Promise<ClusterStart> {
+export async function startCluster(
+  family: FamilyContext,
+  member: ClusterSettings,
+): Promise<ClusterStart> {
   const start: ClusterStart = { cluster: null, hasSent: false, error: null }
-  start.error = (await orError(createHsms(family, member, start))) ?? null
+  start.error = (await catchExpected(createHsms(family, member, start))) ?? null
   return start
 }
 
-async function createHsms(family: OpenFamily, member: Member, start: ClusterStart): Promise<void> {
-  const { clock, operator } = family
+async function createHsms(
+  family: FamilyContext,
+  member: ClusterSettings,
+  start: ClusterStart,
+): Promise<void> {
+  const { clock, io } = family
   const startedAt = clock.now()
   let cluster = await awaitHsms(family, member, start)
   // An earlier run has created the first HSM, and may have been killed as it asked for the second.
@@ -53,7 +65,7 @@ async function createHsms(family: OpenFamily, member: Member, start: ClusterStar
   // The count never goes down, so a list that lacks an HSM can't lead to a third.
   let count = cluster.hsms.length
   while (count < DESIRED_HSMS) {
-    throwIfInterrupted(operator.signal)
+    throwIfInterrupted(io.signal)
     const zone = freeZone(cluster)
     start.hasSent = true
     const hsmId = await family.uninterrupted(() => createHsm(family, member, zone))
@@ -72,7 +84,11 @@ function freeZone({ zones = [], hsms, ...cluster }: Cluster): string {
 }
 
 /** `CreateHsm` has no idempotency token, so each repetition would make another HSM. */
-async function createHsm(family: OpenFamily, member: Member, zone: string): Promise<HsmId> {
+async function createHsm(
+  family: FamilyContext,
+  member: ClusterSettings,
+  zone: string,
+): Promise<HsmId> {
   const { region, clusterId } = member
   const { CreateHsmCommand } = await import('@aws-sdk/client-cloudhsm-v2')
   try {
@@ -80,7 +96,7 @@ async function createHsm(family: OpenFamily, member: Member, zone: string): Prom
     const command = new CreateHsmCommand({ ClusterId: clusterId, AvailabilityZone: zone })
     const hsmId = (await client.send(command)).Hsm?.HsmId ?? ''
     if (!isHsmId(hsmId)) throw new Error('The response has no valid HsmId.')
-    family.operator.report({ type: 'hsm-created', region, clusterId, hsmId, zone })
+    family.io.report({ type: 'hsm-created', region, clusterId, hsmId, zone })
     return hsmId
   } catch (error) {
     const failure = awsError(error, `CreateHsm for ${clusterId}`, member)
@@ -97,8 +113,8 @@ async function createHsm(family: OpenFamily, member: Member, zone: string): Prom
  * @param created an HSM to wait for, although AWS may not list it at first
  */
 async function awaitHsms(
-  family: OpenFamily,
-  member: Member,
+  family: FamilyContext,
+  member: ClusterSettings,
   start: ClusterStart,
   created?: HsmId,
 ): Promise<Cluster> {
@@ -116,7 +132,7 @@ async function awaitHsms(
       usualMs: USUAL_HSM_MS,
       pollMs: POLL_MS,
       // An error doesn't end the wait, since the HSM starts whether or not this host can ask.
-      isOver: async () => (await orError(look())) === true,
+      isOver: async () => (await catchExpected(look())) === true,
     }))
   if (hasEnded) return start.cluster as Cluster
   const headline = `the new HSM in ${formatCluster(member)} isn't ACTIVE after ${formatDuration(LONGEST_MS)}`

@@ -2,7 +2,7 @@
 
 import {
   checkedCondition,
-  evidenceOfChecks,
+  observationsOfChecks,
   type RegionHealth,
   regionsOf,
 } from '../../check/region-health.js'
@@ -144,7 +144,7 @@ function stepFacts(
   const isUnstarted = run.starts.length > run.started.length
   const start = [...new Set([...(request.start ?? []), ...added])]
   return {
-    seen: evidenceOfChecks(checked),
+    seen: observationsOfChecks(checked),
     needs: needsOf(findings),
     urgentRemedy: canSkip ? joinSteps(remedy, { instruction }) : remedy,
     failover: {

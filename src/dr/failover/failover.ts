@@ -1,14 +1,14 @@
 // The `dr failover` command: records the outage, checks the Regions that aren't lost, repairs them if
 // needed, and starts cold ones if a person asks for that.
 
-import { cached } from '../../core/collections.js'
-import { LockstepError, waitForAll, withoutErrors } from '../../core/errors/errors.js'
+import { getOrCreate } from '../../core/collections.js'
+import { LockstepError, settleAll, withoutErrors } from '../../core/errors/errors.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { readFamily } from '../../family/regions/read-family.js'
-import { endingOf, Failure } from '../../family/results/command-result.js'
-import { planJointly } from '../../rotation/batch-plan.js'
+import { FailedResult, toCommandResult } from '../../family/results/command-result.js'
+import { planBatch } from '../../rotation/batch-plan.js'
 import { type ClusterStart, startCluster } from './cold-start.js'
 import { concludeFailover, type Failover, findRegionToStart } from './failover-result.js'
 import { type FailoverRequest, FamilyFailover } from './family-failover.js'
@@ -24,7 +24,7 @@ import { requireStartable } from './start-plan.js'
 export async function failOver(
   families: Families,
   request: FailoverRequest,
-): Promise<(Failover | Failure)[]> {
+): Promise<(Failover | FailedResult)[]> {
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
   const checked = await families.readEach(async (family, skip) =>
@@ -33,11 +33,11 @@ export async function failOver(
   const runs = withoutErrors(checked.map(({ result }) => result))
   const isAnyLost = request.lost.length > 0 || runs.some(({ skip }) => skip.lost.length > 0)
   if (!isAnyLost && runs.length === checked.length) throw nothingLostError()
-  function runOf(family: OpenFamily): FamilyFailover | undefined {
+  function runOf(family: FamilyContext): FamilyFailover | undefined {
     return runs.find((run) => run.family === family)
   }
 
-  const joint = await planJointly(families, async (family) => runOf(family)?.planRepair() ?? null)
+  const joint = await planBatch(families, async (family) => runOf(family)?.planRepair() ?? null)
   const starts = runs.flatMap((run) => run.starts)
   const isConfirmed =
     joint.summaries.length + starts.length > 0 &&
@@ -49,22 +49,22 @@ export async function failOver(
     const begun = new Map<string, Promise<ClusterStart>>()
     for (const run of runs)
       run.beginStart((cluster) =>
-        cached(begun, cluster.clusterId, () => startCluster(run.family, cluster)),
+        getOrCreate(begun, cluster.clusterId, () => startCluster(run.family, cluster)),
       )
     await families.changeEach(async (family) => runOf(family)?.finishStart())
   }
 
   // Listing the backups can take long, so it comes after the logins and the repairs.
-  await waitForAll(runs.map((run) => run.end()))
+  await settleAll(runs.map((run) => run.end()))
   const toStart = [...new Set(runs.flatMap((run) => findRegionToStart(run) ?? []))]
   return checked
-    .map(endingOf)
-    .map((run) => (run instanceof Failure ? run : concludeFailover(run, toStart)))
+    .map(toCommandResult)
+    .map((run) => (run instanceof FailedResult ? run : concludeFailover(run, toStart)))
 }
 
 /** Adds a family's lost Regions to its `skip`: those of `--lost`, or else those that it remembers. */
 async function withLostRegions(
-  family: OpenFamily,
+  family: FamilyContext,
   skip: Skip,
   request: FailoverRequest,
 ): Promise<Skip> {

@@ -2,24 +2,29 @@
 
 import { checkBackups, type RestorePoint } from '../../check/backups.js'
 import { checkedCondition, regionsOf } from '../../check/region-health.js'
-import { cached } from '../../core/collections.js'
-import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../core/errors/errors.js'
+import { getOrCreate } from '../../core/collections.js'
+import {
+  catchExpected,
+  LockstepError,
+  settleAll,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { inactiveHsms } from '../../core/model/active.js'
 import { activeHsms } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import type { KeyListing } from '../../family/keys/compare-keys.js'
 import { interruptedIn } from '../../family/regions/status.js'
-import type { Ending, Failure } from '../../family/results/command-result.js'
-import { endingOf } from '../../family/results/command-result.js'
-import type { Member } from '../../family/settings/settings.js'
+import type { CommandResult, FailedResult } from '../../family/results/command-result.js'
+import { toCommandResult } from '../../family/results/command-result.js'
+import type { ClusterSettings } from '../../family/settings/settings.js'
 import { includedRegions } from '../../family/settings/skip.js'
 import { type ChangingKind, storedReason } from '../../family/state/document.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
-import type { JointPlan } from '../../rotation/batch-plan.js'
-import { applyInTurn } from '../../rotation/batch-plan.js'
+import type { BatchPlan } from '../../rotation/batch-plan.js'
+import { replanAndApply } from '../../rotation/batch-plan.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../rotation/model/change.js'
 import type { PlannedChange } from '../../rotation/run-change.js'
 import { askAndApply, planChange } from '../../rotation/run-change.js'
@@ -66,7 +71,7 @@ export class FamilyFailover {
   readonly toStart: readonly RegionName[]
   readonly starts: StartPlan[] = []
   /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
-  readonly repairs: (ChangeResult | Failure)[] = []
+  readonly repairs: (ChangeResult | FailedResult)[] = []
   /** How each of `starts` has ended. Empty before `end`, and if they weren't confirmed. */
   started: readonly ClusterStart[] = []
   /** Empty before `end`. */
@@ -81,7 +86,7 @@ export class FamilyFailover {
    * @throws {LockstepError} `USAGE` if no Region is left, or `INTERRUPTED`
    */
   static async check(
-    family: OpenFamily,
+    family: FamilyContext,
     skip: Skip,
     request: FailoverRequest,
   ): Promise<FamilyFailover> {
@@ -90,18 +95,18 @@ export class FamilyFailover {
     const isRecorded = lost.length > 0 && !request.dryRun
     // With `--retry`, the repair makes the one more try.
     const retry = isRecorded && !request.retry ? 'stored-once' : false
-    const checked = await waitForAll(
+    const checked = await settleAll(
       includedRegions(family.settings, skip).map(async (name) => {
         const found = isRecorded ? await recordOutage(family, name, outage) : {}
         const health = await checkRemainingRegion(family, name, { ...found, retry, skip })
-        throwIfInterrupted(family.operator.signal)
+        throwIfInterrupted(family.io.signal)
         request.onRegion?.(summarizeRegion(health), family.settings.name)
         return health
       }),
     )
     // This can't wait for the last screen, since a repair may start applications there.
     for (const message of describeNotFailedBack(checked))
-      family.operator.report({ type: 'warning', message })
+      family.io.report({ type: 'warning', message })
     const run = new FamilyFailover(family, skip, request, checked)
     for (const health of checked.filter(({ name }) => run.toStart.includes(name)))
       run.starts.push(...(await planStart(health, await run.#backupsOf(health))))
@@ -109,7 +114,7 @@ export class FamilyFailover {
   }
 
   private constructor(
-    readonly family: OpenFamily,
+    readonly family: FamilyContext,
     readonly skip: Skip,
     readonly request: FailoverRequest,
     /** The last check of each remaining Region. */
@@ -131,8 +136,8 @@ export class FamilyFailover {
   }
 
   /** Applies the plan of `planRepair`, and checks again. */
-  async repair(joint: JointPlan, isConfirmed: boolean): Promise<void> {
-    const result = await orError(applyInTurn(joint, this.family, isConfirmed))
+  async repair(joint: BatchPlan, isConfirmed: boolean): Promise<void> {
+    const result = await catchExpected(replanAndApply(joint, this.family, isConfirmed))
     if (result === null) return
     const { changed, error } = this.#addRepair(result)
     if (!changed && error === null) return
@@ -146,7 +151,7 @@ export class FamilyFailover {
   }
 
   /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
-  beginStart(start: (cluster: Member) => Promise<ClusterStart>): void {
+  beginStart(start: (cluster: ClusterSettings) => Promise<ClusterStart>): void {
     this.#starting = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
   }
 
@@ -160,9 +165,9 @@ export class FamilyFailover {
     // An earlier login says nothing about the new HSMs, and a signal may prevent another one.
     if (ends.some(({ hasSent }) => hasSent))
       this.checked = this.checked.map((one) =>
-        works(one) && this.#isStarting(one) ? { ...one, contact: undefined, workedAt: null } : one,
+        works(one) && this.#isStarting(one) ? { ...one, probe: undefined, workedAt: null } : one,
       )
-    if (ends.length === 0 || family.operator.signal.aborted) return
+    if (ends.length === 0 || family.io.signal.aborted) return
     const running = ends.flatMap(({ cluster }) =>
       cluster && activeHsms(cluster).length > 0 ? cluster : [],
     )
@@ -178,8 +183,8 @@ export class FamilyFailover {
       const kind = failoverKind(ready.map(({ name }) => name))
       const skip = Skip.combine([this.#allBut(ready), withoutLate])
       const plan = planChange(family, kind, { ...request, skip })
-      this.#addRepair(await orError(plan.then((one) => applyAfterStart(one, mayStopWorking))))
-      created.push(...createdUsers(await orError(plan)))
+      this.#addRepair(await catchExpected(plan.then((one) => applyAfterStart(one, mayStopWorking))))
+      created.push(...createdUsers(await catchExpected(plan)))
     }
     await this.#checkAgain(starting, Skip.combine([this.skip, withoutLate]), created)
   }
@@ -192,11 +197,11 @@ export class FamilyFailover {
       const isRestored = restored.some(({ cluster }) => cluster.region === health.name)
       return summarizeRegion(health, await this.#backupsOf(health), isRestored)
     })
-    this.regions = await waitForAll(regions)
+    this.regions = await settleAll(regions)
   }
 
-  #addRepair(result: ChangeResult | LockstepError): Ending {
-    const ending = endingOf({ family: this.family.settings.name, result })
+  #addRepair(result: ChangeResult | LockstepError): CommandResult {
+    const ending = toCommandResult({ family: this.family.settings.name, result })
     this.repairs.push(ending)
     return ending
   }
@@ -207,7 +212,7 @@ export class FamilyFailover {
     created: readonly KeyListing[],
   ): Promise<void> {
     const { family, request } = this
-    const { signal } = family.operator
+    const { signal } = family.io
     const latest = this.checked.map(async (before) => {
       if (signal.aborted || !outdated.includes(before)) return before
       const after = await checkRemainingRegion(family, before.name, { skip, created })
@@ -216,7 +221,7 @@ export class FamilyFailover {
         request.onRegion?.(summarizeRegion(after), family.settings.name)
       return { ...after, workedAt: after.workedAt && (before.workedAt ?? after.workedAt) }
     })
-    this.checked = await waitForAll(latest)
+    this.checked = await settleAll(latest)
   }
 
   /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
@@ -241,7 +246,7 @@ export class FamilyFailover {
   }
 
   #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
-    return cached(this.#backups, health.name, () => checkBackups(health))
+    return getOrCreate(this.#backups, health.name, () => checkBackups(health))
   }
 }
 

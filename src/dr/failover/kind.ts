@@ -5,8 +5,8 @@ import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { rerunStep } from '../../core/io/io.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
-import { credentialsSetByHand, type Region } from '../../family/regions/region.js'
-import { credentialsOf, fillsAllSlots } from '../../family/secrets/credentials.js'
+import { driftedCredentials, type Region } from '../../family/regions/region.js'
+import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
 import type { Generation } from '../../family/state/document.js'
 import {
   desiredGeneration,
@@ -17,9 +17,9 @@ import {
 import { USUAL_KIND } from '../../rotation/kinds/base.js'
 import type { ListedRegion } from '../../rotation/model/change-context.js'
 import {
-  type Choice,
+  type ChangeContext,
   conditionInChange,
-  type Situation,
+  type DesiredPasswords,
   storedHistory,
 } from '../../rotation/model/change-context.js'
 import type { ChangeKind } from '../../rotation/model/change-kind.js'
@@ -41,21 +41,21 @@ export function failoverKind(started: readonly RegionName[] = []): ChangeKind {
     takesLeases: true,
     // It stores passwords only in the Regions where it sets them, so the state would stay empty.
     replacesDamagedState: false,
-    choose: (situation) => choose(situation, started),
+    choose: (context) => choose(context, started),
     // `--retry` may show that a Region works after all.
-    leavesAlone: (situation, listed) => !needsFailover(situation, listed, started),
+    needsNoChange: (context, listed) => !needsFailover(context, listed, started),
     remedyForUnusableRegion,
   }
 }
 
-function choose(situation: Situation, started: readonly RegionName[]): Choice {
+function choose(context: ChangeContext, started: readonly RegionName[]): DesiredPasswords {
   const byRegion = new Map<RegionName, Generation>()
-  const needy = situation.regions.filter((one) => needsFailover(situation, one, started))
+  const needy = context.regions.filter((one) => needsFailover(context, one, started))
   for (const { region } of needy) {
-    const generation = generationFor(situation, region)
+    const generation = generationFor(context, region)
     if (generation) byRegion.set(region.name, generation)
   }
-  return { history: storedHistory(situation), byRegion, adopted: undefined }
+  return { history: storedHistory(context), byRegion, adopted: undefined }
 }
 
 /**
@@ -63,21 +63,21 @@ function choose(situation: Situation, started: readonly RegionName[]): Choice {
  * Region whose secret has a password that lockstep didn't set is left alone.
  */
 function needsFailover(
-  situation: Situation,
+  context: ChangeContext,
   listed: ListedRegion,
   started: readonly RegionName[],
 ): boolean {
-  const { settings } = situation.family
+  const { settings } = context.family
   const { region } = listed
-  if (credentialsSetByHand(settings, region, region.state.document).length > 0) return false
+  if (driftedCredentials(settings, region, region.state.document).length > 0) return false
   // A state of other clusters doesn't say which password these applications have. Only a secret can.
-  const isForeign = situation.family.foreignStates.has(region.name)
+  const isForeign = context.family.foreignStates.has(region.name)
   const isVouchedFor = region.secrets.some(
     ({ credential }) => credential && isKnown(region.state.document, credential),
   )
   if (isForeign && !isVouchedFor) return false
   if (started.includes(region.name)) return true
-  return CONDITIONS[conditionInChange(situation, listed)].needsRepair
+  return CONDITIONS[conditionInChange(context, listed)].needsRepair
 }
 
 /**
@@ -85,7 +85,10 @@ function needsFailover(
  * password. It comes from the Region's own state, so that write access to an application's secret
  * isn't enough to choose the HSMs' password.
  */
-function generationFor({ family, inFlight }: Situation, region: Region): Generation | undefined {
+function generationFor(
+  { family, inFlight }: ChangeContext,
+  region: Region,
+): Generation | undefined {
   const { settings } = family
   const state = region.state.document
   const { changing } = state
@@ -97,13 +100,13 @@ function generationFor({ family, inFlight }: Situation, region: Region): Generat
     inFlight.get(region.name)?.generation === changing.generation
   const own = finishes ? generationById(state, changing.generation) : fallbackGeneration(state)
   const generation = own ?? desiredGeneration(state)
-  return fillsAllSlots(settings, credentialsOf(settings, generation)) ? generation : undefined
+  return hasAllCredentials(settings, credentialsOf(settings, generation)) ? generation : undefined
 }
 
 /** A failover stops no Region that works, so it's always safe to skip one. */
 function remedyForUnusableRegion(
-  { family }: Situation,
+  { family }: ChangeContext,
   { name, hasOthers }: UnusableRegion,
 ): Step | null {
-  return hasOthers ? rerunStep(family.operator, `Go on without ${name}`, { skip: name }) : null
+  return hasOthers ? rerunStep(family.io, `Go on without ${name}`, { skip: name }) : null
 }

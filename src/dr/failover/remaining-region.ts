@@ -5,9 +5,9 @@ import type { RestorePoint } from '../../check/backups.js'
 import { checkRegion, type RegionCheckRequest } from '../../check/check-region.js'
 import { checkedCondition, type RegionHealth, regionsOf } from '../../check/region-health.js'
 import {
+  catchExpected,
   hasCode,
   LockstepError,
-  orError,
   throwIfInterrupted,
   withoutErrors,
 } from '../../core/errors/errors.js'
@@ -15,8 +15,8 @@ import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import type { Skip } from '../../core/model/skip.js'
-import { ForeignText } from '../../core/text/printable.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import { UntrustedText } from '../../core/text/printable.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { countKeys } from '../../family/keys/compare-keys.js'
 import { deliverPasswordStep } from '../../family/next-step/delivery.js'
 import type { Condition } from '../../family/regions/condition.js'
@@ -45,12 +45,12 @@ export interface TimedHealth extends RegionHealth {
 
 /** Logs in to a Region with its applications' password, unless a change has stopped them. */
 export async function checkRemainingRegion(
-  family: OpenFamily,
+  family: FamilyContext,
   name: RegionName,
   request: Partial<RegionCheckRequest>,
 ): Promise<TimedHealth> {
   const { settings } = family
-  const listed = request.listed ?? (await orError(family.listClusters(name)))
+  const listed = request.listed ?? (await catchExpected(family.listClusters(name)))
   // Listing keys takes time, so it's done only where a user may have none.
   const isStarted = startedClusters(settings, withoutErrors([listed]).flat()).length > 0
   const health = await checkRegion(family, name, {
@@ -69,25 +69,25 @@ export async function checkRemainingRegion(
  * @returns the Region's clusters and any error of the write, for the Region's check
  */
 export async function recordOutage(
-  family: OpenFamily,
+  family: FamilyContext,
   name: RegionName,
   { lost, at, reason }: Pick<Skip, 'lost'> & Pick<Outage, 'at' | 'reason'>,
 ): Promise<RegionCheckRequest> {
   const [listed, state, caller] = await Promise.all([
-    orError(family.listClusters(name)),
-    orError(fetchState(family, name)),
+    catchExpected(family.listClusters(name)),
+    catchExpected(fetchState(family, name)),
     describeCaller(family.aws, family.scopeOf(name)),
   ])
   if (state instanceof LockstepError) return { listed, stateError: state }
   // The check reports both. Without the family's cluster, this may be the state of another account.
   if (state.damage || hasCode(listed, 'CLUSTER_NOT_FOUND')) return { listed }
-  throwIfInterrupted(family.operator.signal)
+  throwIfInterrupted(family.io.signal)
   const written = state.updateWithoutLease((draft) => {
-    beginOutage(draft, lost, { at, reason, by: new ForeignText(caller) })
+    beginOutage(draft, lost, { at, reason, by: new UntrustedText(caller) })
     // A run that is changing this Region may have stopped it, so only a repair takes its place.
     if (draft.changing === null) draft.lease = null
   })
-  return { listed, stateError: (await orError(written)) ?? undefined }
+  return { listed, stateError: (await catchExpected(written)) ?? undefined }
 }
 
 /** Tells whether a Region is stopped, refuses its password, or could be stopped by another run. */

@@ -10,15 +10,15 @@ import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import { DESIRED_HSMS } from '../../core/model/active.js'
 import { activeHsms } from '../../core/model/cluster.js'
-import { shellWord } from '../../core/text/format.js'
+import { shellQuote } from '../../core/text/format.js'
 import type { Families } from '../../family/context/families.js'
 import { regionStatus } from '../../family/regions/status.js'
-import type { FamilySettings, Member } from '../../family/settings/settings.js'
+import type { ClusterSettings, FamilySettings } from '../../family/settings/settings.js'
 
 /** What `--start` would do for one cold cluster of a family. Times are UTC, ISO 8601. */
 export interface StartPlan {
   readonly family: string
-  readonly cluster: Member
+  readonly cluster: ClusterSettings
   readonly simulated: boolean
   /** How many HSMs it creates. Fewer than two if an earlier run has created some. */
   readonly creates: number
@@ -106,7 +106,7 @@ export function createClusterSteps({ scope, backup }: RestorePoint): Step[] {
       command: ExternalCommand.of(
         'aws cloudhsmv2 create-cluster',
         awsFlags(scope),
-        ...source.map(shellWord),
+        ...source.map(shellQuote),
         "--subnet-ids SUBNET SUBNET --query 'Cluster.[ClusterId, SecurityGroup]'",
       ),
     },

@@ -133,7 +133,7 @@ export const recordSchema = z.strictObject({
 })
 
 /** The latest run, and the runs that were already in the file. */
-export type DrillRecord = z.output<typeof recordSchema>
+export type IncidentRecord = z.output<typeof recordSchema>
 
 /** One run of a command. */
 export type RunRecord = z.output<typeof runSchema>
@@ -151,7 +151,7 @@ export type MeasuredRegion = z.output<typeof regionSchema>
  * Validates a stored record.
  * @returns the record, or what is wrong with it, in words that follow the file's name
  */
-export function parseRecord(json: object): DrillRecord | string {
+export function parseRecord(json: object): IncidentRecord | string {
   if (formatAbove(RECORD_FORMAT, json) !== null)
     return "is the record of a newer lockstep, which this one can't add to"
   return recordSchema.safeParse(json).data ?? 'is a damaged record'

@@ -4,20 +4,20 @@ import { accountOf } from '../../aws/arn.js'
 import { findCallers } from '../../aws/aws.js'
 import { groupBy } from '../../core/collections.js'
 import { withoutErrors } from '../../core/errors/errors.js'
-import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import { printedStep } from '../../core/errors/step.js'
 import { isClusterId, isRegionName } from '../../core/ids.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { FamilyOutcome } from '../../family/context/families.js'
-import type { OpenFamily } from '../../family/context/family.js'
-import type { Ending, EndingSummary } from '../../family/results/command-result.js'
-import { overall } from '../../family/results/command-result.js'
+import type { FamilyContext } from '../../family/context/family.js'
+import type { CommandResult, ResultSummary } from '../../family/results/command-result.js'
+import { aggregateResults } from '../../family/results/command-result.js'
 import { includedRegions } from '../../family/settings/skip.js'
 import type { Failback } from '../failback/failback.js'
 import type { RecoveredRegion } from '../recovery.js'
 import {
-  type DrillRecord,
   type FamilyRecord,
+  type IncidentRecord,
   type MeasuredRegion,
   RECORD_FORMAT,
   type RunRecord,
@@ -31,7 +31,7 @@ type CommandFacts = Omit<
 >
 
 /** A family's result. After an error, it has none of the details. */
-type RecordedEnding = Ending &
+type RecordedEnding = CommandResult &
   Partial<Pick<Failback, 'lost' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
@@ -48,7 +48,7 @@ export interface Caller {
 const MARGIN_MS = 60_000
 
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
-export async function identifyCaller(family: OpenFamily, skip: Skip): Promise<Caller> {
+export async function identifyCaller(family: FamilyContext, skip: Skip): Promise<Caller> {
   const scopes = includedRegions(family.settings, skip).map((region) => family.scopeOf(region))
   const callers = await findCallers(family.aws, scopes)
   const arns = callers.map(({ arn }) => arn)
@@ -69,8 +69,8 @@ export function recordRun(
   facts: CommandFacts,
   callers: readonly FamilyOutcome<Caller>[],
   endings: readonly RecordedEnding[],
-  repeated: RepeatedFlags,
-): DrillRecord {
+  repeated: GlobalFlags,
+): IncidentRecord {
   const { startedAt } = earlier[0] ?? facts
   const known = withoutErrors(callers.map(({ result }) => result))
   const arns = known.flatMap((caller) => caller.arns)
@@ -78,7 +78,7 @@ export function recordRun(
     accountOf,
   )
   const run = {
-    ...recordOutcome(overall(endings), repeated),
+    ...recordOutcome(aggregateResults(endings), repeated),
     by,
     accounts: [...new Set(arns.flatMap((arn) => accountOf(arn) ?? []))],
     simulated: known.some(({ simulated }) => simulated),
@@ -90,13 +90,13 @@ export function recordRun(
 }
 
 /** Returns the record of a run that is still at work, which stays if the run is killed. */
-export function asUnfinished(run: DrillRecord): DrillRecord {
+export function asUnfinished(run: IncidentRecord): IncidentRecord {
   const outcome = 'unfinished'
   return { ...run, outcome, families: run.families.map((family) => ({ ...family, outcome })) }
 }
 
 /** Returns all runs of a record, oldest first. */
-export function runsOf(record: DrillRecord): RunRecord[] {
+export function runsOf(record: IncidentRecord): RunRecord[] {
   const { format: _format, auditLog: _auditLog, earlier, ...last } = record
   return [...earlier, last]
 }
@@ -133,8 +133,8 @@ export function closedFamilies(runs: readonly RunRecord[], names: readonly strin
 }
 
 function recordOutcome(
-  { outcome, error }: EndingSummary,
-  repeated: RepeatedFlags,
+  { outcome, error }: ResultSummary,
+  repeated: GlobalFlags,
 ): Pick<RunRecord, 'outcome' | 'error'> {
   return {
     outcome: recordedOutcome.parse(outcome),
@@ -149,7 +149,7 @@ function recordOutcome(
 function recordFamily(
   ending: RecordedEnding,
   startedAt: string,
-  repeated: RepeatedFlags,
+  repeated: GlobalFlags,
 ): FamilyRecord {
   const { lost = [], interrupted = null, isOver = false, keys = [], regions = [] } = ending
   return {

@@ -1,5 +1,5 @@
 import { scopeKey } from '../../aws/aws.js'
-import { cached } from '../../core/collections.js'
+import { getOrCreate } from '../../core/collections.js'
 import type { ClusterId } from '../../core/ids.js'
 import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
@@ -12,12 +12,12 @@ import {
   type ReadOptions,
   readPassword,
 } from '../settings/password-source.js'
-import type { Member } from '../settings/settings.js'
+import type { ClusterSettings } from '../settings/settings.js'
 
 /**
  * A cluster with its admin and the source of the admin's password. It needn't belong to a family.
  */
-export type AdminCluster = Omit<Member, 'role'>
+export type AdminCluster = Omit<ClusterSettings, 'role'>
 
 /** An admin with a password. A typed one may be tried even if an earlier run saw it refused. */
 export interface AdminCredential extends Credential {
@@ -34,7 +34,7 @@ export interface AdminRefusal extends AdminCredential {
  * What the families of one command remember together about admins. Sharing it means that the
  * command asks for each password only once, and that only one family tries a wrong password.
  */
-export class AdminMemory {
+export class AdminLoginCache {
   /** The passwords read so far, by admin, source and clusters. */
   readonly reads = new Map<string, Promise<Secret>>()
   readonly accepted: (Credential & { readonly target: Target })[] = []
@@ -56,11 +56,8 @@ export class AdminPasswords {
     private readonly name: string,
     private readonly clusters: readonly AdminCluster[],
     private readonly flags: readonly AdminPasswordFlag[],
-    private readonly readers: Pick<
-      ReadOptions,
-      'operator' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'
-    >,
-    readonly memory = new AdminMemory(),
+    private readonly readers: Pick<ReadOptions, 'io' | 'aws' | 'runShell' | 'init' | 'mayBeEmpty'>,
+    readonly memory = new AdminLoginCache(),
   ) {}
 
   /** Tells whether the password of a cluster's admin comes from a prompt. */
@@ -99,7 +96,7 @@ export class AdminPasswords {
     this.#keys.add(key)
     // `init` knows nothing of a secret that only `--admin-password` names.
     const init = source === cluster.adminPassword ? this.readers.init : undefined
-    return cached(this.memory.reads, key, () =>
+    return getOrCreate(this.memory.reads, key, () =>
       readPassword(source, { label, user: cluster.admin, ...this.readers, init, scope: cluster }),
     )
   }

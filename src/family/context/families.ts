@@ -1,15 +1,20 @@
 import pLimit from 'p-limit'
-import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  settleAll,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import type { HsmId, RegionName } from '../../core/ids.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
-import { shareCluster } from '../settings/settings.js'
+import { haveCommonCluster } from '../settings/settings.js'
 import { requireKnownHsms, requireKnownRegions } from '../settings/skip.js'
-import { AdminMemory } from './admin-passwords.js'
-import type { OpenFamily } from './family.js'
+import { AdminLoginCache } from './admin-passwords.js'
+import type { FamilyContext } from './family.js'
 
 /** What a command does for one family. `skip` has only that family's Regions and HSMs. */
-type Work<Result> = (family: OpenFamily, skip: Skip) => Promise<Result>
+type Work<Result> = (family: FamilyContext, skip: Skip) => Promise<Result>
 
 /** The result of the work for one family, or the error that the work threw. */
 export interface FamilyOutcome<Result> {
@@ -19,7 +24,7 @@ export interface FamilyOutcome<Result> {
 
 /** A family with its part of `--skip`. */
 interface Chosen {
-  readonly family: OpenFamily
+  readonly family: FamilyContext
   readonly skip: Skip
 }
 
@@ -39,20 +44,20 @@ export class Families {
    */
   static async open(
     names: readonly string[],
-    open: (name: string, shared: { adminMemory: AdminMemory }) => Promise<OpenFamily>,
+    open: (name: string, shared: { adminMemory: AdminLoginCache }) => Promise<FamilyContext>,
     skip = Skip.NOTHING,
   ): Promise<Families> {
-    const shared = { adminMemory: new AdminMemory() }
-    const opened: OpenFamily[] = []
+    const shared = { adminMemory: new AdminLoginCache() }
+    const opened: FamilyContext[] = []
     const invalid: FamilyOutcome<never>[] = []
     for (const family of names) {
-      const result = await orError(open(family, shared))
+      const result = await catchExpected(open(family, shared))
       if (result instanceof LockstepError) invalid.push({ family, result })
       else opened.push(result)
     }
     if (opened.length === 0) throw invalid[0]?.result
 
-    const chosen = await waitForAll(opened.map((family) => ownPartOf(skip, family)))
+    const chosen = await settleAll(opened.map((family) => ownPartOf(skip, family)))
     requireKnownRegions(
       skip.regions,
       opened.map(({ settings }) => settings),
@@ -72,7 +77,7 @@ export class Families {
   ) {}
 
   /** The families whose settings are valid. */
-  get opened(): OpenFamily[] {
+  get opened(): FamilyContext[] {
     return this.chosen.map(({ family }) => family)
   }
 
@@ -121,18 +126,18 @@ export class Families {
     const ends: FamilyOutcome<Result>[] = [...this.invalid]
     async function runGroup(group: readonly Chosen[]): Promise<void> {
       for (const one of group) {
-        const result = await orError(start(one, work))
+        const result = await catchExpected(start(one, work))
         ends.push({ family: one.family.settings.name, result })
       }
     }
     const limit = pLimit(atOnce)
-    await waitForAll(groups.map((group) => limit(runGroup, group)))
+    await settleAll(groups.map((group) => limit(runGroup, group)))
     return ends.sort((a, b) => this.names.indexOf(a.family) - this.names.indexOf(b.family))
   }
 }
 
 async function start<Result>({ family, skip }: Chosen, work: Work<Result>): Promise<Result> {
-  throwIfInterrupted(family.operator.signal)
+  throwIfInterrupted(family.io.signal)
   return work(family, skip)
 }
 
@@ -141,7 +146,7 @@ function groupByClusters(all: readonly Chosen[]): Chosen[][] {
   let groups: Chosen[][] = []
   for (const one of all) {
     const joined = groups.filter((group) =>
-      group.some((other) => shareCluster(one.family.settings, other.family.settings)),
+      group.some((other) => haveCommonCluster(one.family.settings, other.family.settings)),
     )
     groups = [...groups.filter((group) => !joined.includes(group)), [...joined.flat(), one]]
   }
@@ -152,12 +157,14 @@ function groupByClusters(all: readonly Chosen[]): Chosen[][] {
  * Narrows `skip` to a family's own Regions and HSMs. If a Region's clusters can't be listed, all
  * skipped HSMs are kept, because any of them could be in that Region.
  */
-async function ownPartOf(skip: Skip, family: OpenFamily): Promise<Chosen> {
+async function ownPartOf(skip: Skip, family: FamilyContext): Promise<Chosen> {
   const { regions } = family.settings
   const hsmIds: HsmId[] = []
   if (skip.hsms.length > 0) {
     const asked = regions.filter((region) => !skip.regions.includes(region))
-    for (const listed of await Promise.all(asked.map((one) => orError(family.listClusters(one)))))
+    for (const listed of await Promise.all(
+      asked.map((one) => catchExpected(family.listClusters(one))),
+    ))
       hsmIds.push(...(listed instanceof LockstepError ? skip.hsms : hsmIdsOf(listed)))
   }
   const own = new Skip(

@@ -3,16 +3,16 @@ import { type Aws, type AwsScope, scopeKey } from '../../aws/aws.js'
 import { describeClusters } from '../../aws/cloudhsm.js'
 import { openAws } from '../../aws/open-aws.js'
 import { AwsSecret } from '../../aws/secret.js'
-import { cached } from '../../core/collections.js'
+import { getOrCreate } from '../../core/collections.js'
 import type { CommandName, FamilyCommandName, FlagsOf } from '../../core/errors/command.js'
 import { LockstepCommand } from '../../core/errors/command.js'
 import { hasCode, LockstepError, Message, Quotation } from '../../core/errors/errors.js'
-import type { RepeatedFlags } from '../../core/errors/global-flags.js'
-import { asVariables, NO_REPEATED_FLAGS } from '../../core/errors/global-flags.js'
+import type { GlobalFlags } from '../../core/errors/global-flags.js'
+import { asVariables, NO_GLOBAL_FLAGS } from '../../core/errors/global-flags.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import { type Clock, systemClock } from '../../core/io/clock.js'
-import { type ShieldedOperator, withShield } from '../../core/io/interrupt-guard.js'
-import type { Operator } from '../../core/io/io.js'
+import { type GuardedIo, withInterruptGuard } from '../../core/io/interrupt-guard.js'
+import type { Io } from '../../core/io/io.js'
 import { type Cluster, formatCluster } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
 import type { UtilityName } from '../../core/model/utility.js'
@@ -39,9 +39,9 @@ import {
   type WhichPassword,
 } from '../settings/password-source.js'
 import {
+  type ClusterSettings,
   type FamilySettings,
   type HookName,
-  type Member,
   scopeOf,
   settingsOfAdmins,
   withSignIn,
@@ -50,7 +50,7 @@ import type { StateBackend } from '../state/backend.js'
 import { FileBackend } from '../state/file-backend.js'
 import { FileKey, requireNewStateKey } from '../state/file-key.js'
 import { SecretsManagerBackend } from '../state/secrets-manager-backend.js'
-import { AdminMemory, AdminPasswords } from './admin-passwords.js'
+import { AdminLoginCache, AdminPasswords } from './admin-passwords.js'
 
 /** The change for which a hook runs. The hook learns of it from its `LOCKSTEP_` variables. */
 export interface HookScope {
@@ -92,7 +92,7 @@ interface IncidentFlags {
 const RECORDED: readonly CommandName[] = ['dr failover', 'dr failback']
 
 /** Options that apply to one run only, and so aren't in lockstep.yaml. */
-export interface OpenOptions extends Partial<RepeatedFlags> {
+export interface OpenOptions extends Partial<GlobalFlags> {
   /** Whether the command works on several families, and on all of the file. */
   readonly isWholeFile?: boolean
   /** What a command that keeps a record was given, and the next steps repeat. */
@@ -100,7 +100,7 @@ export interface OpenOptions extends Partial<RepeatedFlags> {
   readonly adminPasswords?: readonly AdminPasswordFlag[] | undefined
   readonly transcript?: Transcript | undefined
   /** Shared by all families of one command. */
-  readonly adminMemory?: AdminMemory
+  readonly adminMemory?: AdminLoginCache
   readonly services?: Partial<Services> | undefined
 }
 
@@ -110,9 +110,9 @@ export interface OpenOptions extends Partial<RepeatedFlags> {
  */
 export function openFamily(
   settings: FamilySettings,
-  operator: Operator,
+  io: Io,
   options: OpenOptions = {},
-): OpenFamily {
+): FamilyContext {
   const clusterIds: string[] = settings.members.map(({ clusterId }) => clusterId)
   for (const { clusterId } of options.adminPasswords ?? []) {
     if (clusterId === null || clusterIds.includes(clusterId)) continue
@@ -122,8 +122,8 @@ export function openFamily(
       `In --admin-password, name one of these: ${clusterIds.join(', ')}`,
     )
   }
-  return new OpenFamily(withSignIn(settings, options), withShield(operator), {
-    adminMemory: new AdminMemory(),
+  return new FamilyContext(withSignIn(settings, options), withInterruptGuard(io), {
+    adminMemory: new AdminLoginCache(),
     ...options,
   })
 }
@@ -132,14 +132,14 @@ export function openFamily(
  * A family's settings together with the services that one run needs. Create it with `openFamily`,
  * which does no I/O. The methods throw `LockstepError`.
  */
-export class OpenFamily {
+export class FamilyContext {
   readonly aws: Aws
   readonly clock: Clock
   /**
    * The family as `rotate admin` sees it: the same clusters, with the two admins as `users` and
    * `admin-state` as `state`. Null if the family has no `admin-state`.
    */
-  readonly admins: OpenFamily | null
+  readonly admins: FamilyContext | null
   readonly adminPasswords: AdminPasswords
   /** The error of each Region whose state has turned out to belong to other clusters. */
   readonly foreignStates = new Map<RegionName, LockstepError>()
@@ -152,12 +152,12 @@ export class OpenFamily {
 
   constructor(
     readonly settings: FamilySettings,
-    readonly operator: ShieldedOperator,
-    private readonly options: OpenOptions & { adminMemory: AdminMemory },
+    readonly io: GuardedIo,
+    private readonly options: OpenOptions & { adminMemory: AdminLoginCache },
     /** The clusters that AWS last listed, by `scopeKey`, including those outside the family. */
     private readonly listings = new Map<string, readonly Cluster[]>(),
   ) {
-    this.aws = options.services?.aws ?? openAws(operator)
+    this.aws = options.services?.aws ?? openAws(io)
     this.clock = options.services?.clock ?? systemClock
     const { name, members } = settings
     const { adminPasswords: flags = [], adminMemory } = options
@@ -166,7 +166,7 @@ export class OpenFamily {
     this.#signatures = new SignatureCollector(
       settings.signers,
       this.clock,
-      operator,
+      io,
       this.runCommand.bind(this),
     )
     this.admins = this.#openAdmins()
@@ -177,11 +177,14 @@ export class OpenFamily {
    * other families see it at once, except in their calls of AWS.
    */
   uninterrupted<T>(work: () => Promise<T>): Promise<T> {
-    return this.operator.shield.during(() => this.aws.uninterrupted(work))
+    return this.io.interruptGuard.during(() => this.aws.uninterrupted(work))
   }
 
   /** Opens the file's other families that log in on this cluster as the same admin. */
-  sharingAdmin({ clusterId, admin }: Pick<Member, 'clusterId' | 'admin'>): OpenFamily[] {
+  sharingAdmin({
+    clusterId,
+    admin,
+  }: Pick<ClusterSettings, 'clusterId' | 'admin'>): FamilyContext[] {
     const { neighbors = [] } = this.settings
     return neighbors
       .filter(({ members }) =>
@@ -204,7 +207,7 @@ export class OpenFamily {
   stateOf(region: RegionName): StateBackend {
     const { kind, value } = this.settings.state
     const scope = this.scopeOf(region)
-    return cached(this.#states, region, () =>
+    return getOrCreate(this.#states, region, () =>
       kind === 'file'
         ? new FileBackend(region, () => this.#findFileKey(scope))
         : new SecretsManagerBackend(this.secretNamed(value, scope), this.clock),
@@ -246,7 +249,7 @@ export class OpenFamily {
     const utility = chooseUtility(this.settings, clusters)
     // Reuse the client, since a new client would run the utility again to detect its version and
     // options.
-    return cached(this.#clients, utility, () => this.#openClient(utility))
+    return getOrCreate(this.#clients, utility, () => this.#openClient(utility))
   }
 
   async #openClient(utility: UtilityName): Promise<HsmClient> {
@@ -254,7 +257,7 @@ export class OpenFamily {
     const open = this.options.services?.openClient ?? openClient
     const client = await open({
       utility,
-      operator: this.operator,
+      io: this.io,
       listed: () => this.seenClusters(),
       family: members.map(({ clusterId }) => clusterId),
       utilityPath,
@@ -290,16 +293,16 @@ export class OpenFamily {
       LOCKSTEP_USERS: users.map(formatUser).join(' '),
       LOCKSTEP_GENERATION: generation,
     }
-    await this.operator.flush?.()
+    await this.io.flush?.()
     const { hookTimeoutMs } = this.settings
     const mayAskPerson = !isJob && hasControllingTerminal()
     const timeout = mayAskPerson ? null : AbortSignal.timeout(hookTimeoutMs)
-    const interrupt = name === 'before-change' ? this.operator.signal : null
+    const interrupt = name === 'before-change' ? this.io.signal : null
     const startedAt = this.clock.now()
     const { error } = await this.runCommand(command, {
       variables,
       output: 'both',
-      onOutput: (text) => this.operator.showHookOutput?.(text),
+      onOutput: (text) => this.io.showHookOutput?.(text),
       signal: AbortSignal.any([timeout, interrupt].filter((signal) => signal !== null)),
       // The children of `after-change` may be the applications that it has started.
       endsChildren: name === 'before-change',
@@ -346,7 +349,7 @@ export class OpenFamily {
     const { name, file } = this.settings
     const variables: NodeJS.ProcessEnv = {
       ...options.variables,
-      ...asVariables({ ...NO_REPEATED_FLAGS, ...this.options, file }),
+      ...asVariables({ ...NO_GLOBAL_FLAGS, ...this.options, file }),
       LOCKSTEP_FAMILY: name,
       CLOUDHSM_PIN: undefined,
     }
@@ -377,20 +380,20 @@ export class OpenFamily {
     )
   }
 
-  get #readers(): Pick<ReadOptions, 'operator' | 'aws' | 'runShell'> {
-    return { operator: this.operator, aws: this.aws, runShell: this.options.services?.runShell }
+  get #readers(): Pick<ReadOptions, 'io' | 'aws' | 'runShell'> {
+    return { io: this.io, aws: this.aws, runShell: this.options.services?.runShell }
   }
 
-  #openAdmins(): OpenFamily | null {
+  #openAdmins(): FamilyContext | null {
     if (this.settings.stateName === 'admin-state') return this
     const settings = settingsOfAdmins(this.settings)
     return settings && this.#openBeside(settings)
   }
 
   /** Opens other settings with this family's options, AWS sign-in and lists of clusters. */
-  #openBeside(settings: FamilySettings): OpenFamily {
+  #openBeside(settings: FamilySettings): FamilyContext {
     const services = { ...this.options.services, aws: this.aws }
-    return new OpenFamily(settings, this.operator, { ...this.options, services }, this.listings)
+    return new FamilyContext(settings, this.io, { ...this.options, services }, this.listings)
   }
 
   async #findFileKey(scope: AwsScope): Promise<FileKey> {
@@ -403,8 +406,8 @@ export class OpenFamily {
     // exception: each Region reads its own secret, so that it doesn't depend on another Region.
     const sharedBy = stateKey.kind === 'secretsmanager' ? scope.region : path
     const read = (isNew: boolean) => this.#readStateKey(scope, isNew)
-    const askAgain = stateKey.kind === 'prompt' ? this.operator : undefined
-    return cached(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
+    const askAgain = stateKey.kind === 'prompt' ? this.io : undefined
+    return getOrCreate(this.#fileKeys, sharedBy, () => new FileKey(path, read, askAgain))
   }
 
   #readStateKey(scope: AwsScope, isNew: boolean): Promise<Secret> {
@@ -425,7 +428,7 @@ export class OpenFamily {
 }
 
 /** Returns the admin who acts on a cluster unless `--admin` names another. */
-export function adminOf(family: OpenFamily | null, clusterId: ClusterId): HsmUserRef {
+export function adminOf(family: FamilyContext | null, clusterId: ClusterId): HsmUserRef {
   const member = family?.settings.members.find((cluster) => cluster.clusterId === clusterId)
   return member?.admin ?? { type: 'CO', name: 'admin' }
 }

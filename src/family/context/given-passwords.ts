@@ -4,7 +4,7 @@ import { type HsmUserRef, sameName, userName } from '../../core/model/hsm-user.j
 import type { Credential } from '../../core/model/password.js'
 import { formatList } from '../../core/text/format.js'
 import type { PasswordSource } from '../settings/password-source.js'
-import type { OpenFamily } from './family.js'
+import type { FamilyContext } from './family.js'
 
 /**
  * A flag's value of the form `[USER=]SOURCE`. `user` is the name as typed, or null if it was left
@@ -74,7 +74,7 @@ export function matchUsers(
  * @param region where a secret that is given by name is looked up
  */
 export async function readCredentials(
-  family: OpenFamily,
+  family: FamilyContext,
   sources: readonly UserSource[],
   which: 'current' | 'new',
   region = family.settings.members[0].region,

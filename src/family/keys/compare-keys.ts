@@ -7,7 +7,7 @@ import { formatCluster } from '../../core/model/cluster.js'
 import { type HsmUserRef, sameName, sameUser } from '../../core/model/hsm-user.js'
 import { formatList } from '../../core/text/format.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
-import type { FamilySettings, Member } from '../settings/settings.js'
+import type { ClusterSettings, FamilySettings } from '../settings/settings.js'
 import { findUnusable, isOwnedBy, isPublic, subtract, userNamesOf } from './keys.js'
 
 /** The keys that a user sees on one cluster. They include every user's public keys. */
@@ -15,7 +15,7 @@ export interface KeyListing {
   readonly user: HsmUserRef
   /** Whether it's the alternating user that the applications there don't have. */
   readonly isInactive: boolean
-  readonly cluster: Member
+  readonly cluster: ClusterSettings
   readonly keys: readonly TokenKey[]
 }
 
@@ -26,8 +26,8 @@ export type KeyGap = MissingKey | PartialKey | DifferentKey | UnsharedKey | Keyl
 export interface MissingKey {
   readonly kind: 'missing'
   readonly key: TokenKey
-  readonly from: Member
-  readonly to: Member
+  readonly from: ClusterSettings
+  readonly to: ClusterSettings
   /** All the family's keys on `from`, which a listing of `to` is compared with after the copy. */
   readonly among: readonly TokenKey[]
   /** Why lockstep won't copy it, as a fragment without a full stop. Null if it can be copied. */
@@ -43,7 +43,7 @@ export interface DifferentKey {
   /** `shares` is a difference only in the users outside the family. */
   readonly kind: 'attributes' | 'shares'
   readonly key: TokenKey
-  readonly to: Member
+  readonly to: ClusterSettings
   /** What differs, as a sentence. */
   readonly difference: string
 }
@@ -52,14 +52,14 @@ export interface DifferentKey {
 interface PartialKey {
   readonly kind: 'partial'
   readonly key: TokenKey
-  readonly to: Member
+  readonly to: ClusterSettings
 }
 
 /** A key that a cluster has, but that one of the family's users can't use there. */
 export interface UnsharedKey {
   readonly kind: 'unshared'
   readonly key: TokenKey
-  readonly to: Member
+  readonly to: ClusterSettings
   readonly user: HsmUserRef
   /** Who can share it. Only `sync` is without a blocker. The inactive user waits for a `rotation`. */
   readonly sharedBy: 'sync' | 'rotation' | 'owner'
@@ -68,13 +68,13 @@ export interface UnsharedKey {
 /** The applications' alternating user, on a cluster where neither user has a key. */
 interface KeylessUser {
   readonly kind: 'keyless'
-  readonly to: Member
+  readonly to: ClusterSettings
   readonly user: HsmUserRef
 }
 
 /** What the family's users see on one cluster. */
 interface ClusterKeys {
-  readonly cluster: Member
+  readonly cluster: ClusterSettings
   readonly listings: readonly KeyListing[]
   /** Every key that one of them sees. */
   readonly seen: readonly TokenKey[]

@@ -3,7 +3,7 @@
 import { groupBy } from '../../core/collections.js'
 import { Listing, Message } from '../../core/errors/errors.js'
 import { formatCluster } from '../../core/model/cluster.js'
-import { counted } from '../../core/text/format.js'
+import { pluralize } from '../../core/text/format.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import { noKeysError } from '../logins/login.js'
 import type { Findings } from '../results/findings.js'
@@ -47,7 +47,7 @@ export function groupOf(gap: KeyGap): string {
 function reportMissing(findings: Findings, gap: MissingKey, keys: readonly TokenKey[]): void {
   const { from, to, blocker, isCertain } = gap
   const message = new Message(
-    `${formatCluster(to)} ${isCertain ? 'lacks' : 'may lack'} ${counted(keys.length, 'key')} of ${formatCluster(from)}`,
+    `${formatCluster(to)} ${isCertain ? 'lacks' : 'may lack'} ${pluralize(keys.length, 'key')} of ${formatCluster(from)}`,
     keysDetail(keys),
     blocker !== null && `lockstep won't copy them: ${blocker}.`,
     blocker === null &&
@@ -62,7 +62,7 @@ function reportMissing(findings: Findings, gap: MissingKey, keys: readonly Token
 function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly TokenKey[]): void {
   const { to, user, sharedBy } = gap
   const message = new Message(
-    `${user.name} can't use ${counted(keys.length, 'key')} on ${formatCluster(to)}`,
+    `${user.name} can't use ${pluralize(keys.length, 'key')} on ${formatCluster(to)}`,
     keysDetail(keys),
   )
   if (sharedBy === 'rotation')
@@ -76,7 +76,7 @@ function reportUnshared(findings: Findings, gap: UnsharedKey, keys: readonly Tok
 }
 
 function reportDifferent(findings: Findings, gap: DifferentKey, keys: readonly TokenKey[]): void {
-  const headline = `the ${gap.kind} of ${counted(keys.length, 'key')} differ on ${formatCluster(gap.to)}`
+  const headline = `the ${gap.kind} of ${pluralize(keys.length, 'key')} differ on ${formatCluster(gap.to)}`
   const message = new Message(headline, keysDetail(keys), gap.difference)
   const remedy = 'Make the keys the same everywhere, with "key set-attribute" in CloudHSM CLI.'
   if (gap.kind === 'shares') findings.note('KEYS_DIFFER', message)
@@ -84,7 +84,7 @@ function reportDifferent(findings: Findings, gap: DifferentKey, keys: readonly T
 }
 
 function reportPartial(findings: Findings, { to }: KeyGap, keys: readonly TokenKey[]): void {
-  const headline = `only some HSMs of ${formatCluster(to)} have ${counted(keys.length, 'key')}`
+  const headline = `only some HSMs of ${formatCluster(to)} have ${pluralize(keys.length, 'key')}`
   findings.add(
     'error',
     'KEYS_MISSING',

@@ -4,7 +4,7 @@ import { groupBy } from '../../core/collections.js'
 import type { ClusterId } from '../../core/ids.js'
 import { type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
-import { foreignText } from '../../core/text/printable.js'
+import { sanitizeUntrusted } from '../../core/text/printable.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import { credentialFor, credentialsOf } from '../secrets/credentials.js'
 import type { FamilySettings } from '../settings/settings.js'
@@ -72,7 +72,7 @@ export function formatKey({
   reference,
 }: Pick<TokenKey, 'label' | 'keyClass' | 'reference'>): string {
   const kind = `${keyClass} ${reference}`
-  return label === '' ? kind : `"${foreignText(label)}" (${kind})`
+  return label === '' ? kind : `"${sanitizeUntrusted(label)}" (${kind})`
 }
 
 /** Names a key's owner, and the users that it's shared with. */

@@ -1,6 +1,6 @@
 // Shares the keys of one alternating user with the other, for a switch of users and for `keys sync`.
 
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { TokenKey } from '../../hsm/api/hsm-client.js'
 import type { ClusterLogin, LoginGuard } from '../logins/login-guard.js'
@@ -8,7 +8,7 @@ import { findUnusable, formatKey, isOwnedBy, isPublic } from './keys.js'
 
 /** Whom to share keys with, and by what means. */
 interface Sharing {
-  readonly operator: Operator
+  readonly io: Io
   readonly guard: LoginGuard
   readonly user: HsmUserRef
   /** The `identity` of each key that may be shared. By default, all may. */
@@ -50,7 +50,7 @@ export async function shareOwnKeys(owner: ClusterLogin, sharing: Sharing): Promi
 function sendShares(
   owner: ClusterLogin,
   owned: readonly TokenKey[],
-  { operator, guard, user, beforeSend }: Sharing,
+  { io, guard, user, beforeSend }: Sharing,
 ): Promise<string[]> {
   const { region, clusterId, targets } = owner.cluster
   return guard.withKeys([owner], async (keys) => {
@@ -58,7 +58,7 @@ function sendShares(
     for (const [index, key] of owned.entries()) {
       const answer = await keys.share(targets[0], key, user, { beforeSend })
       if (answer.kind !== 'done') refusals.add(answer.text)
-      operator.report({
+      io.report({
         type: 'key',
         command: 'key share',
         region,

@@ -1,12 +1,12 @@
 // The error with which an admin's login ends if no password is left to try.
 
-import { LockstepError, Message, orError } from '../../core/errors/errors.js'
+import { catchExpected, LockstepError, Message } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import { rerunStep } from '../../core/io/io.js'
 import { MistypedPassword } from '../../core/io/reprompt.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import { findUser } from '../../core/model/hsm-user.js'
-import { type HsmSession, readListings, speaksOfPassword } from '../../hsm/api/hsm-client.js'
+import { type HsmSession, indicatesBadPassword, readListings } from '../../hsm/api/hsm-client.js'
 import { formatTarget, type Target } from '../../hsm/api/target.js'
 import { isLocked, lockedAdminError } from '../../hsm/users/listed-users.js'
 import type { AdminRefusal } from '../context/admin-passwords.js'
@@ -29,7 +29,7 @@ export async function refusedAdminError(
   adminState: StoredState | null,
   refusals: readonly AdminRefusal[],
 ): Promise<LockstepError> {
-  const { operator, adminPasswords } = scope
+  const { io, adminPasswords } = scope
   const refusal = refusals.find(({ isTyped }) => isTyped) ?? refusals[0]
   if (refusal === undefined) {
     const earlier = adminPasswords.refusalsOn(cluster.clusterId, cluster.admin)
@@ -46,7 +46,7 @@ export async function refusedAdminError(
   if (!adminState && (await isLockedNow(session, refusal)))
     return lockedAdminError(refusal.target, refusal.user)
   if (refusal.isTyped && !accepted) {
-    const again = rerunStep(operator, 'Type it again')
+    const again = rerunStep(io, 'Type it again')
     return new MistypedPassword('ADMIN_REFUSED', message, WRONG_PASSWORD).withRemedy(again)
   }
   if (adminState) return noAdminError(scope, cluster, refusals)
@@ -58,7 +58,7 @@ export async function refusedAdminError(
 
 /** Returns the error for a refused `admin-password` that nobody has typed. */
 export function storedPasswordError(
-  { operator, adminPasswords }: AdminScope,
+  { io, adminPasswords }: AdminScope,
   cluster: AdminLoginCluster,
   message: string | Message = describeAdminRefusal(cluster),
 ): LockstepError {
@@ -68,8 +68,8 @@ export function storedPasswordError(
   const corrected = 'If you have corrected it, try once more'
   // The `users` commands have no --retry, but a typed password that works clears the refusal too.
   return new LockstepError('ADMIN_REFUSED', message, WRONG_PASSWORD)
-    .withRemedy(rerunStep(operator, corrected, { retry: true }))
-    .withRemedy(rerunStep(operator, 'Type the password instead', { 'admin-password': source }))
+    .withRemedy(rerunStep(io, corrected, { retry: true }))
+    .withRemedy(rerunStep(io, 'Type the password instead', { 'admin-password': source }))
 }
 
 /** Returns the message for a cluster that refused an earlier login of its admin. */
@@ -86,7 +86,7 @@ function describeRefusal(refusal: AdminRefusal): Message {
  * If an HSM allows more failed logins than we believe, the next run tries the admin again.
  */
 async function isLockedNow(session: HsmSession, { target, user }: AdminRefusal): Promise<boolean> {
-  const listed = await orError(readListings(session, [target]))
+  const listed = await catchExpected(readListings(session, [target]))
   return !(listed instanceof LockstepError) && isLocked(findUser(listed[0]?.users ?? [], user))
 }
 
@@ -101,7 +101,7 @@ function typedAgainError(scope: AdminScope, refusal: AdminRefusal): LockstepErro
 
 /** With `admin-state`, only `rotate admin` may set an admin, so this asks for another password. */
 function noAdminError(
-  { operator }: AdminScope,
+  { io }: AdminScope,
   cluster: AdminLoginCluster,
   refusals: readonly AdminRefusal[],
 ): LockstepError {
@@ -113,7 +113,7 @@ function noAdminError(
     ),
     `If the cluster was started from a backup, it has the admin's password of that time, which "password get --admin --at DATE" gives you. About five failed logins lock an admin.`,
   ).withRemedy(
-    rerunStep(operator, 'Type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
+    rerunStep(io, 'Type a password', { 'admin-password': `${cluster.clusterId}=prompt` }),
   )
 }
 
@@ -124,9 +124,9 @@ async function outdatedAdminStep(
   targets: readonly Target[],
   { user, target, words }: AdminRefusal,
 ): Promise<Step | null> {
-  if (!speaksOfPassword(words)) return null
+  if (!indicatesBadPassword(words)) return null
   // The cluster's remaining HSMs weren't tried, and may refuse too.
-  const listed = await orError(readListings(session, targets.slice(targets.indexOf(target))))
+  const listed = await catchExpected(readListings(session, targets.slice(targets.indexOf(target))))
   const [first, ...others] = listed instanceof LockstepError ? [] : listed
   return first ? stepForOutdatedAdmin(scope, user, [first, ...others]) : null
 }

@@ -1,14 +1,14 @@
 // The admin's login, for every command that needs one. About five failed logins lock an admin, so a
 // password that a cluster has refused is tried again only if a person says so.
 
-import { orError } from '../../core/errors/errors.js'
+import { catchExpected } from '../../core/errors/errors.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import type { Credential } from '../../core/model/password.js'
 import { type HsmSession, readListings } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
 import { mayTryLogin } from '../../hsm/users/listed-users.js'
 import type { AdminCredential, AdminRefusal } from '../context/admin-passwords.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import { readValidState } from '../regions/region.js'
 import { includesCredential } from '../secrets/credentials.js'
 import { asksForPassphrase } from '../settings/settings.js'
@@ -60,7 +60,7 @@ export async function logInAdmin(
     // A typo isn't recorded, because it must not block other runs.
     if (!refusal.isTyped) await recordAdminRefusal(scope, cluster, adminState, refusal)
     // The earlier targets have accepted this admin, and the next one couldn't log in there.
-    if (refusal.target !== targets[0]) await orError(session.logout())
+    if (refusal.target !== targets[0]) await catchExpected(session.logout())
   }
   throw await refusedAdminError(scope, session, { ...cluster, targets }, adminState, refusals)
 }
@@ -117,13 +117,13 @@ function mayTryStored({ adminPasswords, retry }: AdminScope, cluster: AdminLogin
  * @returns null if all accepted
  */
 async function logInOnEach(
-  { operator, adminPasswords: { memory } }: AdminScope,
+  { io, adminPasswords: { memory } }: AdminScope,
   session: HsmSession,
   targets: readonly Target[],
   credential: AdminCredential,
 ): Promise<AdminRefusal | null> {
   for (const target of targets) {
-    const failure = await logIn(operator, session, target, credential)
+    const failure = await logIn(io, session, target, credential)
     if (failure) {
       const refusal = { ...credential, ...failure }
       memory.refused.push(refusal)
@@ -167,7 +167,7 @@ async function recordAcceptance(
 
 /** Lets all families try `admin-password` on a cluster again. Usually there is nothing to write. */
 export async function clearAdminRefusal(
-  family: OpenFamily | null,
+  family: FamilyContext | null,
   cluster: AdminLoginCluster,
 ): Promise<void> {
   const { clusterId, admin } = cluster
@@ -186,7 +186,7 @@ export async function clearAdminRefusal(
  * Each of those still tries the password once.
  */
 async function inEachState(
-  family: OpenFamily | null,
+  family: FamilyContext | null,
   cluster: AdminLoginCluster,
   update: (state: StoredState) => Promise<void>,
 ): Promise<void> {
@@ -197,6 +197,6 @@ async function inEachState(
     ({ settings }) => !asksForPassphrase(settings),
   )
   await Promise.all(
-    others.map((other) => orError(readValidState(other, cluster.region).then(update))),
+    others.map((other) => catchExpected(readValidState(other, cluster.region).then(update))),
   )
 }

@@ -1,21 +1,21 @@
 // What an admin's login needs to know about its command and its cluster.
 
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
 import type { Target } from '../../hsm/api/target.js'
 import { chooseUtility } from '../../hsm/client-config/installation.js'
 import type { AdminCluster, AdminPasswords } from '../context/admin-passwords.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import type { CommandScope } from '../next-step/user-steps.js'
 import type { StoredState } from '../state/stored-state.js'
 
 /** The command for which an admin logs in. */
 export interface AdminScope extends CommandScope {
-  readonly operator: Operator
+  readonly io: Io
   readonly adminPasswords: AdminPasswords
   /** The family's `admins`, or null if this login doesn't use `admin-state`. */
-  readonly admins: OpenFamily | null
+  readonly admins: FamilyContext | null
   /** Whether `--retry` allows one more try of a password that an earlier run saw refused. */
   readonly retry: boolean
 }
@@ -33,11 +33,11 @@ export interface AdminLoginCluster extends AdminCluster {
  * HSMs.
  */
 export function adminScopeOf(
-  family: OpenFamily,
+  family: FamilyContext,
   { clusterId, targets }: AdminLoginCluster,
   retry = false,
 ): AdminScope {
-  const { settings, operator, adminPasswords, admins } = family
+  const { settings, io, adminPasswords, admins } = family
   const seen = family.seenClusters()
   const regions = new Set(settings.members.map(({ region }) => region))
   const own = seen.filter((cluster) => cluster.clusterId === clusterId)
@@ -47,5 +47,5 @@ export function adminScopeOf(
   )
   const utility = chooseUtility(settings, own)
   const command = family.command.bind(family)
-  return { family, operator, adminPasswords, admins, retry, utility, skip, command }
+  return { family, io, adminPasswords, admins, retry, utility, skip, command }
 }

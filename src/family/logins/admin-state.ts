@@ -5,20 +5,20 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Secret } from '../../core/text/secret.js'
 import type { AdminCluster, AdminCredential } from '../context/admin-passwords.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import { verifiedCredentials } from '../keys/keys.js'
 import { readState } from '../regions/region.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { AdminLoginCluster, AdminScope } from './admin-scope.js'
 
-/** Where a command gets the admins' passwords from. An `OpenFamily` has both. */
+/** Where a command gets the admins' passwords from. An `FamilyContext` has both. */
 type AdminSources = Pick<AdminScope, 'admins' | 'adminPasswords'>
 
 /**
  * Returns `family.admins`, the family as `rotate admin` sees it.
  * @throws {LockstepError} `SETTINGS_INVALID` unless the family has `admin-state`
  */
-export function requireAdmins({ admins, settings }: OpenFamily): OpenFamily {
+export function requireAdmins({ admins, settings }: FamilyContext): FamilyContext {
   if (admins) return admins
   throw new LockstepError(
     'SETTINGS_INVALID',

@@ -1,13 +1,13 @@
 import pLimit from 'p-limit'
-import { cached } from '../../core/collections.js'
-import { LockstepError, orError } from '../../core/errors/errors.js'
+import { getOrCreate } from '../../core/collections.js'
+import { catchExpected, LockstepError } from '../../core/errors/errors.js'
 import type { ClusterId } from '../../core/ids.js'
 import { formatUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { HsmSession, KeyCommands, TokenKey } from '../../hsm/api/hsm-client.js'
 import type { SessionPool } from '../../hsm/api/session-pool.js'
 import { locationOf, type Target } from '../../hsm/api/target.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import type { ActiveCluster } from '../regions/targets.js'
 import { includesCredential } from '../secrets/credentials.js'
 import { isKnown } from '../state/history.js'
@@ -78,7 +78,7 @@ export class LoginGuard {
    * @param watch is awaited before a listing of keys and each of its pages, and ends it by throwing
    */
   constructor(
-    private readonly family: OpenFamily,
+    private readonly family: FamilyContext,
     private readonly sessions: SessionPool,
     private readonly retry: boolean | 'stored-once',
     private readonly typed: readonly Credential[] = [],
@@ -177,7 +177,7 @@ export class LoginGuard {
     const failure = await this.#logIn(session, target, credential)
     // Don't wait for the logout here, because applications may be stopped and waiting. Only a write
     // needs to wait, in `awaitLogout`. If the logout fails, the whole session fails too.
-    if (failure === null) this.#logouts.set(cluster.clusterId, orError(session.logout()))
+    if (failure === null) this.#logouts.set(cluster.clusterId, catchExpected(session.logout()))
     return failure
   }
 
@@ -210,13 +210,13 @@ export class LoginGuard {
     if (!session.keys) throw new LockstepError('USAGE', 'only CloudHSM CLI can list keys')
     try {
       for (const one of logins) {
-        const inTurn = cached(this.#turns, one.cluster.clusterId, () => pLimit(1))
+        const inTurn = getOrCreate(this.#turns, one.cluster.clusterId, () => pLimit(1))
         await inTurn(() => this.#requireLogin(session, one))
       }
       return await work(session.keys)
     } finally {
       // A session whose logout fails is broken, and its next command says so.
-      await orError(session.logout())
+      await catchExpected(session.logout())
     }
   }
 
@@ -239,7 +239,7 @@ export class LoginGuard {
     target: Target,
     credential: Credential,
   ): Promise<FailedLogin | null> {
-    const failure = await logIn(this.family.operator, session, target, credential)
+    const failure = await logIn(this.family.io, session, target, credential)
     if (failure === null) this.#accepted.set(mapKeyOf(target, credential), credential)
     else this.#accepted.delete(mapKeyOf(target, credential))
     return failure

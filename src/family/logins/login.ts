@@ -2,11 +2,11 @@
 
 import { LockstepError, Message, Quotation, throwIfInterrupted } from '../../core/errors/errors.js'
 import type { ClusterId } from '../../core/ids.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { formatCluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
-import { type HsmSession, speaksOfPassword } from '../../hsm/api/hsm-client.js'
+import { type HsmSession, indicatesBadPassword } from '../../hsm/api/hsm-client.js'
 import {
   formatLocation,
   formatTarget,
@@ -14,7 +14,11 @@ import {
   locationOf,
   type Target,
 } from '../../hsm/api/target.js'
-import { asksForPassphrase, type FamilySettings, type Member } from '../settings/settings.js'
+import {
+  asksForPassphrase,
+  type ClusterSettings,
+  type FamilySettings,
+} from '../settings/settings.js'
 import { addRefusal, forgetRefusal, type RefusalScope, wasRefused } from '../state/refusals.js'
 import type { StoredState } from '../state/stored-state.js'
 
@@ -44,13 +48,13 @@ export interface FailedLogin {
  *   nor refused
  */
 export async function logIn(
-  operator: Operator,
+  io: Io,
   session: HsmSession,
   target: Target,
   { user, password }: Credential,
 ): Promise<FailedLogin | null> {
   const where = locationOf(target)
-  const beforeSend = async () => throwIfInterrupted(operator.signal)
+  const beforeSend = async () => throwIfInterrupted(io.signal)
   const answer = await session.login(target, user, password, { beforeSend })
   if (answer.kind !== 'done' && (answer.kind !== 'refused' || answer.reason === 'busy')) {
     // `failed` means that every HSM answers, but the login ended before the password was checked.
@@ -64,10 +68,10 @@ export async function logIn(
   }
   const subject = { user: formatUser(user), ...where }
   if (answer.kind === 'done') {
-    operator.report({ type: 'logged-in', ...subject })
+    io.report({ type: 'logged-in', ...subject })
     return null
   }
-  operator.report({ type: 'refused', ...subject, words: new Quotation(answer.text).text })
+  io.report({ type: 'refused', ...subject, words: new Quotation(answer.text).text })
   return { target, words: answer.text }
 }
 
@@ -85,7 +89,7 @@ export function describeFailedLogins(
 ): Message {
   const { name } = user
   if (failures.length === 0) return new Message(`an earlier login of ${name} failed on ${where}`)
-  const headline = failures.every(({ words }) => speaksOfPassword(words))
+  const headline = failures.every(({ words }) => indicatesBadPassword(words))
     ? `${where} refused ${password} of ${name}`
     : `the login of ${name} failed on ${where}`
   return new Message(headline, ...quoteFailures(failures))
@@ -117,7 +121,7 @@ export function refusedError(
  * sees no keys there. Callers report this error and never throw it, because no password change
  * could fix the problem.
  */
-export function noKeysError(user: string, cluster: Member): LockstepError {
+export function noKeysError(user: string, cluster: ClusterSettings): LockstepError {
   return new LockstepError(
     'KEYS_MISSING',
     `${user} sees no key on ${formatCluster(cluster)}`,

@@ -6,11 +6,11 @@ import { formatList } from '../../core/text/format.js'
 import { verifiedCredentials } from '../keys/keys.js'
 import { regionsWhere } from '../regions/status.js'
 import {
+  adoptDriftStep,
   canRotate,
-  keepPasswordSetByHand,
+  promptCurrentStep,
   replaceInactivePassword,
   rotate,
-  typeCurrentPassword,
 } from './change-steps.js'
 import { failBackWhenBack, finishStart } from './during-outage.js'
 import type { EndedFailover, StepInputs } from './facts.js'
@@ -38,9 +38,9 @@ function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
   }
   const instruction = "Fail over again. Start a Region's applications only once it works:"
   // After a signal, the Regions weren't read again, so a repair may have cured what they showed.
-  if (family.operator.signal.aborted) return { instruction, command }
+  if (family.io.signal.aborted) return { instruction, command }
   return (
-    keepPasswordSetByHand(inputs) ??
+    adoptDriftStep(inputs) ??
     typeIfUnknown(inputs, failover) ??
     replaceInactivePassword(inputs) ??
     stepForKeyless(inputs) ??
@@ -51,7 +51,7 @@ function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
 function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): Step | null {
   const instruction = 'Type the password that your applications use:'
   const [user] = inputs.family.settings.users
-  return lacksPassword ? typeCurrentPassword(inputs, user, instruction) : null
+  return lacksPassword ? promptCurrentStep(inputs, user, instruction) : null
 }
 
 /** The other alternating user probably owns the keys. With its password, lockstep can share them. */

@@ -9,9 +9,9 @@ import { formatList, uncapitalized } from '../../core/text/format.js'
 import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
 import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
 import type { Region } from '../regions/region.js'
-import { credentialsSetByHand, publishedAnywhere, publishedCredentials } from '../regions/region.js'
+import { driftedCredentials, publishedAnywhere, publishedCredentials } from '../regions/region.js'
 import type { RegionStatus } from '../regions/status.js'
-import { credentialFor, credentialsOf, slotsOf } from '../secrets/credentials.js'
+import { appIdentitiesOf, credentialFor, credentialsOf } from '../secrets/credentials.js'
 import {
   awaitsDecidedChange,
   desiredGeneration,
@@ -29,26 +29,24 @@ const FINISH = {
 }
 
 /** A person may have changed the password after a leak, so neither command brings a previous one back. */
-export function keepPasswordSetByHand(inputs: StepInputs): ChangeStep | null {
+export function adoptDriftStep(inputs: StepInputs): ChangeStep | null {
   const { family, regions, history, refusing, skip } = inputs
-  const region = regions.find(
-    (one) => credentialsSetByHand(family.settings, one, history).length > 0,
-  )
+  const region = regions.find((one) => driftedCredentials(family.settings, one, history).length > 0)
   const user =
     inputs.unknownPasswordOf ??
-    (region && credentialsSetByHand(family.settings, region, history)[0]?.user)
+    (region && driftedCredentials(family.settings, region, history)[0]?.user)
   if (user === undefined) return null
   if (region === undefined || ![...refusing, ...skip.lost].includes(region.name))
-    return typeCurrentPassword(inputs, user, 'To keep the password that was set by hand, type it:')
+    return promptCurrentStep(inputs, user, 'To keep the password that was set by hand, type it:')
 
   // The HSMs may not have the secret's password, so perhaps no person knows it.
   const keep = 'If you have changed the secret on purpose, type its password:'
   if (!canRotate(inputs) || skip.lost.includes(region.name)) {
     const restore = 'If a tool has overwritten the secret, restore its previous version in AWS.'
-    return typeCurrentPassword(inputs, user, `${restore} ${keep}`)
+    return promptCurrentStep(inputs, user, `${restore} ${keep}`)
   }
   return {
-    ...typeCurrentPassword(inputs, user, keep),
+    ...promptCurrentStep(inputs, user, keep),
     alternative: rotate(inputs, 'If a tool has overwritten the secret, rotate:'),
   }
 }
@@ -83,7 +81,7 @@ export function afterTraffic(instruction: string): string {
 }
 
 /** Resumes a rotation or a rollback that is unfinished. */
-export function finishChange(inputs: StepInputs): ChangeStep | null {
+export function resumeStep(inputs: StepInputs): ChangeStep | null {
   const { regions, history, status, isAnyBroken } = inputs
   const last = history.decisions.at(-1)
   if (!last || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
@@ -107,7 +105,7 @@ export function replaceInactivePassword(inputs: StepInputs): ChangeStep | null {
 }
 
 /** Repairs the Regions that refuse their password, are behind, or have a new HSM. */
-export function repairRegions(inputs: StepInputs): ChangeStep | null {
+export function repairStepIfNeeded(inputs: StepInputs): ChangeStep | null {
   const { regions, status, refusing } = inputs
   if (!canRepair(inputs) || !status.regions.some((one) => needsRepairNow(inputs, one))) return null
   const refused = regions.flatMap((region) => refusedUsers(inputs, region))
@@ -121,10 +119,10 @@ export function repairRegions(inputs: StepInputs): ChangeStep | null {
   )
   const testable = refused.find(({ isLocked }) => !isLocked)?.user
   if (testable === undefined) {
-    const asNew = isEverywhere ? typeNewPassword(inputs, refused[0].user, keep) : null
+    const asNew = isEverywhere ? promptNewStep(inputs, refused[0].user, keep) : null
     return { ...repair(inputs), alternative: asNew ?? undefined }
   }
-  const typed = typeCurrentPassword(inputs, testable, keep)
+  const typed = promptCurrentStep(inputs, testable, keep)
   if (!isEverywhere) return { ...repair(inputs), alternative: typed }
   const unchanged = "If you haven't changed the password, repair the family:"
   return { ...typed, alternative: changeStep(inputs, unchanged, 'repair') }
@@ -174,21 +172,23 @@ export function rotate(
  * Returns the repair that asks for a user's password. It also asks for those of the other users that
  * lockstep lacks or didn't set, since it couldn't go on without them.
  */
-export function typeCurrentPassword(
+export function promptCurrentStep(
   inputs: StepInputs,
   user: HsmUserRef,
   instruction: string,
 ): ChangeStep {
   const { family, regions, history } = inputs
   const { settings } = family
-  const byHand = regions.flatMap((region) => credentialsSetByHand(settings, region, history))
+  const byHand = regions.flatMap((region) => driftedCredentials(settings, region, history))
   const known = [
     ...credentialsOf(settings, desiredGeneration(history)),
     ...publishedAnywhere(settings, regions),
   ]
-  const users = slotsOf(settings).flatMap((slot) => {
-    if (slot.some((one) => sameUser(one, user))) return user
-    return credentialFor(slot, byHand) || !credentialFor(slot, known) ? slot[0] : []
+  const users = appIdentitiesOf(settings).flatMap((appIdentity) => {
+    if (appIdentity.some((one) => sameUser(one, user))) return user
+    return credentialFor(appIdentity, byHand) || !credentialFor(appIdentity, known)
+      ? appIdentity[0]
+      : []
   })
   const prompts = users.map((one) => promptFor(inputs, one))
   const flags = { 'current-password': prompts }
@@ -202,7 +202,7 @@ export function typeCurrentPassword(
  * Returns the rotation to a person's own password, for one that no HSM accepts. A repair can't store
  * such a password. With `alternate`, a rotation can't set it either, and the result is null.
  */
-export function typeNewPassword(
+export function promptNewStep(
   inputs: StepInputs,
   user: HsmUserRef,
   instruction: string,

@@ -1,14 +1,14 @@
 import type { LockstepCommand } from '../../core/errors/command.js'
 import type { Step } from '../../core/errors/step.js'
 import { formatList } from '../../core/text/format.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import type { Status } from '../regions/status.js'
 
 /**
  * Returns the `password get` step after a change, if the family has neither a secret nor an
  * `after-change` hook. In that case, the operator has to give the password to the applications.
  */
-export function deliveryStep(family: OpenFamily, status: Status): Step | undefined {
+export function deliveryStep(family: FamilyContext, status: Status): Step | undefined {
   const { secret, hooks } = family.settings
   // A Region that is still `changing` counts too if the new password is already the one that its
   // applications must use.
@@ -27,7 +27,7 @@ export function deliveryStep(family: OpenFamily, status: Status): Step | undefin
 
 /** Each family, user and Region gets a file of its own, since a screen may have several of these steps. */
 export function deliverPasswordStep(
-  family: OpenFamily,
+  family: FamilyContext,
   regions: readonly string[],
   generation?: string,
 ): Step<LockstepCommand<'password get'>> {

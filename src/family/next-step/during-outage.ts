@@ -3,18 +3,13 @@
 import { joinSteps, type Step } from '../../core/errors/step.js'
 import { DESIRED_HSMS } from '../../core/model/active.js'
 import { formatList } from '../../core/text/format.js'
-import {
-  failbackStep,
-  finishChange,
-  keepPasswordSetByHand,
-  waitOrTakeOver,
-} from './change-steps.js'
+import { adoptDriftStep, failbackStep, resumeStep, waitOrTakeOver } from './change-steps.js'
 import type { ChangeStep, StepInputs } from './facts.js'
 
 /** Returns the failback if a lost Region answers again. */
 export function stepForReturnedRegion(inputs: StepInputs): Step | null {
   if (inputs.answering.length === 0) return null
-  const step = keepPasswordSetByHand(inputs) ?? failBackWhenBack(inputs)
+  const step = adoptDriftStep(inputs) ?? failBackWhenBack(inputs)
   if (inputs.isInUse) return waitOrTakeOver(step)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
   return joinSteps(step, restOfFailover(inputs))
@@ -24,7 +19,7 @@ export function stepForReturnedRegion(inputs: StepInputs): Step | null {
 export function stepDuringOutage(inputs: StepInputs): Step | null {
   if (inputs.status.outage === null) return null
   // A person who rotates during an outage, as after a leak, may not be able to wait for its end.
-  const own = inputs.change === 'paused' && !inputs.toRepeat ? finishChange(inputs) : null
+  const own = inputs.change === 'paused' && !inputs.toRepeat ? resumeStep(inputs) : null
   return joinSteps(restOfFailover(inputs) ?? failBackWhenBack(inputs), own)
 }
 

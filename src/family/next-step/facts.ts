@@ -1,12 +1,12 @@
 // What the choice of a family's next step goes by.
 
 import type { FlagsOf, LockstepCommand } from '../../core/errors/command.js'
-import type { Need, Step } from '../../core/errors/step.js'
+import type { RequiredChange, Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Skip } from '../../core/model/skip.js'
-import type { OpenFamily } from '../context/family.js'
-import type { EvidenceByRegion } from '../regions/condition.js'
+import type { FamilyContext } from '../context/family.js'
+import type { ObservationsByRegion } from '../regions/condition.js'
 import { CONDITIONS, isRefusing } from '../regions/condition.js'
 import {
   historyOf,
@@ -15,18 +15,18 @@ import {
   type RegionsByName,
   readableRegions,
 } from '../regions/region.js'
-import { describeFamily, regionsWhere, type Status } from '../regions/status.js'
+import { computeStatus, regionsWhere, type Status } from '../regions/status.js'
 import type { History } from '../state/history.js'
 import { liveLease } from '../state/lease.js'
 
 /** What a command has found out beyond the family's states and secrets. */
 export interface RunFacts {
   /** What its logins and listings have shown. */
-  readonly seen?: EvidenceByRegion
+  readonly seen?: ObservationsByRegion
   /** A user with a password that works, and that no generation has. */
   readonly unknownPasswordOf?: HsmUserRef
   /** The changes that the command's findings call for. */
-  readonly needs?: readonly Need[]
+  readonly needs?: readonly RequiredChange[]
   /** The remedy of an error that would make any change fail. */
   readonly urgentRemedy?: Step | null
   /** The remedy of a finding that no change cures, but that is in no change's way either. */
@@ -71,7 +71,7 @@ export type ChangeCommandName =
 
 /** A family as a command has read it, together with that command's own facts. */
 export interface StepInputs extends RunFacts {
-  readonly family: OpenFamily
+  readonly family: FamilyContext
   readonly skip: Skip
   /** The Regions that could be read. */
   readonly regions: readonly Region[]
@@ -87,19 +87,19 @@ export interface StepInputs extends RunFacts {
   readonly isAnyBroken: boolean
   /** Whether a run that may still be at work has a lease. */
   readonly isInUse: boolean
-  readonly needs: readonly Need[]
+  readonly needs: readonly RequiredChange[]
 }
 
 /** Adds to a command's facts what the states remember, and which Regions didn't answer. */
 export function stepInputs(
-  family: OpenFamily,
+  family: FamilyContext,
   allRegions: RegionsByName,
   given: Skip,
   facts: RunFacts = {},
 ): StepInputs {
   const regions = readableRegions(allRegions)
   const skip = given.lost.length > 0 ? given : given.withLost(lostRegions(family.settings, regions))
-  const status = describeFamily(family, allRegions, skip, facts.seen)
+  const status = computeStatus(family, allRegions, skip, facts.seen)
   return {
     ...facts,
     family,

@@ -2,21 +2,21 @@
 // do first.
 
 import { LockstepCommand } from '../../core/errors/command.js'
-import { followedBy, type Need, type Step } from '../../core/errors/step.js'
+import { followedBy, type RequiredChange, type Step } from '../../core/errors/step.js'
 import { Skip } from '../../core/model/skip.js'
 import { formatList } from '../../core/text/format.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import type { RegionsByName } from '../regions/region.js'
 import { regionsWhere } from '../regions/status.js'
 import { CHECK_NETWORK, stepAfterFailover } from './after-failover.js'
 import {
+  adoptDriftStep,
   canRepair,
-  finishChange,
-  keepPasswordSetByHand,
   repair,
-  repairRegions,
+  repairStepIfNeeded,
   repeatRehearsal,
   replaceInactivePassword,
+  resumeStep,
   rotate,
   WAIT_FOR_OTHER_RUN,
   waitOrTakeOver,
@@ -29,7 +29,7 @@ import { type ChangeStep, type RunFacts, type StepInputs, stepInputs } from './f
  * @param facts what the command has found out beyond the states and secrets in `allRegions`
  */
 export function nextStep(
-  family: OpenFamily,
+  family: FamilyContext,
   allRegions: RegionsByName,
   skip: Skip,
   facts: RunFacts = {},
@@ -56,7 +56,7 @@ function chooseStep(inputs: StepInputs): Step | null {
     stepForLostRegion(inputs) ??
     stepForReturnedRegion(inputs) ??
     stepForOtherRun(inputs) ??
-    keepPasswordSetByHand(inputs) ??
+    adoptDriftStep(inputs) ??
     stepForBlocker(inputs) ??
     stepDuringOutage(inputs) ??
     stepForKeys(inputs) ??
@@ -71,11 +71,11 @@ function chooseStep(inputs: StepInputs): Step | null {
 /** Returns the change that would make every Region right, once nothing is in its way. */
 function neededChange(inputs: StepInputs): ChangeStep | null {
   return (
-    keepPasswordSetByHand(inputs) ??
+    adoptDriftStep(inputs) ??
     repeatRehearsal(inputs) ??
-    finishChange(inputs) ??
+    resumeStep(inputs) ??
     replaceInactivePassword(inputs) ??
-    repairRegions(inputs)
+    repairStepIfNeeded(inputs)
   )
 }
 
@@ -95,7 +95,7 @@ function stepForLostRegion(inputs: StepInputs): Step | null {
   if (lost.length === family.settings.regions.length) {
     const turnBack = `No Region with your traffic answers. If you have lost ${formatList(unreachable)} too, you can fail over from there, but newer keys would be missing.`
     const instruction = answering.length > 0 ? turnBack : CHECK_NETWORK
-    return followedBy({ instruction }, later ?? lookAgain(inputs))
+    return followedBy({ instruction }, later ?? recheckStep(inputs))
   }
   return {
     // A failover asks nothing unless it must change an HSM, so its step says what it does.
@@ -117,7 +117,7 @@ function stepForOtherRun(inputs: StepInputs): Step | null {
 function stepForBlocker(inputs: StepInputs): Step | null {
   const { urgentRemedy, status } = inputs
   const error = status.regions.find((region) => region.error)?.error
-  return urgentRemedy ?? (error ? (error.remedy ?? lookAgain(inputs)) : null)
+  return urgentRemedy ?? (error ? (error.remedy ?? recheckStep(inputs)) : null)
 }
 
 /** Keys come before an unfinished rotation, since the traffic can't move away without them. */
@@ -151,7 +151,7 @@ function stepAfterChange(inputs: StepInputs): Step | null {
 }
 
 /** Every need has a step, so no finding is left without a way out. */
-function stepForNeed(inputs: StepInputs, need: Need): Step {
+function stepForNeed(inputs: StepInputs, need: RequiredChange): Step {
   const { family, history, skip, needs } = inputs
   switch (need.needs) {
     case 'repair':
@@ -198,7 +198,7 @@ function stepForAdmins(inputs: StepInputs): Step | null {
 }
 
 /** Returns the step for admins whose passwords differ between HSMs, or may. */
-function rotateAdminsStep(family: OpenFamily): Step {
+function rotateAdminsStep(family: FamilyContext): Step {
   return {
     instruction: "Replace both admins' passwords on every HSM:",
     command: family.command('rotate admin'),
@@ -206,7 +206,7 @@ function rotateAdminsStep(family: OpenFamily): Step {
 }
 
 /** Names `check`, because `status` wouldn't notice that the HSMs still don't answer. */
-function lookAgain({ family, skip }: StepInputs): Step {
+function recheckStep({ family, skip }: StepInputs): Step {
   return {
     instruction: 'When you have fixed that, check again:',
     command: family.command('check', { skip: skip.names }),

@@ -5,7 +5,7 @@
 import { LockstepCommand } from '../../core/errors/command.js'
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import {
   findUser,
   type HsmUserRef,
@@ -20,17 +20,17 @@ import { capabilitiesOf, type ManualAction } from '../../hsm/api/capabilities.js
 import type { UserListing } from '../../hsm/api/hsm-client.js'
 import { formatTarget, type Target, type TargetId } from '../../hsm/api/target.js'
 import { canLogIn, lacksUser, targetIdsOf } from '../../hsm/users/listed-users.js'
-import { adminOf, type OpenFamily } from '../context/family.js'
+import { adminOf, type FamilyContext } from '../context/family.js'
 import { isSecretName, type PasswordSource } from '../settings/password-source.js'
 
 /** The clusters that a command works on, from which it builds the commands that it suggests. */
 export interface CommandScope {
   /** Null if the clusters were named by flags. */
-  readonly family: OpenFamily | null
+  readonly family: FamilyContext | null
   readonly utility: UtilityName
   readonly skip: Skip
   /** Builds a command that works on the same clusters. */
-  readonly command: OpenFamily['command']
+  readonly command: FamilyContext['command']
 }
 
 /** A target's users, and its answer if a typed password was tried there. */
@@ -133,7 +133,7 @@ export function withSameSecret(step: Step | null, source: PasswordSource): Step 
 
 /** Returns the step after a write that failed: the same command, for the targets that are `left`. */
 export function stepAfterFailedWrite(
-  operator: Operator,
+  io: Io,
   user: HsmUserRef,
   { code }: LockstepError,
   left: readonly TargetId[],
@@ -141,7 +141,7 @@ export function stepAfterFailedWrite(
   // An application that has another password locks the user again, so the login after a write fails.
   const isInUse = code === 'USER_LOGGED_IN' || code === 'LOGIN_REFUSED'
   const cause = isInUse ? `Stop whatever logs in as ${user.name}` : 'Remove the cause'
-  const command = operator.rerun?.()?.withFlags({ to: left })
+  const command = io.rerun?.()?.withFlags({ to: left })
   if (command) return { instruction: `${cause}, and then finish:`, command }
   return { instruction: `${cause}, and then run your command again, with --to ${left.join()}.` }
 }
@@ -240,7 +240,7 @@ export function userFlagOf({ type, name }: HsmUserRef): string {
  * must have no failed login there, which would suggest that its password is outdated too.
  */
 function actingAdminFor(
-  family: OpenFamily | null,
+  family: FamilyContext | null,
   user: HsmUserRef,
   listings: readonly UserListing[],
 ): string | null | undefined {

@@ -4,7 +4,7 @@ import { parseArn } from '../../aws/arn.js'
 import type { AwsScope } from '../../aws/aws.js'
 import { awsError } from '../../aws/errors.js'
 import { firstLine } from '../../core/text/format.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import type { Outcome } from '../results/command-result.js'
 import { readSource } from '../settings/password-source.js'
 import type { Receiver } from '../settings/settings.js'
@@ -28,7 +28,7 @@ export interface Notification {
 
 /** One notification on its way to one receiver. */
 export interface Delivery {
-  readonly family: OpenFamily
+  readonly family: FamilyContext
   readonly receiver: Receiver
   /**
    * The Region and AWS identity for the SNS topic, or for the secret that has the webhook's URL.
@@ -90,10 +90,10 @@ async function post({
 }: Delivery): Promise<string | null> {
   const { HttpRequest } = await import('@smithy/core/protocols')
   const { HttpHandler } = await import('../../aws/http-handler.js')
-  const { operator, aws } = family
+  const { io, aws } = family
   const stored =
     receiver.urlSource &&
-    (await readSource(receiver.urlSource, { label: "a webhook's URL", operator, aws, scope }))
+    (await readSource(receiver.urlSource, { label: "a webhook's URL", io, aws, scope }))
   const url = new URL(firstLine(stored?.reveal() ?? receiver.value))
   // The text may quote AWS, an HSM or the state. Escape "<", because Slack would turn <…> into a
   // link or a mention.

@@ -4,7 +4,7 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { printable } from '../../core/text/printable.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import type { Receiver } from '../settings/settings.js'
 import { type Delivery, deliver, type Notification } from './deliver.js'
 
@@ -32,7 +32,7 @@ const ANSWER_WITHIN_S = 10
  * only causes a warning.
  */
 export async function notify(
-  family: OpenFamily,
+  family: FamilyContext,
   { command, excluded, isWatched }: Sender,
   notice: Notice,
 ): Promise<void> {
@@ -58,7 +58,7 @@ export async function notify(
       const warning = Message.from(failure).withPrefix(
         `Receiver ${index + 1} of notify (${receiver.kind}) may have missed a message: `,
       )
-      family.operator.report({ type: 'warning', message: warning })
+      family.io.report({ type: 'warning', message: warning })
     }),
   )
 }
@@ -78,14 +78,16 @@ function severityOf(notice: Notice, isWatched: boolean): Notification['severity'
  * doesn't depend on a Region, and is tried once.
  */
 function regionsForReceiver(
-  { settings, aws }: OpenFamily,
+  { settings, aws }: FamilyContext,
   receiver: Receiver,
   excluded: readonly RegionName[],
 ): RegionName[] {
   const { kind, value } = receiver.urlSource ?? receiver
   if (kind !== 'sns' && kind !== 'secretsmanager') return settings.regions.slice(0, 1)
   const arn = parseArn(value)
-  const regions = arn ? [arn.region] : settings.regions.filter((one) => !aws.givenUp.has(one))
+  const regions = arn
+    ? [arn.region]
+    : settings.regions.filter((one) => !aws.timedOutRegions.has(one))
   return regions.filter((region) => !excluded.includes(region))
 }
 

@@ -42,9 +42,9 @@ export const CONDITIONS = {
 export type Condition = keyof typeof CONDITIONS
 
 /** What a command has seen of a Region, beyond its state and its secrets. */
-export interface Evidence {
+export interface RegionObservation {
   /** How the last contact with the HSMs ended, if it has shown anything. */
-  readonly contact?: 'accepted' | 'refused' | 'unreachable' | undefined
+  readonly probe?: 'accepted' | 'refused' | 'unreachable' | undefined
   /** The users that the targets have listed. */
   readonly listings?: readonly UserListing[]
   /** Whether a user has seen no key: an alternating one, or any on a cluster that was cold. */
@@ -56,15 +56,15 @@ export interface Evidence {
 }
 
 /** A command's evidence for each Region that it has any for. */
-export type EvidenceByRegion = ReadonlyMap<RegionName, Evidence>
+export type ObservationsByRegion = ReadonlyMap<RegionName, RegionObservation>
 
 /** @param region an error or null if the Region wasn't read */
 export function conditionOf(
   settings: FamilySettings,
   region: Region | LockstepError | null,
-  seen: Evidence = {},
+  seen: RegionObservation = {},
 ): Condition {
-  if (seen.contact === 'unreachable' || hasCode(region, 'AWS_UNREACHABLE')) return 'unreachable'
+  if (seen.probe === 'unreachable' || hasCode(region, 'AWS_UNREACHABLE')) return 'unreachable'
   if (region === null || region instanceof LockstepError) return 'untried'
   if (isStopped({ region })) return 'stopped'
   if (region.clusters.every(({ hsms }) => hsms.length === 0)) return 'cold'
@@ -74,8 +74,8 @@ export function conditionOf(
     credentials.map((credential) => countRefusing(region, cluster, credential, seen)),
   )
   if (refusals.includes('all')) return 'refuses'
-  if (refusals.includes('some') || seen.contact === 'refused') return 'degraded'
-  if (seen.contact !== 'accepted') return 'untried'
+  if (refusals.includes('some') || seen.probe === 'refused') return 'degraded'
+  if (seen.probe !== 'accepted') return 'untried'
   return seen.lacksKeys ? 'without-keys' : 'works'
 }
 
@@ -94,10 +94,10 @@ function countRefusing(
   { state }: Region,
   cluster: Cluster,
   credential: Credential,
-  { listings = [], skip = Skip.NOTHING, contact }: Evidence,
+  { listings = [], skip = Skip.NOTHING, probe }: RegionObservation,
 ): 'none' | 'some' | 'all' {
   // A lock that is only inferred from CMU's count holds until a login is accepted.
-  const isUsable = contact === 'accepted' ? mayTryLogin : canLogIn
+  const isUsable = probe === 'accepted' ? mayTryLogin : canLogIn
   function refuses(hsmId: HsmId): boolean {
     const scope = { clusterId: cluster.clusterId, hsmIds: [hsmId] }
     if (wasRefused(state.document, scope, credential)) return true

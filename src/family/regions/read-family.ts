@@ -1,10 +1,10 @@
 // Reads all Regions of a family at once, and so learns whether it's failed over.
 
-import { hasCode, LockstepError, orError, withoutErrors } from '../../core/errors/errors.js'
+import { catchExpected, hasCode, LockstepError, withoutErrors } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Cluster } from '../../core/model/cluster.js'
 import type { Skip } from '../../core/model/skip.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import { type PublishedSecret, readSecrets } from '../secrets/published-secret.js'
 import { includedRegions } from '../settings/skip.js'
 import type { StoredState } from '../state/stored-state.js'
@@ -28,7 +28,7 @@ export interface FamilyReading {
 }
 
 /** What AWS has answered in one Region. */
-export interface RegionAnswer {
+export interface RegionResponse {
   readonly name: RegionName
   readonly clusters: readonly Cluster[] | LockstepError
   readonly state: StoredState | LockstepError
@@ -39,8 +39,8 @@ export interface RegionAnswer {
  * Reads all Regions that `--skip` doesn't name, and waits only briefly for those that are lost.
  * @throws {LockstepError} as `readRegions` does
  */
-export async function readFamily(family: OpenFamily, given: Skip): Promise<FamilyReading> {
-  const { answers, skip } = await askAllRegions(family, given, askRegion)
+export async function readFamily(family: FamilyContext, given: Skip): Promise<FamilyReading> {
+  const { answers, skip } = await fetchAllRegions(family, given, fetchRegion)
   return { allRegions: await regionsFrom(family, answers), skip }
 }
 
@@ -49,8 +49,8 @@ export async function readFamily(family: OpenFamily, given: Skip): Promise<Famil
  * @throws {LockstepError} `USAGE`, as `includedRegions` does. An error about the state's passphrase
  *   is thrown too, because all Regions share that passphrase.
  */
-export async function readRegions(family: OpenFamily, skip: Skip): Promise<RegionsByName> {
-  const asked = includedRegions(family.settings, skip).map((name) => askRegion(family, name))
+export async function readRegions(family: FamilyContext, skip: Skip): Promise<RegionsByName> {
+  const asked = includedRegions(family.settings, skip).map((name) => fetchRegion(family, name))
   return regionsFrom(family, await Promise.all(asked))
 }
 
@@ -58,10 +58,10 @@ export async function readRegions(family: OpenFamily, skip: Skip): Promise<Regio
  * Asks all Regions at once, since only their states say which are lost. Returns the answers in the
  * family's order, without those of lost Regions that were too slow.
  */
-export async function askAllRegions<Answer extends Pick<RegionAnswer, 'state'>>(
-  family: OpenFamily,
+export async function fetchAllRegions<Answer extends Pick<RegionResponse, 'state'>>(
+  family: FamilyContext,
   given: Skip,
-  ask: (family: OpenFamily, name: RegionName) => Promise<Answer>,
+  ask: (family: FamilyContext, name: RegionName) => Promise<Answer>,
 ): Promise<{ answers: Answer[]; skip: Skip }> {
   const { settings, clock, aws } = family
   const names = includedRegions(settings, given.withLost([]))
@@ -78,7 +78,9 @@ export async function askAllRegions<Answer extends Pick<RegionAnswer, 'state'>>(
       states.map((state) => ({ state })),
     )
     const open = requests.filter(({ name }) => !answers.has(name))
-    const isComplete = open.every(({ name }) => lost.includes(name) && aws.givenUp.has(name))
+    const isComplete = open.every(
+      ({ name }) => lost.includes(name) && aws.timedOutRegions.has(name),
+    )
     if (isComplete)
       return { answers: names.flatMap((one) => answers.get(one) ?? []), skip: given.withLost(lost) }
 
@@ -86,22 +88,22 @@ export async function askAllRegions<Answer extends Pick<RegionAnswer, 'state'>>(
     const next = Promise.race(open.map(({ done }) => done)).finally(() => answered.abort())
     if (open.some(({ name }) => !lost.includes(name))) await next
     else await Promise.race([next, clock.wait(LOST_GRACE_MS, answered.signal)])
-    if (!answered.signal.aborted) for (const { name } of open) aws.givenUp.add(name)
+    if (!answered.signal.aborted) for (const { name } of open) aws.timedOutRegions.add(name)
   }
 }
 
-async function askRegion(family: OpenFamily, name: RegionName): Promise<RegionAnswer> {
+async function fetchRegion(family: FamilyContext, name: RegionName): Promise<RegionResponse> {
   const [clusters, state, secrets] = await Promise.all([
-    orError(family.listClusters(name)),
-    orError(fetchState(family, name)),
-    orError(readSecrets(family, name)),
+    catchExpected(family.listClusters(name)),
+    catchExpected(fetchState(family, name)),
+    catchExpected(readSecrets(family, name)),
   ])
   return { name, clusters, state, secrets }
 }
 
 async function regionsFrom(
-  family: OpenFamily,
-  answers: readonly RegionAnswer[],
+  family: FamilyContext,
+  answers: readonly RegionResponse[],
 ): Promise<RegionsByName> {
   const entries = answers.map(async (one) => [one.name, await regionFrom(family, one)] as const)
   const allRegions = new Map(await Promise.all(entries))
@@ -112,12 +114,12 @@ async function regionsFrom(
 
 /** Returns a Region, or the first error in its answer. */
 export async function regionFrom(
-  family: OpenFamily,
-  { name, clusters, state, secrets }: RegionAnswer,
+  family: FamilyContext,
+  { name, clusters, state, secrets }: RegionResponse,
 ): Promise<Region | LockstepError> {
   if (clusters instanceof LockstepError) return clusters
   if (state instanceof LockstepError) return state
-  const foreign = await orError(requireOwnState(family, state))
+  const foreign = await catchExpected(requireOwnState(family, state))
   if (foreign) return foreign
   return secrets instanceof LockstepError ? secrets : { name, clusters, state, secrets }
 }

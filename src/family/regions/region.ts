@@ -9,7 +9,7 @@ import type { Cluster } from '../../core/model/cluster.js'
 import { sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Skip } from '../../core/model/skip.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import { credentialsOf, includesCredential } from '../secrets/credentials.js'
 import type { PublishedSecret } from '../secrets/published-secret.js'
 import type { FamilySettings } from '../settings/settings.js'
@@ -48,14 +48,14 @@ export type RegionsByName = ReadonlyMap<RegionName, Region | LockstepError>
  * first. Doesn't throw if the state is damaged: check that with `damageError`.
  * @throws {LockstepError} `STATE_UNUSABLE` if the state belongs to other clusters
  */
-export async function readState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+export async function readState(family: FamilyContext, region: RegionName): Promise<StoredState> {
   const state = await fetchState(family, region)
   await requireOwnState(family, state)
   return state
 }
 
 /** The first half of `readState`, which needn't wait for the clusters to be listed. */
-export async function fetchState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+export async function fetchState(family: FamilyContext, region: RegionName): Promise<StoredState> {
   const backend = family.stateOf(region)
   try {
     return new StoredState(region, backend, family.clock, await backend.read())
@@ -69,7 +69,7 @@ export async function fetchState(family: OpenFamily, region: RegionName): Promis
  * different files share a state for the same clusters. It also passes if we have seen no
  * certificate, as when `password get` reads a Region that has only backups.
  */
-export async function requireOwnState(family: OpenFamily, state: StoredState): Promise<void> {
+export async function requireOwnState(family: FamilyContext, state: StoredState): Promise<void> {
   const own = certificateIn(family, state.region)
   const stored = state.document.certificate
   state.certificate = own
@@ -77,7 +77,7 @@ export async function requireOwnState(family: OpenFamily, state: StoredState): P
 }
 
 /** A Region that shows no certificate, as when it has only backups, goes by that of its clones. */
-function certificateIn(family: OpenFamily, region: RegionName): string | null {
+function certificateIn(family: FamilyContext, region: RegionName): string | null {
   const ids = family.settings.members.map(({ clusterId }) => clusterId)
   const clones = family
     .seenClusters()
@@ -86,7 +86,7 @@ function certificateIn(family: OpenFamily, region: RegionName): string | null {
 }
 
 /** No flag overrides this, since a repair would put the other clusters' password on these. */
-async function refuseForeignState(family: OpenFamily, region: RegionName): Promise<void> {
+async function refuseForeignState(family: FamilyContext, region: RegionName): Promise<void> {
   const { name, state, stateName } = family.settings
   const account = accountOf(await findCaller(family.aws, family.scopeOf(region))) ?? 'unknown'
   const message = new Message(
@@ -98,7 +98,7 @@ async function refuseForeignState(family: OpenFamily, region: RegionName): Promi
   const isNews = !family.foreignStates.has(region)
   family.foreignStates.set(region, error)
   if (!family.usesForeignStates) throw error
-  if (isNews) family.operator.report({ type: 'warning', message })
+  if (isNews) family.io.report({ type: 'warning', message })
 }
 
 /**
@@ -106,7 +106,7 @@ async function refuseForeignState(family: OpenFamily, region: RegionName): Promi
  * have secrets of the same names, but it doesn't have those.
  * @throws {LockstepError} `CLUSTER_NOT_FOUND`, or one of the `AWS_` codes
  */
-export async function requireOwnAccount(family: OpenFamily, region: RegionName): Promise<void> {
+export async function requireOwnAccount(family: FamilyContext, region: RegionName): Promise<void> {
   if ((await family.listClusters(region)).length > 0) return
   const { name, members } = family.settings
   const backups = await describeBackups(family.aws, family.scopeOf(region))
@@ -119,7 +119,7 @@ export async function requireOwnAccount(family: OpenFamily, region: RegionName):
 }
 
 /** Returns the remedy for a format that no release has, which any writer of the secret can put there. */
-function remedyForForgery(family: OpenFamily, region: RegionName): string | Step | null {
+function remedyForForgery(family: FamilyContext, region: RegionName): string | Step | null {
   const { state, stateName } = family.settings
   if (state.kind !== 'secretsmanager') return null
   if (stateName === 'admin-state')
@@ -133,7 +133,10 @@ function remedyForForgery(family: OpenFamily, region: RegionName): string | Step
 }
 
 /** Reads a Region's state, and throws `STATE_UNUSABLE` if it's damaged. */
-export async function readValidState(family: OpenFamily, region: RegionName): Promise<StoredState> {
+export async function readValidState(
+  family: FamilyContext,
+  region: RegionName,
+): Promise<StoredState> {
   const state = await readState(family, region)
   const damage = damageError(family, state)
   if (damage) throw damage
@@ -142,7 +145,7 @@ export async function readValidState(family: OpenFamily, region: RegionName): Pr
 
 /** Returns the error for a damaged state, and null for a valid one. */
 export function damageError(
-  family: OpenFamily,
+  family: FamilyContext,
   { region, damage }: StoredState,
 ): LockstepError | null {
   if (damage === null) return null
@@ -250,7 +253,7 @@ export function losesPassword(
  * have put them there. Returns none until lockstep has verified a cluster or given applications a
  * password in that Region: before then, an unknown password simply predates the state.
  */
-export function credentialsSetByHand(
+export function driftedCredentials(
   settings: FamilySettings,
   region: Region,
   history: History,

@@ -5,9 +5,9 @@ import { type Cluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { formatUser } from '../../core/model/hsm-user.js'
 import { Skip } from '../../core/model/skip.js'
 import { formatList, formatMinute } from '../../core/text/format.js'
-import type { OpenFamily } from '../context/family.js'
-import { credentialsOf, fillsAllSlots, includesCredential } from '../secrets/credentials.js'
-import type { FamilySettings, Member } from '../settings/settings.js'
+import type { FamilyContext } from '../context/family.js'
+import { credentialsOf, hasAllCredentials, includesCredential } from '../secrets/credentials.js'
+import type { ClusterSettings, FamilySettings } from '../settings/settings.js'
 import type { PasswordName } from '../state/decisions.js'
 import type { ChangingKind } from '../state/document.js'
 import {
@@ -27,7 +27,7 @@ import {
 } from '../state/history.js'
 import { killedLease, liveLease } from '../state/lease.js'
 import { concernsAny } from '../state/refusals.js'
-import type { Condition, EvidenceByRegion } from './condition.js'
+import type { Condition, ObservationsByRegion } from './condition.js'
 import { conditionOf } from './condition.js'
 import { attributionOf, type HistoryEntry, historyEntries } from './history-entries.js'
 import {
@@ -149,7 +149,7 @@ type RecordedStatus = Omit<RegionStatus, 'condition' | 'secretErrors'>
 /** What was last seen on a cluster. */
 interface ClusterStatus {
   readonly clusterId: ClusterId
-  readonly role: Member['role']
+  readonly role: ClusterSettings['role']
   /** The HSMs that AWS lists now. A cold cluster has none. */
   readonly hsms: readonly HsmId[]
   /** Those of them that AWS has added since the password was verified. */
@@ -173,11 +173,11 @@ export const WORST_FIRST = ['changing', 'unknown', 'pending', 'behind', 'empty']
 const GRACE_MS = 25 * 60 * 60 * 1000
 
 /** Computes a family's status from Regions that were already read. */
-export function describeFamily(
-  family: OpenFamily,
+export function computeStatus(
+  family: FamilyContext,
   allRegions: RegionsByName,
   skip = Skip.NOTHING,
-  seen: EvidenceByRegion = new Map(),
+  seen: ObservationsByRegion = new Map(),
 ): Status {
   const { settings, clock } = family
   const { everyMs = 0 } = settings
@@ -257,7 +257,11 @@ function oldestInUse(desired: Generation, regions: readonly RegionStatus[]): str
 }
 
 /** Computes a Region's status by comparing it with the generation that `history` last chose. */
-export function regionStatus(family: OpenFamily, region: Region, history: History): RecordedStatus {
+export function regionStatus(
+  family: FamilyContext,
+  region: Region,
+  history: History,
+): RecordedStatus {
   const { settings, clock } = family
   const { document } = region.state
   if (region.state.damage) return unreadRegion(region.name, damageError(family, region.state))
@@ -278,7 +282,7 @@ export function regionStatus(family: OpenFamily, region: Region, history: Histor
 }
 
 /** Tells whether a Region needs no repair, as far as its state and secrets show. */
-export function isUpToDate({ settings }: OpenFamily, region: Region, history: History): boolean {
+export function isUpToDate({ settings }: FamilyContext, region: Region, history: History): boolean {
   return ['current', 'empty'].includes(regionState(settings, region, history))
 }
 
@@ -317,7 +321,7 @@ function regionState(
       includesCredential(published, credential) &&
       running.every(({ clusterId }) => wasVerified(document, clusterId, credential)),
   )
-  return fillsAllSlots(settings, inPlace) ? 'current' : 'behind'
+  return hasAllCredentials(settings, inPlace) ? 'current' : 'behind'
 }
 
 function describePublished(
@@ -333,7 +337,7 @@ function describePublished(
 
 function clusterStatus(
   settings: FamilySettings,
-  member: Member,
+  member: ClusterSettings,
   cluster: Cluster,
   state: RegionState,
 ): ClusterStatus {

@@ -4,7 +4,7 @@ import { activeHsms, type Cluster, formatCluster } from '../../core/model/cluste
 import { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import { activeTargets, type Target } from '../../hsm/api/target.js'
-import type { FamilySettings, Member } from '../settings/settings.js'
+import type { ClusterSettings, FamilySettings } from '../settings/settings.js'
 import type { StoredState } from '../state/stored-state.js'
 import type { Region } from './region.js'
 
@@ -12,7 +12,7 @@ import type { Region } from './region.js'
  * A cluster with the targets that a command can work on. A *target* is what one write reaches: the
  * whole cluster with CloudHSM CLI, or a single HSM with CMU.
  */
-export interface ActiveCluster extends Member {
+export interface ActiveCluster extends ClusterSettings {
   readonly targets: readonly [Target, ...Target[]]
   /** Whether the targets cover every HSM of the cluster. False if an HSM is skipped or inactive. */
   readonly isWhole: boolean
@@ -54,7 +54,7 @@ export function activeClustersWithState(
  *   HSM, or has no HSM left
  */
 export function requireChangeable(
-  members: readonly Member[],
+  members: readonly ClusterSettings[],
   clusters: readonly Cluster[],
   skip: Skip,
 ): void {
@@ -78,7 +78,7 @@ export function requireChangeable(
  * are left out without an error.
  */
 export function activeClusters(
-  members: readonly Member[],
+  members: readonly ClusterSettings[],
   clusters: readonly Cluster[],
   utility: UtilityName,
   skip: Skip,

@@ -1,9 +1,9 @@
 // HSMs refuse to change a user who is logged in. So a command that stays logged in without a lease, as
 // `check` and `keys sync` do, must notice another run, and get out of its way.
 
-import { LockstepError, waitForAll } from '../../core/errors/errors.js'
+import { LockstepError, settleAll } from '../../core/errors/errors.js'
 import { rerunStep } from '../../core/io/io.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import { liveLease } from '../state/lease.js'
 import type { StoredState } from '../state/stored-state.js'
 import { readValidState } from './region.js'
@@ -19,7 +19,7 @@ const WATCH_MS = 2_000
  * page, a check can make a rotation pause, unless `wait-for-logout` is raised.
  */
 export function watchForChange(
-  family: OpenFamily,
+  family: FamilyContext,
   states: readonly StoredState[],
 ): () => Promise<void> {
   async function look({ region, document }: StoredState): Promise<void> {
@@ -28,7 +28,7 @@ export function watchForChange(
       throw new LockstepError(
         'IN_USE',
         `another run has begun to change ${region}`,
-        rerunStep(family.operator, 'When the other run has ended, try again'),
+        rerunStep(family.io, 'When the other run has ended, try again'),
       )
   }
 
@@ -38,7 +38,7 @@ export function watchForChange(
     if (family.clock.now() - lookedAt >= WATCH_MS) {
       lookedAt = family.clock.now()
       // Once a look has failed, every later one fails too.
-      lastLook = lastLook.then(() => waitForAll(states.map(look)))
+      lastLook = lastLook.then(() => settleAll(states.map(look)))
     }
     await lastLook
   }

@@ -4,7 +4,7 @@
 import { EXIT, exitCodeOf, LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import type { FamilyOutcome } from '../context/families.js'
-import { TakenOver } from '../state/stored-state.js'
+import { LeaseLostError } from '../state/stored-state.js'
 import type { Finding } from './findings.js'
 
 /** Every outcome, from the best to the worst, with its exit code and whether `notify` hears of it. */
@@ -35,7 +35,7 @@ export const OUTCOMES = {
 export type Outcome = keyof typeof OUTCOMES
 
 /** How a command has ended for one family. Each command adds its own details. It has no password. */
-export interface Ending {
+export interface CommandResult {
   readonly family: string
   readonly outcome: Outcome
   readonly error: LockstepError | null
@@ -51,11 +51,11 @@ export interface Ending {
   readonly delivery?: Step | undefined
 }
 
-/** The part of an `Ending` that decides the exit code. A `users` command may have no family. */
-export type EndingSummary = Pick<Ending, 'outcome' | 'error' | 'changed'>
+/** The part of an `CommandResult` that decides the exit code. A `users` command may have no family. */
+export type ResultSummary = Pick<CommandResult, 'outcome' | 'error' | 'changed'>
 
 /** The ending of a family whose work has thrown an error, so that it has no details. */
-export class Failure implements Ending {
+export class FailedResult implements CommandResult {
   readonly outcome = 'failed'
   readonly changed: boolean
   readonly findings = []
@@ -65,7 +65,7 @@ export class Failure implements Ending {
     readonly family: string,
     readonly error: LockstepError,
   ) {
-    this.changed = error instanceof TakenOver
+    this.changed = error instanceof LeaseLostError
     this.next = error.remedy
   }
 }
@@ -80,22 +80,25 @@ const EXIT_CODES_WORST_LAST: readonly number[] = [
   EXIT.paused,
 ]
 
-/** Returns the result of a family's work, or its error as a `Failure`. */
-export function endingOf<Result>({ family, result }: FamilyOutcome<Result>): Result | Failure {
-  return result instanceof LockstepError ? new Failure(family, result) : result
+/** Returns the result of a family's work, or its error as a `FailedResult`. */
+export function toCommandResult<Result>({
+  family,
+  result,
+}: FamilyOutcome<Result>): Result | FailedResult {
+  return result instanceof LockstepError ? new FailedResult(family, result) : result
 }
 
 /** Returns the ending of a family that the command has left as it was. */
-export function unchanged(family: string, outcome: Outcome): Ending {
+export function unchangedResult(family: string, outcome: Outcome): CommandResult {
   return { family, outcome, error: null, changed: false, findings: [], next: null }
 }
 
-export function exitCodeFor({ outcome, error }: EndingSummary): number {
+export function exitCodeFor({ outcome, error }: ResultSummary): number {
   return OUTCOMES[outcome].exitCode ?? exitCodeOf(error)
 }
 
 /** Sorts by exit code, and then by outcome. The worst come last, as on a screen. */
-export function byOutcome<One extends EndingSummary>(endings: readonly One[]): One[] {
+export function byOutcome<One extends ResultSummary>(endings: readonly One[]): One[] {
   const outcomes = Object.keys(OUTCOMES)
   const rankOf = (one: One) => EXIT_CODES_WORST_LAST.indexOf(exitCodeFor(one))
   return endings.toSorted(
@@ -107,7 +110,7 @@ export function byOutcome<One extends EndingSummary>(endings: readonly One[]): O
  * Returns how a whole command has ended: like its worst family. But it never says that nothing has
  * changed if one family has.
  */
-export function overall(endings: readonly EndingSummary[]): EndingSummary {
+export function aggregateResults(endings: readonly ResultSummary[]): ResultSummary {
   const { outcome = 'done', error = null } = byOutcome(endings).at(-1) ?? {}
   const worst = { outcome, error, changed: endings.some(({ changed }) => changed) }
   const isMixed = worst.changed && exitCodeFor(worst) === EXIT.nothingChanged

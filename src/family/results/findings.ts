@@ -1,11 +1,11 @@
 import {
+  catchExpected,
   ERROR_CODES,
   type ErrorCode,
   LockstepError,
   Message,
-  orError,
 } from '../../core/errors/errors.js'
-import type { Need, OwnRemedy, Remedy, Step } from '../../core/errors/step.js'
+import type { OwnRemedy, Remedy, RequiredChange, Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 
 /**
@@ -47,7 +47,7 @@ export interface Finding {
    */
   readonly remedy: Step | null
   /** The change that cures the finding, if one does. */
-  readonly needs?: Need['needs']
+  readonly needs?: RequiredChange['needs']
 }
 
 /** Whether a Region or a family is ready for the loss of other Regions. */
@@ -73,7 +73,7 @@ const NOT_READY_CODES: readonly ErrorCode[] = [
 export class Findings {
   readonly all: Finding[] = []
   /** The changes that these findings call for. */
-  readonly needs: Need[] = []
+  readonly needs: RequiredChange[] = []
 
   constructor(private readonly region: RegionName | null) {}
 
@@ -105,7 +105,7 @@ export class Findings {
 
   /** Runs `work`. If that throws a `LockstepError`, adds it as a finding and returns null. */
   async tryOrAdd<T>(work: () => T | Promise<T>, severity?: Finding['severity']): Promise<T | null> {
-    const result = await orError(Promise.resolve().then(work))
+    const result = await catchExpected(Promise.resolve().then(work))
     if (!(result instanceof LockstepError)) return result
     this.addError(result, severity)
     return null
@@ -121,7 +121,7 @@ export class Findings {
     code: Finding['code'],
     message: string | Message,
     remedy: string | Step | null,
-    need?: Need,
+    need?: RequiredChange,
   ): void {
     this.all.push({
       code,
@@ -154,7 +154,7 @@ export function isAboutKeys({ code }: Finding): boolean {
 }
 
 /** Returns the changes that findings call for. */
-export function needsOf(findings: readonly Finding[]): Need[] {
+export function needsOf(findings: readonly Finding[]): RequiredChange[] {
   return findings.flatMap(({ needs }) => (needs ? { needs } : []))
 }
 

@@ -4,9 +4,9 @@ import type { AwsSecret } from '../../aws/secret.js'
 import { groupBy } from '../../core/collections.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
-import { isTypable, withoutUserName } from '../../core/model/password.js'
+import { isValidHsmPassword, withoutUserName } from '../../core/model/password.js'
 import { Secret } from '../../core/text/secret.js'
-import type { OpenFamily } from '../context/family.js'
+import type { FamilyContext } from '../context/family.js'
 import { isSecretName, parseSecretSource } from '../settings/password-source.js'
 import { type FamilySettings, settingsIn } from '../settings/settings.js'
 import { parseObject, type SecretFormat } from './secret-text.js'
@@ -16,7 +16,7 @@ import { parseObject, type SecretFormat } from './secret-text.js'
  * that `admin-password` gives by name. A secret that several clusters share is listed once.
  */
 export function adminSecretsOf(
-  family: OpenFamily,
+  family: FamilyContext,
   region: RegionName,
 ): { secret: AwsSecret; format: SecretFormat }[] {
   const uses = settingsIn(family.settings, region)
@@ -64,7 +64,7 @@ function adminFormat(named: readonly (string | undefined)[]): SecretFormat {
       const value = values.find((one) => typeof one === 'string')
       if (!user || !value) return null
       const password = new Secret(withoutUserName(value.replace(/^\ufeff/, ''), user))
-      if (isTypable(password)) return { user, password }
+      if (isValidHsmPassword(password)) return { user, password }
       // The text may be JSON with a typo. If it were treated as a bare password, an update would
       // overwrite its other keys.
       throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)

@@ -7,43 +7,49 @@ import type { Generation } from '../state/document.js'
  * A *slot* is one credential that applications get. It lists the users who can fill it: a single user, or
  * with `alternate` the two users who take turns. With `secret`, each slot has a secret of its own.
  */
-export type UserSlot = readonly [HsmUserRef, ...HsmUserRef[]]
+export type AppIdentity = readonly [HsmUserRef, ...HsmUserRef[]]
 
 /** Returns a family's slots: one for each user, or with `alternate` one for both users. */
-export function slotsOf({ users, alternate }: FamilySettings): UserSlot[] {
+export function appIdentitiesOf({ users, alternate }: FamilySettings): AppIdentity[] {
   return alternate ? [users] : users.map((user) => [user])
 }
 
 /** Finds the first credential that belongs to one of a slot's users. */
 export function credentialFor<T extends Pick<Credential, 'user'>>(
-  slot: UserSlot,
+  appIdentity: AppIdentity,
   credentials: readonly T[],
 ): T | undefined {
-  return credentials.find((credential) => slot.some((user) => sameUser(user, credential.user)))
+  return credentials.find((credential) =>
+    appIdentity.some((user) => sameUser(user, credential.user)),
+  )
 }
 
 /** Returns the first credential for each slot. A slot without a credential is left out. */
-export function oneForEachSlot(
+export function onePerIdentity(
   settings: FamilySettings,
   credentials: readonly Credential[],
 ): Credential[] {
-  return slotsOf(settings).flatMap((slot) => credentialFor(slot, credentials) ?? [])
+  return appIdentitiesOf(settings).flatMap(
+    (appIdentity) => credentialFor(appIdentity, credentials) ?? [],
+  )
 }
 
 /** Returns the slots for which these credentials have no password. */
-export function emptySlots(
+export function identitiesWithoutPassword(
   settings: FamilySettings,
   credentials: readonly Pick<Credential, 'user'>[],
-): UserSlot[] {
-  return slotsOf(settings).filter((slot) => credentialFor(slot, credentials) === undefined)
+): AppIdentity[] {
+  return appIdentitiesOf(settings).filter(
+    (appIdentity) => credentialFor(appIdentity, credentials) === undefined,
+  )
 }
 
 /** Tells whether these credentials have a password for every slot. */
-export function fillsAllSlots(
+export function hasAllCredentials(
   settings: FamilySettings,
   credentials: readonly Credential[],
 ): boolean {
-  return emptySlots(settings, credentials).length === 0
+  return identitiesWithoutPassword(settings, credentials).length === 0
 }
 
 /**
@@ -58,7 +64,7 @@ export function credentialsOf(
     const password = generation?.passwords[canonicalUser(user)]
     return password === undefined ? [] : [{ user, password }]
   })
-  return oneForEachSlot(settings, credentials)
+  return onePerIdentity(settings, credentials)
 }
 
 /** Tells whether a list has this user with this password. */

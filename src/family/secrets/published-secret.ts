@@ -8,15 +8,15 @@ import {
   type SecretDescription,
   type SecretVersion,
 } from '../../aws/secret.js'
-import { hasCode, LockstepError, Message, waitForAll } from '../../core/errors/errors.js'
+import { hasCode, LockstepError, Message, settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import { formatList } from '../../core/text/format.js'
-import { foreignText } from '../../core/text/printable.js'
-import type { OpenFamily } from '../context/family.js'
+import { sanitizeUntrusted } from '../../core/text/printable.js'
+import type { FamilyContext } from '../context/family.js'
 import { type FamilySettings, secretIn } from '../settings/settings.js'
 import { adminSecretsOf } from './admin-secret.js'
-import { includesCredential, slotsOf, type UserSlot } from './credentials.js'
+import { type AppIdentity, appIdentitiesOf, includesCredential } from './credentials.js'
 import { APPLICATION_FORMAT, type SecretFormat, SecretInUse } from './secret-text.js'
 
 const OTHER_FORM_REMEDY =
@@ -25,7 +25,7 @@ const OTHER_FORM_REMEDY =
 /** A secret that lockstep.yaml names, not yet read. `format` is set only for an admin's secret. */
 interface NamedSecret {
   readonly secret: AwsSecret
-  readonly slot: UserSlot
+  readonly appIdentity: AppIdentity
   readonly format?: SecretFormat
 }
 
@@ -39,33 +39,40 @@ interface RegionSecrets {
  * Reads the secrets of a Region's applications. A family without `secret` has none.
  * @throws {LockstepError} `SECRET_UNUSABLE`, or one of the `AWS_` codes
  */
-export function readSecrets(family: OpenFamily, region: RegionName): Promise<PublishedSecret[]> {
-  return waitForAll(secretsOf(family, region).map(readSecret))
+export function readSecrets(family: FamilyContext, region: RegionName): Promise<PublishedSecret[]> {
+  return settleAll(secretsOf(family, region).map(readSecret))
 }
 
 /** Reads one of the secrets that `secretsOf` lists. Throws the same errors as `readSecrets`. */
-export async function readSecret({ secret, slot, format }: NamedSecret): Promise<PublishedSecret> {
+export async function readSecret({
+  secret,
+  appIdentity,
+  format,
+}: NamedSecret): Promise<PublishedSecret> {
   const description = await secret.describe().catch((error) => {
     if (format || !(error instanceof MissingSecret)) throw error
     // Creating the missing secret wouldn't help if the applications read a secret of another name.
     const otherName = `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml.`
     throw new MissingSecret(error.code, error.text.withDetails(otherName), error.remedy)
   })
-  const published = new PublishedSecret(secret, slot, description, format)
+  const published = new PublishedSecret(secret, appIdentity, description, format)
   await published.refresh()
   return published
 }
 
 /** Lists the secrets that a Region's passwords are published to, without reading them. */
-export function secretsOf(family: OpenFamily, region: RegionName): NamedSecret[] {
+export function secretsOf(family: FamilyContext, region: RegionName): NamedSecret[] {
   const { settings } = family
   if (settings.publishesTo === 'admin-password')
-    return adminSecretsOf(family, region).map((found) => ({ ...found, slot: [settings.users[0]] }))
+    return adminSecretsOf(family, region).map((found) => ({
+      ...found,
+      appIdentity: [settings.users[0]],
+    }))
   const pattern = secretIn(settings, region)
   if (pattern === undefined) return []
-  return slotsOf(settings).map((slot) => {
-    const name = pattern.replaceAll('{user}', slot[0].name)
-    return { secret: family.secretNamed(name, family.scopeOf(region)), slot }
+  return appIdentitiesOf(settings).map((appIdentity) => {
+    const name = pattern.replaceAll('{user}', appIdentity[0].name)
+    return { secret: family.secretNamed(name, family.scopeOf(region)), appIdentity }
   })
 }
 
@@ -79,7 +86,7 @@ export class PublishedSecret {
 
   constructor(
     readonly secret: AwsSecret,
-    readonly slot: UserSlot,
+    readonly appIdentity: AppIdentity,
     readonly description: SecretDescription,
     private readonly format = APPLICATION_FORMAT,
   ) {}
@@ -108,7 +115,8 @@ export class PublishedSecret {
   async refresh(): Promise<void> {
     try {
       const version = await this.secret.read()
-      this.credential = version && this.format.parse(version.text, this.slot, this.secret.label)
+      this.credential =
+        version && this.format.parse(version.text, this.appIdentity, this.secret.label)
       this.#version = version
     } catch (error) {
       if (!hasCode(error, 'SECRET_UNUSABLE') || this.format !== APPLICATION_FORMAT) throw error
@@ -127,7 +135,7 @@ export class PublishedSecret {
   async put(credential: Credential): Promise<readonly string[]> {
     const { text, leftovers } = this.#update(credential)
     await this.secret.put({ id: randomUUID(), text })
-    return leftovers.map((key) => foreignText(key))
+    return leftovers.map((key) => sanitizeUntrusted(key))
   }
 
   /**
@@ -157,7 +165,7 @@ export class PublishedSecret {
    */
   requireNoLeftovers(): void {
     if (this.credential === null || this.format !== APPLICATION_FORMAT) return
-    const keys = this.#update(this.credential).leftovers.map((key) => `"${foreignText(key)}"`)
+    const keys = this.#update(this.credential).leftovers.map((key) => `"${sanitizeUntrusted(key)}"`)
     if (keys.length === 0) return
     throw new LockstepError(
       'SECRET_UNUSABLE',
@@ -238,7 +246,7 @@ export class PublishedSecret {
 
   #update(next: Credential): ReturnType<SecretFormat['update']> {
     return this.format.update(this.#version?.text ?? null, {
-      users: this.slot,
+      users: this.appIdentity,
       old: this.credential,
       next,
     })

@@ -7,7 +7,7 @@ import { type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
 import {
   CREDENTIAL_KEYS,
   type Credential,
-  isTypable,
+  isValidHsmPassword,
   withoutUserName,
 } from '../../core/model/password.js'
 import { parseJson } from '../../core/text/json.js'
@@ -111,7 +111,7 @@ export function parseSecretText(
   )
   if (isAmbiguous)
     throw new SecretInUse('SECRET_UNUSABLE', `${label} has two different passwords of the user`)
-  if (isTypable(password)) return { user, password }
+  if (isValidHsmPassword(password)) return { user, password }
   throw new LockstepError('SECRET_UNUSABLE', `${label} has a password that no HSM could have`)
 }
 

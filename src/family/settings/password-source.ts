@@ -7,18 +7,18 @@ import type { LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError, throwIfInterrupted } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { parseClusterRef } from '../../core/model/cluster.js'
 import { type HsmUserRef, sameName, userName } from '../../core/model/hsm-user.js'
 import {
   CREDENTIAL_KEYS,
   requireNewPassword,
-  requireTypable,
+  requireValidHsmPassword,
   withoutUserName,
 } from '../../core/model/password.js'
 import { decodeText, othersMay, readText, resolvePath } from '../../core/os/files.js'
 import { runShell } from '../../core/os/shell.js'
-import { firstLine, shellWord } from '../../core/text/format.js'
+import { firstLine, shellQuote } from '../../core/text/format.js'
 import { parseJson } from '../../core/text/json.js'
 import { Secret } from '../../core/text/secret.js'
 
@@ -72,7 +72,7 @@ export interface AdminPasswordFlag {
 
 /** The password to read, and the services needed to read it. */
 export interface ReadOptions extends WhichPassword {
-  readonly operator: Operator
+  readonly io: Io
   readonly aws: Aws
   /** Where a secret that is given by name is looked up. An ARN uses its own Region instead. */
   readonly scope: AwsScope
@@ -168,7 +168,7 @@ export async function readPassword(source: PasswordSource, options: ReadOptions)
     if (source.kind === 'secretsmanager' && user?.type === 'CU' && /^\w+:/.test(password.reveal()))
       throw unreadable(options, "the secret has another user's PIN")
     if (isNew) requireNewPassword(password, label)
-    else requireTypable(password, label)
+    else requireValidHsmPassword(password, label)
     return password
   }
   return parse(await readSource(hideFromChildren(source), { ...options, validate: parse }))
@@ -193,9 +193,9 @@ const READERS = {
 }
 
 async function readPrompt(_: PasswordSource, options: ReadOptions): Promise<string> {
-  const { operator, label, isNew: twice = false, mayBeEmpty, validate } = options
+  const { io, label, isNew: twice = false, mayBeEmpty, validate } = options
   const question = mayBeEmpty ? `Enter ${label}, or nothing if you don't know it` : `Enter ${label}`
-  return (await operator.askSecret(question, { twice, validate })).reveal()
+  return (await io.askSecret(question, { twice, validate })).reveal()
 }
 
 function readVariable({ value: name }: PasswordSource, options: ReadOptions): string {
@@ -216,8 +216,8 @@ async function readPasswordFile(
   })
   // The check fails for a pipe, which has no real path. That needs no warning.
   if (await isExposed(path).catch(() => false)) {
-    const message = `Other accounts can read ${options.label}. Run chmod 600 ${shellWord(path)}`
-    options.operator.report({ type: 'warning', message })
+    const message = `Other accounts can read ${options.label}. Run chmod 600 ${shellQuote(path)}`
+    options.io.report({ type: 'warning', message })
   }
   return text
 }
@@ -233,7 +233,7 @@ async function readCommand(
   { value, folder }: PasswordSource,
   options: ReadOptions,
 ): Promise<string> {
-  const { signal } = options.operator
+  const { signal } = options.io
   const run = options.runShell ?? runShell
   const { error, output } = await run(value, { cwd: folder, signal })
   throwIfInterrupted(signal)

@@ -4,7 +4,13 @@ import type { Signer } from '../../hsm/approvals/signers.js'
 import { UNIVERSAL_UTILITY } from '../../hsm/client-config/installation.js'
 import { type PasswordSource, parsePasswordSource, splitKind } from './password-source.js'
 import type { ClusterEntry, FamilyEntry, LocalEntry } from './schema.js'
-import type { FamilySettings, LocalSettings, Member, Receiver, StateLocation } from './settings.js'
+import type {
+  ClusterSettings,
+  FamilySettings,
+  LocalSettings,
+  Receiver,
+  StateLocation,
+} from './settings.js'
 
 /** The name that replaces `{family}`, and the folder that paths are relative to. */
 interface Scope {
@@ -81,7 +87,7 @@ function toLocalSettings(
     }
   }
 
-  function toMember(own: ClusterEntry, role: Member['role']): Member {
+  function toMember(own: ClusterEntry, role: ClusterSettings['role']): ClusterSettings {
     return { ...own.cluster, role, ...inherit(own, ofFamily) }
   }
 

@@ -8,12 +8,12 @@ import { LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError, Message, tryOrNull } from '../../core/errors/errors.js'
 import { othersMay, readText } from '../../core/os/files.js'
 import { packagePath } from '../../core/package-path.js'
-import { nearest } from '../../core/text/format.js'
+import { closestMatches } from '../../core/text/format.js'
 import { findConflict } from './conflicts.js'
 import { hideFromChildren, PASSWORD_SOURCE, parsePasswordSource } from './password-source.js'
 import { toSettings } from './resolve-settings.js'
 import { clusterSchema, familySchema, fileSchema, regionSchema } from './schema.js'
-import { type FamilySettings, shareCluster } from './settings.js'
+import { type FamilySettings, haveCommonCluster } from './settings.js'
 
 /** The file that lockstep looks for in the current folder. */
 export const SETTINGS_FILE = 'lockstep.yaml'
@@ -120,7 +120,7 @@ export function parseSettings(text: string, path: string): SettingsFile {
       const conflict = findConflict(family, wellFormed)
       if (conflict) throw yaml.mistakeAt(['families', family.name, conflict.key], conflict.message)
       const neighbors = wellFormed.filter(
-        (other) => other !== family && shareCluster(family, other),
+        (other) => other !== family && haveCommonCluster(family, other),
       )
       return { ...family, neighbors }
     },
@@ -146,7 +146,7 @@ async function requireTrusted(path: string): Promise<void> {
 function describeIssue(issue: z.core.$ZodRawIssue): string {
   if (issue.code === 'unrecognized_keys') {
     const known = Object.keys((issue.inst as z.ZodObject).shape)
-    const [similar] = nearest(issue.keys[0] ?? '', known)
+    const [similar] = closestMatches(issue.keys[0] ?? '', known)
     return similar ? `Did you mean ${similar}?` : `The keys here are ${known.join(', ')}.`
   }
   if (issue.code === 'invalid_key') return 'must be a name of letters, digits, - and _'
@@ -174,7 +174,7 @@ function issueToError(
     // YAML can turn a password with a colon or a comma into a key. So show the key only if it looks
     // like the name of a setting.
     const isLikeSetting =
-      /^[a-z_-]+$/.test(key) || nearest(key, Object.keys(familySchema.shape)).length > 0
+      /^[a-z_-]+$/.test(key) || closestMatches(key, Object.keys(familySchema.shape)).length > 0
     const shown = isLikeSetting ? ` "${key}"` : ''
     const isMisplaced = path.length === 0 && key in familySchema.shape
     const remedy = isMisplaced ? "Indent it like your family's other keys." : issue.message
@@ -195,7 +195,7 @@ function hasKeys(value: unknown): value is object {
 }
 
 /** An error at a line of lockstep.yaml. `mistake` is its message without the file and the line. */
-export class SettingsMistake extends LockstepError {
+export class SettingsError extends LockstepError {
   constructor(
     place: string,
     readonly mistake: Message,
@@ -270,6 +270,6 @@ class YamlFile {
 
   #mistake(offset: number, message: string | Message, remedy: string): LockstepError {
     const { line } = this.#lines.linePos(offset)
-    return new SettingsMistake(`${this.path}, line ${line || 1}`, Message.from(message), remedy)
+    return new SettingsError(`${this.path}, line ${line || 1}`, Message.from(message), remedy)
   }
 }

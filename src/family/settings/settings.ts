@@ -1,5 +1,5 @@
 import type { AwsScope, Identity } from '../../aws/aws.js'
-import type { RepeatedFlags } from '../../core/errors/global-flags.js'
+import type { GlobalFlags } from '../../core/errors/global-flags.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Signers } from '../../hsm/approvals/signers.js'
@@ -18,7 +18,7 @@ export interface LocalSettings extends AwsScope {
 }
 
 /** A cluster that lockstep.yaml names. */
-export interface Member extends LocalSettings {
+export interface ClusterSettings extends LocalSettings {
   readonly clusterId: ClusterId
   readonly role: 'source' | 'destination' | 'cold'
 }
@@ -48,7 +48,7 @@ export interface FamilySettings extends Installation {
   /** The absolute path of lockstep.yaml. Hooks run in its folder. */
   readonly file: string
   /** The source comes first, then the destinations, then the cold clusters. */
-  readonly members: readonly [Member, ...Member[]]
+  readonly members: readonly [ClusterSettings, ...ClusterSettings[]]
   /** The Regions that have only backups, and no cluster. */
   readonly backupRegions: readonly LocalSettings[]
   /** The members' Regions in their order, then the `backupRegions`. */
@@ -147,7 +147,7 @@ export function hasOneProfile(settings: FamilySettings): boolean {
 /** Applies `--profile` and `--role-name` to a family's settings. */
 export function withSignIn(
   settings: FamilySettings,
-  { profile, 'role-name': roleName }: Partial<RepeatedFlags>,
+  { profile, 'role-name': roleName }: Partial<GlobalFlags>,
 ): FamilySettings {
   if (profile === undefined && roleName === undefined) return settings
   function replace<Local extends Identity>(local: Local): Local {
@@ -177,7 +177,7 @@ export function asksForPassphrase({
   return state.kind === 'file' && stateKey.kind === 'prompt'
 }
 
-export function shareCluster(one: FamilySettings, other: FamilySettings): boolean {
+export function haveCommonCluster(one: FamilySettings, other: FamilySettings): boolean {
   const ids = one.members.map(({ clusterId }) => clusterId)
   return other.members.some(({ clusterId }) => ids.includes(clusterId))
 }

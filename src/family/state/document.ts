@@ -4,9 +4,9 @@
 import * as z from 'zod'
 import { type ClusterId, isClusterId, isHsmId, isRegionName } from '../../core/ids.js'
 import { canonicalUser, type HsmUserRef, isUserName } from '../../core/model/hsm-user.js'
-import { isTypable } from '../../core/model/password.js'
+import { isValidHsmPassword } from '../../core/model/password.js'
 import { formatAbove, parseJson } from '../../core/text/json.js'
-import { ForeignText } from '../../core/text/printable.js'
+import { UntrustedText } from '../../core/text/printable.js'
 import { Secret } from '../../core/text/secret.js'
 
 /**
@@ -28,15 +28,15 @@ const secret = z.codec(z.string(), z.instanceof(Secret), {
   decode: (text) => new Secret(text),
   encode: (value) => value.reveal(),
 })
-const freeText = z.codec(z.string(), z.instanceof(ForeignText), {
-  decode: (text) => new ForeignText(text),
+const freeText = z.codec(z.string(), z.instanceof(UntrustedText), {
+  decode: (text) => new UntrustedText(text),
   encode: (value) => value.raw,
 })
 
 const generationSchema = z.strictObject({
   id,
   createdAt: time,
-  passwords: z.record(user, secret.refine(isTypable)),
+  passwords: z.record(user, secret.refine(isValidHsmPassword)),
   /** False only if lockstep has generated all of these passwords. */
   isGiven: z.boolean(),
 })
@@ -196,8 +196,8 @@ export type ParsedState =
   | { readonly newerFormat: number }
 
 /** Returns `--reason` as a state stores it. */
-export function storedReason(reason = ''): ForeignText | undefined {
-  return reason === '' ? undefined : new ForeignText(reason)
+export function storedReason(reason = ''): UntrustedText | undefined {
+  return reason === '' ? undefined : new UntrustedText(reason)
 }
 
 /** Returns the state of a Region in which lockstep has never written. */

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { LockstepError, orError } from '../../core/errors/errors.js'
-import type { Operator } from '../../core/io/io.js'
+import { catchExpected, LockstepError } from '../../core/errors/errors.js'
+import type { Io } from '../../core/io/io.js'
 import { errnoOf, fileError, writeFileAtomically } from '../../core/os/files.js'
 import { firstLine } from '../../core/text/format.js'
 import { Secret } from '../../core/text/secret.js'
@@ -31,7 +31,7 @@ export class FileKey {
   constructor(
     readonly path: string,
     private readonly readStateKey: (isNew: boolean) => Promise<Secret>,
-    private readonly person?: Operator,
+    private readonly person?: Io,
   ) {}
 
   /** Encrypts a text, and creates the key's file if there is none. */
@@ -49,7 +49,7 @@ export class FileKey {
   async #unlock(isNew: boolean): Promise<Secret> {
     for (let tries = 1; ; tries += 1) {
       const stateKey = await this.readStateKey(isNew)
-      const result = await orError(isNew ? this.#create(stateKey) : this.#open(stateKey))
+      const result = await catchExpected(isNew ? this.#create(stateKey) : this.#open(stateKey))
       if (!(result instanceof LockstepError)) return result
       const isMistyped = this.person !== undefined && result.code === 'PASSWORD_UNUSABLE'
       if (!isMistyped || tries === TRIES_AT_A_PROMPT) throw result

@@ -14,7 +14,7 @@ import {
 } from './document.js'
 
 /** Thrown if another run has taken a lease that this run had. */
-export class TakenOver extends LockstepError {}
+export class LeaseLostError extends LockstepError {}
 
 /** Thrown for a state that a later release has written, which must never be replaced. */
 export class NewerFormat extends LockstepError {}
@@ -134,6 +134,6 @@ export class StoredState {
         'Try again.',
       )
     }
-    throw new TakenOver('IN_USE', `another run has taken over in ${this.region}`)
+    throw new LeaseLostError('IN_USE', `another run has taken over in ${this.region}`)
   }
 }

@@ -1,7 +1,7 @@
 import { ExternalCommand } from '../../core/errors/command.js'
 import { type HsmUserRef, normalizeUserType } from '../../core/model/hsm-user.js'
 import type { UtilityName } from '../../core/model/utility.js'
-import { shellWord } from '../../core/text/format.js'
+import { shellQuote } from '../../core/text/format.js'
 
 /**
  * How the two utilities differ. Code outside `hsm/` and `client-config/` reads these fields instead
@@ -56,7 +56,7 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualLogin: () =>
       'In CMU, enter "server" with the number of that HSM, "loginHSM CO NAME -hpswd"',
     manualCommand(action, { type, name }) {
-      const who = `${normalizeUserType(type)} ${shellWord(name)}`
+      const who = `${normalizeUserType(type)} ${shellQuote(name)}`
       return ExternalCommand.of(action === 'create' ? 'createUser' : 'changePswd', who, '-hpswd')
     },
   },
@@ -75,7 +75,7 @@ const CAPABILITIES: Record<UtilityName, Capabilities> = {
     manualLogin: (targetId) =>
       `In CloudHSM CLI, enter "login --username NAME --role admin --cluster-id ${targetId}"`,
     manualCommand(action, { type, name }, targetId) {
-      const who = `--username ${shellWord(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
+      const who = `--username ${shellQuote(name)} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
       return ExternalCommand.of(`user ${action} ${who} --cluster-id ${targetId}`)
     },
   },

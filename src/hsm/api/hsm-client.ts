@@ -3,7 +3,7 @@
 import type { ZodType } from 'zod'
 import { type Detail, type ErrorCode, LockstepError, Message } from '../../core/errors/errors.js'
 import type { ClusterId } from '../../core/ids.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import type { Cluster } from '../../core/model/cluster.js'
 import type { HsmUser, HsmUserRef } from '../../core/model/hsm-user.js'
 import type { UtilityName } from '../../core/model/utility.js'
@@ -47,7 +47,7 @@ export interface HsmClient<Session = HsmSession> {
 /** The utility to run, where it's installed, and the clusters that it may reach. */
 export interface ClientOptions extends Installation {
   readonly utility: UtilityName
-  readonly operator: Operator
+  readonly io: Io
   /**
    * Returns the clusters that AWS has listed so far, which may be none. Each session asks again.
    */
@@ -91,7 +91,7 @@ export interface HsmSession {
     user: HsmUserRef,
     password: Secret,
     options: LoginOptions,
-  ): Promise<CommandResult>
+  ): Promise<UtilityResult>
   /** Ends every login of this session. */
   logout(): Promise<void>
   /**
@@ -106,7 +106,7 @@ export interface HsmSession {
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
-  ): Promise<CommandResult>
+  ): Promise<UtilityResult>
   /**
    * Sends `user create` or `createUser`. It needs an admin login. If some HSMs of the cluster
    * already have the user, the user stays unchanged on those HSMs.
@@ -116,12 +116,12 @@ export interface HsmSession {
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
-  ): Promise<CommandResult>
+  ): Promise<UtilityResult>
   /**
    * Copies a user with `user replicate` or `syncUser`. It needs an admin login on both targets.
    * @param user the user as `from` lists it, because `syncUser` needs the user's ID there
    */
-  replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<CommandResult>
+  replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<UtilityResult>
   /** Ends the utility, and waits until it has exited. It never throws, and can be called twice. */
   close(): Promise<void>
 }
@@ -137,14 +137,14 @@ export interface KeyCommands {
    */
   list(target: Target, beforePage?: () => Promise<void>): Promise<readonly TokenKey[]>
   /** Sends `key replicate`. The key's owner must be logged in on both clusters. */
-  replicate(from: Target, to: Target, key: TokenKey, options: SendOptions): Promise<CommandResult>
+  replicate(from: Target, to: Target, key: TokenKey, options: SendOptions): Promise<UtilityResult>
   /** Sends `key share`. The key's owner must be logged in. */
   share(
     target: Target,
     key: TokenKey,
     user: HsmUserRef,
     options: SendOptions,
-  ): Promise<CommandResult>
+  ): Promise<UtilityResult>
 }
 
 /**
@@ -172,7 +172,7 @@ export interface UtilitySession extends HsmSession {
     target: Target,
     token: ApprovalToken,
     signatures: readonly ApproverSignature[],
-  ): Promise<CommandResult>
+  ): Promise<UtilityResult>
 }
 
 /** Lists the users of these targets in turn. It throws as `listUsers` does. */
@@ -264,7 +264,7 @@ export interface Quorum {
  * target has answered again, so the command can't take effect later. It may already have changed
  * some HSMs, though: CloudHSM CLI can show one HSM's refusal while the others accepted the write.
  */
-export type CommandResult =
+export type UtilityResult =
   /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
   /**
@@ -277,7 +277,7 @@ export type CommandResult =
   | { readonly kind: 'unknown'; readonly text: string }
 
 /** Tells whether a write was refused because its user is logged in. */
-export function isRefusedAsLoggedIn(answer: CommandResult | null): boolean {
+export function isRefusedAsLoggedIn(answer: UtilityResult | null): boolean {
   return answer?.kind === 'refused' && answer.reason === 'user-logged-in'
 }
 
@@ -286,7 +286,7 @@ export function isRefusedAsLoggedIn(answer: CommandResult | null): boolean {
  * Source: CMU says `RET_USER_LOGIN_FAILURE`. CloudHSM CLI's message isn't known, but the same SDK in
  * Java says "Incorrect authentication credentials".
  */
-export function speaksOfPassword(text: string): boolean {
+export function indicatesBadPassword(text: string): boolean {
   return /credential|password|authenticat|login.?failure|\blocked\b/i.test(text)
 }
 

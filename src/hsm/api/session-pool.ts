@@ -1,8 +1,8 @@
-import { cached } from '../../core/collections.js'
-import { LockstepError, orError, waitForAll } from '../../core/errors/errors.js'
+import { getOrCreate } from '../../core/collections.js'
+import { catchExpected, LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { ClusterId } from '../../core/ids.js'
 import type { Clock } from '../../core/io/clock.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import type { HsmClient, HsmSession } from './hsm-client.js'
 import type { Target } from './target.js'
 
@@ -30,7 +30,7 @@ export class SessionPool {
   /** @param operator its signal interrupts the sessions, as described at `HsmClient.open` */
   constructor(
     readonly client: HsmClient,
-    private readonly operator: Pick<Operator, 'signal'>,
+    private readonly io: Pick<Io, 'signal'>,
   ) {}
 
   /**
@@ -39,8 +39,8 @@ export class SessionPool {
    * until `closeBroken` or `close` is called.
    */
   get(role: Role, targets: readonly Target[]): Promise<HsmSession> {
-    const open = () => ({ role, targets, session: this.client.open(targets, this.operator.signal) })
-    return cached(this.#sessions, JSON.stringify([role, targets]), open).session
+    const open = () => ({ role, targets, session: this.client.open(targets, this.io.signal) })
+    return getOrCreate(this.#sessions, JSON.stringify([role, targets]), open).session
   }
 
   /**
@@ -63,7 +63,7 @@ export class SessionPool {
         await this.#close(key)
         return true
       })
-    return (await waitForAll(tests)).includes(true)
+    return (await settleAll(tests)).includes(true)
   }
 
   /** Ends all sessions. It never throws, and `get` opens new ones afterward. */
@@ -82,7 +82,7 @@ export class SessionPool {
 async function answers({ targets, session }: PooledSession, clock: Clock): Promise<boolean> {
   for (const target of targets) {
     const ended = new AbortController()
-    const ping = orError(session.then((open) => open.ping(target)))
+    const ping = catchExpected(session.then((open) => open.ping(target)))
     const hasAnswered = await Promise.race([
       ping.then((result) => !(result instanceof LockstepError)),
       clock.wait(PING_MS, ended.signal).then(() => false),

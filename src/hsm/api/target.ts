@@ -3,7 +3,7 @@ import { isHsmId } from '../../core/ids.js'
 import { activeHsms, type Cluster, type HsmEndpoint, hsmIdsOf } from '../../core/model/cluster.js'
 import { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
-import { counted } from '../../core/text/format.js'
+import { pluralize } from '../../core/text/format.js'
 import { capabilitiesOf } from './capabilities.js'
 
 /** A cluster's ID with CloudHSM CLI, and an HSM's ID with CMU. */
@@ -90,5 +90,5 @@ export function formatTarget(target: Target): string {
 
 /** Writes `5 HSMs` or `2 clusters`, so that a verdict claims no more than its logins have reached. */
 export function countTargets(ids: readonly string[]): string {
-  return counted(ids.length, ids.some(isHsmId) ? 'HSM' : 'cluster')
+  return pluralize(ids.length, ids.some(isHsmId) ? 'HSM' : 'cluster')
 }

@@ -4,9 +4,9 @@ import type { KeyObject } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { cached } from '../../core/collections.js'
+import { getOrCreate } from '../../core/collections.js'
 import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { fileError, writeFileAtomically } from '../../core/os/files.js'
 import { sha256 } from '../../core/sha256.js'
 import { parseJson } from '../../core/text/json.js'
@@ -37,7 +37,7 @@ export interface Approver {
 export async function approveRequests(
   folder: string,
   approver: Approver,
-  operator: Operator,
+  io: Io,
 ): Promise<string[]> {
   const keys = new Map<string, Promise<KeyObject>>()
   const written: string[] = []
@@ -52,8 +52,8 @@ export async function approveRequests(
       )
     }
     const { publicKey } = request
-    const key = await cached(keys, publicKey, () =>
-      readPrivateKey(approver.key, publicKey, operator),
+    const key = await getOrCreate(keys, publicKey, () =>
+      readPrivateKey(approver.key, publicKey, io),
     )
     if (!(await approver.confirm(request))) continue
     const lines = digests.map((digest) => `${signDigest(key, digest).toString('base64')}\n`)

@@ -1,9 +1,14 @@
 import { access, constants, mkdir, unlink } from 'node:fs/promises'
-import { cached } from '../../core/collections.js'
+import { getOrCreate } from '../../core/collections.js'
 import { LockstepCommand } from '../../core/errors/command.js'
-import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  Message,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import { type Clock, isoTime } from '../../core/io/clock.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { fileError, writeFileAtomically } from '../../core/os/files.js'
 import type { runShell } from '../../core/os/shell.js'
 import { formatMinute } from '../../core/text/format.js'
@@ -38,7 +43,7 @@ export class SignatureCollector {
   constructor(
     readonly signers: Signers,
     readonly clock: Clock,
-    private readonly operator: Operator,
+    private readonly io: Io,
     private readonly run: typeof runShell,
   ) {}
 
@@ -47,12 +52,12 @@ export class SignatureCollector {
    * function that asks the signer, without asking for a signature yet.
    */
   open(signer: Signer): Promise<Sign> {
-    return cached(this.#opened, signer, async (): Promise<Sign> => {
+    return getOrCreate(this.#opened, signer, async (): Promise<Sign> => {
       const { kind, value } = signer
       const publicKey = await readPublicKey(signer)
       if (kind === 'command') return (question) => this.#askCommand(signer, publicKey, question)
       if (kind === 'file') {
-        const privateKey = await readPrivateKey(value, publicKey, this.operator)
+        const privateKey = await readPrivateKey(value, publicKey, this.io)
         return async ({ digests }) => digests.map((digest) => signDigest(privateKey, digest))
       }
       try {
@@ -76,11 +81,11 @@ export class SignatureCollector {
     { file, digests }: UnsignedToken,
     until: number,
   ): Promise<Map<string, Buffer[]> | null> {
-    const { clock, operator } = this
+    const { clock, io } = this
     const token = Buffer.from(file).toString('base64')
     const request = { kind: required.kind, purpose, expiresAt: isoTime(until), token }
     const over = new AbortController()
-    const signal = AbortSignal.any([over.signal, operator.signal])
+    const signal = AbortSignal.any([over.signal, io.signal])
     const signed = new Map<string, Buffer[]>()
     const failures: Message[] = []
     const maxFailures = required.signers.length - required.count
@@ -88,11 +93,11 @@ export class SignatureCollector {
     this.#notifyPeople(required, request)
     const answers = required.signers.map(async (signer) => {
       const what = `${signer.name} to sign ${codeOf(request)}`
-      operator.report({ type: 'wait-started', what, until: request.expiresAt })
-      const answer = await orError(
+      io.report({ type: 'wait-started', what, until: request.expiresAt })
+      const answer = await catchExpected(
         this.open(signer).then((sign) => sign({ request, digests, signal })),
       )
-      operator.report({ type: 'wait-ended', what })
+      io.report({ type: 'wait-ended', what })
       if (signal.aborted) return
       if (answer instanceof LockstepError) {
         failures.push(answer.text.withPrefix(`${signer.name} can't sign: `))
@@ -104,20 +109,20 @@ export class SignatureCollector {
     const timeout = clock.wait(until - clock.now(), signal).then(() => over.abort())
     await Promise.all([timeout, ...answers]).finally(() => over.abort())
 
-    throwIfInterrupted(operator.signal)
+    throwIfInterrupted(io.signal)
     const [first, ...others] = failures
     if (first && failures.length > maxFailures) {
       const lines = others.flatMap((other) => other.lines)
       throw new LockstepError('APPROVAL_NEEDED', first.withDetails(...lines))
     }
-    for (const message of failures) operator.report({ type: 'warning', message })
+    for (const message of failures) io.report({ type: 'warning', message })
     return signed.size === required.count ? signed : null
   }
 
   #notifyPeople(required: RequiredSigners, request: SigningRequest): void {
     const people = required.signers.filter(({ kind }) => kind === 'dir')
     if (people.length === 0) return
-    this.operator.report({
+    this.io.report({
       type: 'signatures-needed',
       message: new Message(
         `${formatSigners(required)} must sign ${codeOf(request)} by ${formatMinute(request.expiresAt)}`,
@@ -169,7 +174,7 @@ export class SignatureCollector {
         const signatures = lines.map((line) => Buffer.from(line, 'base64'))
         if (areSignatures(signatures, digests, publicKey)) return signatures
         if (answer !== null && !hasWarned) {
-          this.operator.report({
+          this.io.report({
             type: 'warning',
             message: `${paths.answer} can't be read, or isn't a valid signature`,
           })

@@ -9,7 +9,7 @@ import {
   publicDecrypt,
 } from 'node:crypto'
 import { LockstepError, tryOrNull } from '../../core/errors/errors.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { readText } from '../../core/os/files.js'
 import type { Signer } from './signers.js'
 
@@ -53,14 +53,10 @@ export async function readPublicKey({ name, publicKey }: Signer): Promise<string
  * `publicKey`.
  * @throws {LockstepError} `FILE_UNUSABLE`, or what a prompt throws
  */
-export async function readPrivateKey(
-  path: string,
-  publicKey: string,
-  operator: Operator,
-): Promise<KeyObject> {
+export async function readPrivateKey(path: string, publicKey: string, io: Io): Promise<KeyObject> {
   const text = await readText(path)
   const passphrase = /\bENCRYPTED\b/.test(text)
-    ? await operator.askSecret(`Enter the passphrase of ${path}`)
+    ? await io.askSecret(`Enter the passphrase of ${path}`)
     : null
   const key = tryOrNull(() => createPrivateKey({ key: text, passphrase: passphrase?.reveal() }))
   if (key === null) {

@@ -1,17 +1,17 @@
-import { cached } from '../../core/collections.js'
+import { getOrCreate } from '../../core/collections.js'
 import { LockstepError, Message, Quotation } from '../../core/errors/errors.js'
 import { formatUser, type HsmUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import { formatDuration } from '../../core/text/format.js'
 import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
-  type CommandResult,
   type HsmClient,
   type HsmSession,
   isRefusedAsLoggedIn,
   type LoginOptions,
   type Quorum,
   type UnsignedToken,
+  type UtilityResult,
   type UtilitySession,
   type WriteOptions,
 } from '../api/hsm-client.js'
@@ -49,7 +49,7 @@ interface Write {
   readonly target: Target
   readonly action: string
   readonly options: WriteOptions
-  send(options: WriteOptions): Promise<CommandResult>
+  send(options: WriteOptions): Promise<UtilityResult>
 }
 
 /** A token that enough approvers have signed. */
@@ -91,7 +91,7 @@ class ApprovingSession implements HsmSession {
   }
 
   quorum(target: Target) {
-    return cached(this.#quorums, target.id, () => this.session.quorum(target))
+    return getOrCreate(this.#quorums, target.id, () => this.session.quorum(target))
   }
 
   /**
@@ -182,7 +182,7 @@ class ApprovingSession implements HsmSession {
     return [...signed.values()].flat()
   }
 
-  async #write(service: keyof Quorum, write: Write): Promise<CommandResult> {
+  async #write(service: keyof Quorum, write: Write): Promise<UtilityResult> {
     const { target } = write
     const quorum = await this.quorum(target)
     const required = await this.#requiredSignersFor(
@@ -202,7 +202,7 @@ class ApprovingSession implements HsmSession {
     return this.#send(write, await this.#getApproval(target, service, required, purpose))
   }
 
-  async #send({ send, options }: Write, approval: Approval): Promise<CommandResult> {
+  async #send({ send, options }: Write, approval: Approval): Promise<UtilityResult> {
     const answer = await send({
       approval: approval.token,
       beforeSend: (command) => options.beforeSend(command, approval.names),

@@ -1,7 +1,7 @@
 import { groupBy } from '../../core/collections.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import { findUser, formatUser, type HsmUserRef, sameName } from '../../core/model/hsm-user.js'
-import { counted, formatList } from '../../core/text/format.js'
+import { formatList, pluralize } from '../../core/text/format.js'
 import type { UserListing } from '../api/hsm-client.js'
 import { formatTarget } from '../api/target.js'
 
@@ -91,7 +91,7 @@ export function describeRequiredSigners(
   return [...groups.values()].map((alike) => {
     const who = formatSigners(alike[0])
     return alike[0].kind === 'mfa'
-      ? `For MFA, ${who} must sign at least ${counted(alike.length, 'login')}.`
-      : `For the quorum, ${who} must sign at least ${counted(alike.length * writes, 'change')}.`
+      ? `For MFA, ${who} must sign at least ${pluralize(alike.length, 'login')}.`
+      : `For the quorum, ${who} must sign at least ${pluralize(alike.length * writes, 'change')}.`
   })
 }

@@ -99,7 +99,7 @@ export class CliClient implements HsmClient {
     const startedAt = performance.now()
     try {
       return await retryWhileBusy(() => this.#connect(start), {
-        operator: options.operator,
+        io: options.io,
         targets,
         signal,
       })
@@ -109,8 +109,8 @@ export class CliClient implements HsmClient {
       // A slow failure isn't repeated, because applications may be stopped and waiting.
       const wasQuick =
         performance.now() - startedAt < Math.min(SILENT_AFTER_MS, this.responseTimeoutMs)
-      const mayPass = error instanceof HsmFailure && PASSING.includes(error.kind)
-      if (restarts === 0 || !wasQuick || !mayPass)
+      const isRetryable = error instanceof HsmFailure && PASSING.includes(error.kind)
+      if (restarts === 0 || !wasQuick || !isRetryable)
         throw explainFailedStart(error, start.targets, options)
       await systemClock.wait(RESTART_PAUSE_MS * (1 + Math.random()), signal)
       return this.open(targets, signal, restarts - 1)

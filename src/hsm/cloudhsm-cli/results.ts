@@ -1,12 +1,12 @@
-// Turns CloudHSM CLI's answers to logins and writes into a `CommandResult`.
+// Turns CloudHSM CLI's answers to logins and writes into a `UtilityResult`.
 import * as z from 'zod'
 import { sameName } from '../../core/model/hsm-user.js'
 import {
-  type CommandResult,
+  indicatesBadPassword,
   parseOutput,
   type RefusalReason,
-  speaksOfPassword,
   UnexpectedOutput,
+  type UtilityResult,
 } from '../api/hsm-client.js'
 import { isBusy } from '../driver/busy.js'
 import type { CliAnswer } from './json-answer.js'
@@ -45,11 +45,11 @@ const REPLICATED = z.looseObject({ user: LISTED_USER })
  * @param asked whether the password was typed
  * @throws {UnexpectedOutput} if it succeeded for another user
  */
-export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean): CommandResult {
+export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean): UtilityResult {
   if (answer.succeeded) return echoed('login', answer.data, user)
   const { text } = answer
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
-  if (isBusy(text) && !PARTIAL.test(text) && !speaksOfPassword(text))
+  if (isBusy(text) && !PARTIAL.test(text) && !indicatesBadPassword(text))
     return { kind: 'refused', reason: 'busy', text }
   return asked ? { kind: 'refused', reason: 'login-refused', text } : { kind: 'failed', text }
 }
@@ -58,7 +58,7 @@ export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean):
  * Returns the result of `user change-password` or `user create`.
  * @throws {UnexpectedOutput} if it succeeded for another user
  */
-export function changeResult(answer: CliAnswer, user: TypedUser): CommandResult {
+export function changeResult(answer: CliAnswer, user: TypedUser): UtilityResult {
   return answer.succeeded ? echoed('the change', answer.data, user) : writeFailure(answer.text)
 }
 
@@ -66,7 +66,7 @@ export function changeResult(answer: CliAnswer, user: TypedUser): CommandResult 
  * Returns the result of `user replicate`.
  * @throws {UnexpectedOutput} if it succeeded for another user
  */
-export function replicateResult(answer: CliAnswer, user: TypedUser): CommandResult {
+export function replicateResult(answer: CliAnswer, user: TypedUser): UtilityResult {
   if (!answer.succeeded) return writeFailure(answer.text)
   const { user: row } = parseOutput(
     REPLICATED,
@@ -83,11 +83,11 @@ export function replicateResult(answer: CliAnswer, user: TypedUser): CommandResu
 }
 
 /** Returns the result of `key replicate` or `key share`. */
-export function keyResult(answer: CliAnswer): CommandResult {
+export function keyResult(answer: CliAnswer): UtilityResult {
   return answer.succeeded ? { kind: 'done' } : writeFailure(answer.text)
 }
 
-function writeFailure(text: string): CommandResult {
+function writeFailure(text: string): UtilityResult {
   if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }
   if (PARTIAL.test(text)) return { kind: 'failed', text }
   const reason = isBusy(text) ? 'busy' : REFUSALS.find(([pattern]) => pattern.test(text))?.[1]
@@ -95,7 +95,7 @@ function writeFailure(text: string): CommandResult {
 }
 
 /** Returns `done` if a successful answer names the expected user, and throws otherwise. */
-function echoed(command: string, data: unknown, { name, role }: TypedUser): CommandResult {
+function echoed(command: string, data: unknown, { name, role }: TypedUser): UtilityResult {
   const echo = parseOutput(ECHO, data, `"${command}" succeeded without naming the user`)
   if (!sameName(echo.username, name) || !sameRole(echo.role, role)) {
     throw new UnexpectedOutput(

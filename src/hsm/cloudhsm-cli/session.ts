@@ -4,7 +4,6 @@ import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
-  type CommandResult,
   HsmFailure,
   type KeyCommands,
   type LoginOptions,
@@ -13,6 +12,7 @@ import {
   TOKEN_SECONDS,
   type TokenKey,
   UnexpectedOutput,
+  type UtilityResult,
   type UtilitySession,
   type WriteOptions,
 } from '../api/hsm-client.js'
@@ -96,7 +96,7 @@ export class CliSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     options: LoginOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const { signMfa, beforeSend } = options
     const typed = typedUser(user)
     const token = this.#folder.newTokenName()
@@ -134,7 +134,7 @@ export class CliSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     return this.#change('user change-password', target, user, password, options)
   }
 
@@ -143,7 +143,7 @@ export class CliSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     return this.#change('user create', target, user, password, options)
   }
 
@@ -152,7 +152,7 @@ export class CliSession implements UtilitySession {
     to: Target,
     user: HsmUser,
     { beforeSend }: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const tooOld = tooOldFor(this.program, 'user replicate')
     if (tooOld !== null) throw tooOld
     const line = `user replicate ${userFlags(user)} ${copyFlags(from, to)}`
@@ -220,7 +220,7 @@ export class CliSession implements UtilitySession {
     _: Target,
     { id, file }: ApprovalToken,
     signatures: readonly ApproverSignature[],
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     this.#folder.write(id, signedQuorumToken(file, signatures))
     return { kind: 'done' }
   }
@@ -245,7 +245,7 @@ export class CliSession implements UtilitySession {
     targets: readonly Target[],
     line: string,
     { beforeSend }: SendOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     return this.#send(targets, { line, questions: [], beforeSend, countsHsms: false }, keyResult)
   }
 
@@ -272,7 +272,7 @@ export class CliSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     { approval, beforeSend }: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const approved = approval ? ` --approval ${approval.id}` : ''
     const line = `${command} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [
@@ -287,8 +287,8 @@ export class CliSession implements UtilitySession {
   #send(
     targets: readonly Target[],
     { mayRepeat = true, countsHsms = true, ...command }: CliCommand,
-    interpret: (printed: CliAnswer, answered: number) => CommandResult,
-  ): Promise<CommandResult> {
+    interpret: (printed: CliAnswer, answered: number) => UtilityResult,
+  ): Promise<UtilityResult> {
     const work = async () => {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
       const answer = interpret(parseAnswer(reply.verbatim), answered)

@@ -1,7 +1,7 @@
-// Turns CMU's replies to logins and writes into a `CommandResult`.
+// Turns CMU's replies to logins and writes into a `UtilityResult`.
 
 import { linesOf } from '../../core/text/format.js'
-import { type CommandResult, type RefusalReason, UnexpectedOutput } from '../api/hsm-client.js'
+import { type RefusalReason, UnexpectedOutput, type UtilityResult } from '../api/hsm-client.js'
 import { isBusy, isBusyResult } from '../driver/busy.js'
 import { matchLines } from '../pty/output.js'
 
@@ -32,7 +32,7 @@ const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \
 const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
 /** Returns the refusal in `text`, if its message is known. */
-export function refusalIn(text: string): (CommandResult & { kind: 'refused' }) | null {
+export function refusalIn(text: string): (UtilityResult & { kind: 'refused' }) | null {
   const lines = linesOf(text)
   for (const [pattern, reason] of REASONS) {
     const line = lines.find((candidate) => pattern.test(candidate))
@@ -62,7 +62,7 @@ export function parseResult(
   command: string,
   server: ServerName,
   needsSuccessLine = true,
-): CommandResult {
+): UtilityResult {
   const text = withoutAnnouncement(reply).join('\n')
   for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^()]*)\)/g)) {
     if (Number(serverId) === server.serverId && label === server.label) continue
@@ -79,7 +79,7 @@ export function parseResult(
  * @param asked whether the password was typed
  * @throws {UnexpectedOutput} if the reply names another server
  */
-export function parseLogin(reply: string, server: ServerName, asked: boolean): CommandResult {
+export function parseLogin(reply: string, server: ServerName, asked: boolean): UtilityResult {
   const answer = parseResult(reply, 'loginHSM', server)
   if (answer.kind === 'done' || isBusyResult(answer) || !asked) return answer
   return { kind: 'refused', reason: 'login-refused', text: answer.text }
@@ -90,7 +90,7 @@ export function parseLogin(reply: string, server: ServerName, asked: boolean): C
  * step, and a success line.
  * Source: AWS CloudHSM User Guide, `syncUser`; a sibling product's guide for the other wording.
  */
-export function parseSyncUser(text: string): CommandResult {
+export function parseSyncUser(text: string): UtilityResult {
   const codes = new Map(
     matchLines(text, MASKED_OBJECT).map(([, step, code]) => [step?.toLowerCase(), Number(code)]),
   )
@@ -98,7 +98,7 @@ export function parseSyncUser(text: string): CommandResult {
   return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
 }
 
-function resultOf(text: string, looksDone: boolean): CommandResult {
+function resultOf(text: string, looksDone: boolean): UtilityResult {
   const refusal = refusalIn(text)
   if (looksDone && refusal === null && !FAILURE.test(text)) return { kind: 'done' }
   const message = linesOf(text).join(' | ')

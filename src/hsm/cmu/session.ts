@@ -3,11 +3,11 @@ import type { Secret } from '../../core/text/secret.js'
 import {
   type ApprovalToken,
   type ApproverSignature,
-  type CommandResult,
   type LoginOptions,
   type Quorum,
   TOKEN_SECONDS,
   UnexpectedOutput,
+  type UtilityResult,
   type UtilitySession,
   type WriteOptions,
 } from '../api/hsm-client.js'
@@ -78,7 +78,7 @@ export class CmuSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     { signMfa, beforeSend }: LoginOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     await this.beforeLogin(target)
     const token = this.#folder.newTokenName()
     const line = `loginHSM ${userWords(user)} -hpswd${signMfa ? ` -2fa ${token}` : ''}`
@@ -104,7 +104,7 @@ export class CmuSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     return this.#change('changePswd', target, user, password, options)
   }
 
@@ -113,7 +113,7 @@ export class CmuSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     options: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     return this.#change('createUser', target, user, password, options)
   }
 
@@ -122,7 +122,7 @@ export class CmuSession implements UtilitySession {
     to: Target,
     { userId }: HsmUser,
     { beforeSend }: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     if (userId === null) throw new Error("syncUser needs the user's ID")
     const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
     // This session's server IDs come from a temporary config, so show the ID that people know.
@@ -164,7 +164,7 @@ export class CmuSession implements UtilitySession {
     target: Target,
     { id }: ApprovalToken,
     signatures: readonly ApproverSignature[],
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const approvals = signatures.map(({ name, signature }, index) => {
       const file = `${id}.sig${index + 1}`
       this.#folder.write(file, signature)
@@ -195,7 +195,7 @@ export class CmuSession implements UtilitySession {
     user: HsmUserRef,
     password: Secret,
     { beforeSend }: WriteOptions,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const line = `${command} ${userWords(user)} -hpswd`
     const questions: Question<CmuPrompt>[] = [
       { prompts: ['newPassword', 'password'], answer: password },
@@ -215,9 +215,9 @@ export class CmuSession implements UtilitySession {
   #send(
     targets: readonly [Target, ...Target[]],
     command: Omit<DialogCommand<CmuPrompt>, 'ends'>,
-    interpret: (text: string, answered: number) => CommandResult,
+    interpret: (text: string, answered: number) => UtilityResult,
     on = targets[0],
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const work = async () => {
       const mode = await this.servers.select(on)
       const { reply, answered } = await this.dialog.send({
@@ -236,7 +236,7 @@ export class CmuSession implements UtilitySession {
     return this.dialog.execute(targets, work, (target) => this.servers.listUsers(target))
   }
 
-  #result(text: string, command: string, target: Target): CommandResult {
+  #result(text: string, command: string, target: Target): UtilityResult {
     return parseResult(text, command, this.servers.nameOf(target))
   }
 }

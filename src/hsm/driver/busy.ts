@@ -1,7 +1,7 @@
 import { isoTime, systemClock } from '../../core/io/clock.js'
-import type { Operator } from '../../core/io/io.js'
+import type { Io } from '../../core/io/io.js'
 import { shortenList } from '../../core/text/format.js'
-import { type CommandResult, HsmFailure } from '../api/hsm-client.js'
+import { HsmFailure, type UtilityResult } from '../api/hsm-client.js'
 import { formatTarget, type Target } from '../api/target.js'
 
 /**
@@ -23,7 +23,7 @@ const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 14_500]
 /** The targets that are waited for, the operator to notify, and the signal that ends the wait. */
 interface WaitOptions {
   readonly targets: readonly Target[]
-  readonly operator: Operator
+  readonly io: Io
   readonly signal: AbortSignal
 }
 
@@ -60,14 +60,10 @@ export async function retryWhileBusy<T>(
  * Reports the start of a wait for HSMs, and returns a function that reports its end.
  * @param words the text before the targets' names, such as "an answer from"
  */
-export function announceWait(
-  { operator, targets }: WaitOptions,
-  words: string,
-  ms: number,
-): () => void {
+export function announceWait({ io, targets }: WaitOptions, words: string, ms: number): () => void {
   const what = `${words} ${shortenList(targets.map(formatTarget), ' or ', 2)}`
-  operator.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })
-  return () => operator.report({ type: 'wait-ended', what })
+  io.report({ type: 'wait-started', what, until: isoTime(Date.now() + ms) })
+  return () => io.report({ type: 'wait-ended', what })
 }
 
 /** Tells whether a utility's message says that an HSM was busy. */
@@ -76,6 +72,6 @@ export function isBusy(text: string): boolean {
 }
 
 /** Tells whether a command was refused because an HSM was busy. */
-export function isBusyResult(answer: CommandResult): boolean {
+export function isBusyResult(answer: UtilityResult): boolean {
   return answer.kind === 'refused' && answer.reason === 'busy'
 }

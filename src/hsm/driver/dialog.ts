@@ -4,10 +4,10 @@ import { Quotation } from '../../core/errors/errors.js'
 import { Secret } from '../../core/text/secret.js'
 import {
   type ClientOptions,
-  type CommandResult,
   HsmFailure,
   type HsmFailureKind,
   UnexpectedOutput,
+  type UtilityResult,
 } from '../api/hsm-client.js'
 import {
   type HsmLocation,
@@ -127,10 +127,10 @@ export class Dialog<Name extends string> {
    */
   async execute(
     targets: readonly Target[],
-    work: () => Promise<CommandResult>,
+    work: () => Promise<UtilityResult>,
     confirm: (target: Target) => Promise<unknown>,
     mayRepeat = true,
-  ): Promise<CommandResult> {
+  ): Promise<UtilityResult> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
     const once = async () => {
@@ -167,11 +167,7 @@ export class Dialog<Name extends string> {
   /** Repeats a part of the running command while an HSM is busy. See `retryWhileBusy`. */
   retry<T>(work: () => Promise<T>, wasBusy?: (result: T) => boolean): Promise<T> {
     const { client, signal } = this.options
-    return retryWhileBusy(
-      work,
-      { operator: client.operator, targets: this.#targets, signal },
-      wasBusy,
-    )
+    return retryWhileBusy(work, { io: client.io, targets: this.#targets, signal }, wasBusy)
   }
 
   /** Waits for the first prompt. */
@@ -296,11 +292,7 @@ export class Dialog<Name extends string> {
     const giveUp = (failure: HsmFailure | null) => {
       if (isWaiting && failure !== null) this.#interrupt(failure)
     }
-    const endWait = announceWait(
-      { operator: client.operator, targets, signal },
-      'an answer from',
-      leftMs,
-    )
+    const endWait = announceWait({ io: client.io, targets, signal }, 'an answer from', leftMs)
     const listener = addAbortListener(signal, () => giveUp(this.#interrupted()))
     if (!signal.aborted) void this.findUnreachable(targets).then(giveUp)
     return () => {

@@ -11,7 +11,7 @@ import {
   normalizeUserType,
   sameName,
 } from '../../core/model/hsm-user.js'
-import { formatList, nearest } from '../../core/text/format.js'
+import { closestMatches, formatList } from '../../core/text/format.js'
 import type { UserListing } from '../api/hsm-client.js'
 import { formatTarget, type Target, type TargetId } from '../api/target.js'
 import {
@@ -190,7 +190,7 @@ export function lacksUser(users: readonly HsmUser[], user: HsmUserRef): boolean 
 
 /** Returns a remedy with the listed users whose names are similar, if there are any. */
 export function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
-  const similar = nearest(formatUser(user), users.map(formatUser))
+  const similar = closestMatches(formatUser(user), users.map(formatUser))
   return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]
 }
 

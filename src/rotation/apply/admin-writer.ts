@@ -2,7 +2,7 @@ import { LockstepError } from '../../core/errors/errors.js'
 import { formatCluster, hsmIdsOf } from '../../core/model/cluster.js'
 import { sameUser } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { logIn, recordRefusal, refusedError } from '../../family/logins/login.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { setUserRecord } from '../../family/state/document.js'
@@ -43,7 +43,7 @@ export class AdminWriter extends HsmWriter {
     await requireNoNewHsm(this.family, cluster)
     // The second admin acts with the password that was just verified, so there is none to choose.
     for (const target of cluster.targets) {
-      const failure = await logIn(this.family.operator, session, target, second)
+      const failure = await logIn(this.family.io, session, target, second)
       if (failure === null) continue
       await recordRefusal(cluster, second, [target])
       throw refusedError(target, second, failure)
@@ -83,7 +83,10 @@ export class AdminWriter extends HsmWriter {
  * Throws if AWS has added an HSM to the cluster. That HSM may lack the second admin's new password,
  * so the first admin must keep its old password for now.
  */
-async function requireNoNewHsm(family: OpenFamily, cluster: ActiveClusterWithState): Promise<void> {
+async function requireNoNewHsm(
+  family: FamilyContext,
+  cluster: ActiveClusterWithState,
+): Promise<void> {
   const known = hsmIdsOf(cluster.targets)
   const listed = await family.listClusters(cluster.region)
   const hsms = listed.find(({ clusterId }) => clusterId === cluster.clusterId)?.hsms ?? []

@@ -1,11 +1,20 @@
 // Stops and starts a stage's applications.
 
 import { describeOrigin } from '../../aws/errors.js'
-import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  Message,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import { formatDuration } from '../../core/text/format.js'
 import { HookFailure } from '../../family/context/family.js'
 import { isStopped } from '../../family/regions/condition.js'
-import { credentialFor, fillsAllSlots, slotsOf } from '../../family/secrets/credentials.js'
+import {
+  appIdentitiesOf,
+  credentialFor,
+  hasAllCredentials,
+} from '../../family/secrets/credentials.js'
 import type { HookName } from '../../family/settings/settings.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
@@ -42,7 +51,7 @@ export async function renewCredentials(
   if (!stopsWorking && family.settings.hooks['after-change'] === undefined) return
   for (const { region } of goals) {
     const scope = family.scopeOf(region.name)
-    const leftMs = await orError(family.aws.renewCredentials(scope))
+    const leftMs = await catchExpected(family.aws.renewCredentials(scope))
     if (leftMs instanceof LockstepError) {
       if (!isUrgent) throw leftMs
     } else if (leftMs < MIN_CREDENTIALS_MS && stopsWorking && !kind.onlyRestoresService) {
@@ -70,18 +79,18 @@ export async function stopApplications(
   const { family, kind } = stage
   const toStop = family.settings.hooks['before-change'] ? goals.filter(isStopped) : []
   for (const goal of toStop) {
-    const error = await orError(runHook(stage, 'before-change', goal))
+    const error = await catchExpected(runHook(stage, 'before-change', goal))
     if (error === undefined) continue
     if (!(error instanceof HookFailure)) throw error
-    if (error.hasTimedOut || family.operator.signal.aborted) {
+    if (error.hasTimedOut || family.io.signal.aborted) {
       const message = `before-change was ended, but what it has begun may still stop applications in ${goal.region.name}.`
-      family.operator.report({ type: 'warning', message })
+      family.io.report({ type: 'warning', message })
     }
-    throwIfInterrupted(family.operator.signal)
+    throwIfInterrupted(family.io.signal)
     // The hook may need a lost Region, for example to move the traffic there.
     if (!kind.onlyRestoresService) throw error
     const message = `${error.text.headline}. The failover goes on without it.`
-    family.operator.report({ type: 'warning', message })
+    family.io.report({ type: 'warning', message })
   }
   return toStop.length > 0
 }
@@ -104,7 +113,7 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
   // that before the next stage begins.
   const testable = goals.filter(
     ({ clusters, credentials }) =>
-      clusters.length > 0 && fillsAllSlots(family.settings, credentials),
+      clusters.length > 0 && hasAllCredentials(family.settings, credentials),
   )
   const toTry = testable.filter(
     (goal) => kind.hasApplications && (stopped.includes(goal) || isBeingChanged(goal)),
@@ -115,8 +124,8 @@ export async function startApplications(stage: StageRun, toPublish = stage.goals
 
 /** Makes the last contact with a Region that has just accepted a login. See `shareKeysAgain`. */
 export async function confirmKeys(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const error = await orError(shareKeysAgain(stage, goal))
-  stage.progress.lastContact.set(goal.region.name, error ?? null)
+  const error = await catchExpected(shareKeysAgain(stage, goal))
+  stage.progress.lastProbe.set(goal.region.name, error ?? null)
   if (error) throw error
 }
 
@@ -145,12 +154,12 @@ async function restart(stage: StageRun, goal: RegionGoal): Promise<void> {
   if (!progress.needNoRestart.has(region)) {
     await prepareStart(stage, goal)
     // Applications can lock their user as they start, so only a later login shows that they work.
-    progress.lastContact.delete(region)
-    const { wasInterrupted } = family.operator
-    let error = await orError(runHook(stage, 'after-change', goal))
+    progress.lastProbe.delete(region)
+    const { wasInterrupted } = family.io
+    let error = await catchExpected(runHook(stage, 'after-change', goal))
     // Ctrl-C reaches the hook too, and has probably ended it.
-    if (error instanceof HookFailure && family.operator.wasInterrupted && !wasInterrupted)
-      error = await orError(runHook(stage, 'after-change', goal))
+    if (error instanceof HookFailure && family.io.wasInterrupted && !wasInterrupted)
+      error = await catchExpected(runHook(stage, 'after-change', goal))
     if (error) throw error
     progress.needNoRestart.add(region)
     if (family.settings.hooks['after-change']) progress.restarted.push(region)
@@ -164,8 +173,8 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
   const region = goal.region.name
   const scope = {
     region,
-    users: slotsOf(family.settings).map(
-      (slot) => credentialFor(slot, goal.credentials)?.user ?? slot[0],
+    users: appIdentitiesOf(family.settings).map(
+      (appIdentity) => credentialFor(appIdentity, goal.credentials)?.user ?? appIdentity[0],
     ),
     // Without a stored password, `password get` must fail in the hook, and not give a wrong one.
     generation: goal.isUnstored ? 'none' : goal.generation.id,
@@ -176,7 +185,7 @@ async function runHook(stage: StageRun, name: HookName, goal: RegionGoal): Promi
   stage.progress.needNoRestart.delete(region)
   try {
     // Signing in for the hook may need AWS.
-    await retries.keepTrying(region, async (isRepeated) => {
+    await retries.withBackoff(region, async (isRepeated) => {
       if (isRepeated) await leases.confirm([region])
       await inPhase(stage, { phase: name, region }, () => family.runHook(name, scope))
     })

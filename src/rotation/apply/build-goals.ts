@@ -1,16 +1,16 @@
 // Builds each Region's goal: which passwords to set, and whether applications must stop. Unlike the
 // plan, this phase has the leases and the passwords that a person gave, and it tries logins.
 
-import { waitForAll } from '../../core/errors/errors.js'
+import { settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import type { LoginGuard, LoginResult } from '../../family/logins/login-guard.js'
 import { isRefusing, isStopped } from '../../family/regions/condition.js'
-import { credentialsSetByHand, publishedCredentials } from '../../family/regions/region.js'
+import { driftedCredentials, publishedCredentials } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   credentialsOf,
-  fillsAllSlots,
+  hasAllCredentials,
   includesCredential,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
@@ -26,9 +26,9 @@ import {
 } from '../../family/state/history.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
-  type Choice,
   type ConfirmedCredential,
   conditionInChange,
+  type DesiredPasswords,
   type GivenPasswords,
   mustStop,
   storedHistory,
@@ -61,7 +61,7 @@ interface LeasedPlan extends Plan {
 }
 
 /** What the kind of change has chosen, and the current passwords that it has confirmed for that. */
-interface ConfirmedChoice extends Choice {
+interface ConfirmedChoice extends DesiredPasswords {
   readonly confirmed: readonly ConfirmedCredential[]
 }
 
@@ -87,7 +87,7 @@ export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promi
   kind.requireReady(plan, given)
   const confirmed = await kind.confirmCurrent(plan, given)
   let choice = { ...kind.choose(plan, given, confirmed), confirmed }
-  const tried = await waitForAll(
+  const tried = await settleAll(
     plan.regions.map(async (planned) => ({
       planned,
       published: await tryPublished(plan, planned, choice),
@@ -101,7 +101,7 @@ export async function buildGoals(plan: LeasedPlan, given: GivenPasswords): Promi
   for (const { planned, published } of tried) {
     const generation = choice.byRegion.get(planned.region.name)
     const wasExamined = planned.expected.length > 0
-    if (generation && wasExamined && !kind.leavesAlone(plan, planned, choice)) {
+    if (generation && wasExamined && !kind.needsNoChange(plan, planned, choice)) {
       choice = { ...choice, history: withOwnPasswords(plan, planned, published, choice.history) }
       goals.push(goalOf(plan, planned, generation, published, choice))
     }
@@ -159,7 +159,7 @@ async function tryLogins(
     for (const credential of toTry)
       results.push({ cluster, credential, ...(await guard.tryPassword(cluster, credential)) })
   }
-  const isAccepted = fillsAllSlots(settings, toTry) && results.every((one) => one.isAccepted)
+  const isAccepted = hasAllCredentials(settings, toTry) && results.every((one) => one.isAccepted)
   return { credentials, isAccepted, results }
 }
 
@@ -175,7 +175,7 @@ function withOwnPasswords(
   history: History,
 ): History {
   if (!isAccepted || clusters.length === 0 || generationWith(history, credentials)) return history
-  if (credentialsSetByHand(settings, region, history).length > 0) return history
+  if (driftedCredentials(settings, region, history).length > 0) return history
   return withGeneration(history, newGeneration(credentials, 'given', clock.now()))
 }
 
@@ -194,7 +194,7 @@ function goalOf(
   // Without a secret, applications get an adopted password only through the hooks. So they must
   // stop and restart even if the HSMs have that password already.
   const delivered = publishedCredentials(settings, region)
-  const tried = published.isAccepted ? { ...planned, contact: 'accepted' as const } : planned
+  const tried = published.isAccepted ? { ...planned, probe: 'accepted' as const } : planned
   const mayHaveAnother = delivered.length > 0 || !published.isAccepted
   const needsDelivery = mayHaveAnother && mustStop(plan, tried, delivered, credentials)
   const losesService = needsDelivery || mustStop(plan, tried, published.credentials, credentials)
@@ -239,7 +239,7 @@ function publishedGenerationId(
   { family: { settings } }: LeasedPlan,
   { region, clusters }: RegionPlan,
   { credentials, isAccepted }: PublishedCredentials,
-  { history, adopted }: Choice,
+  { history, adopted }: DesiredPasswords,
 ): string | null {
   const { lastPublished } = region.state.document
   const isRecorded = includesCredentials(

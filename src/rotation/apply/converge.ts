@@ -1,14 +1,14 @@
 import {
+  catchExpected,
   hasCode,
   LockstepError,
-  orError,
+  settleAll,
   throwIfInterrupted,
-  waitForAll,
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { typedCredentials } from '../../family/context/given-passwords.js'
 import { LoginGuard } from '../../family/logins/login-guard.js'
-import type { EvidenceByRegion } from '../../family/regions/condition.js'
+import type { ObservationsByRegion } from '../../family/regions/condition.js'
 import { isStopped } from '../../family/regions/condition.js'
 import { requireChangeable } from '../../family/regions/targets.js'
 import { mergeFindings } from '../../family/results/findings.js'
@@ -29,15 +29,15 @@ import type { RegionGoal } from './goal.js'
 import { wasStopped } from './goal.js'
 import {
   bake,
-  evidenceOfRun,
   hasFreshLogin,
   noteFailure,
+  observationsOfRun,
   requireStillWorking,
 } from './health-checks.js'
 import { setInactiveUsers, shareKeys } from './keys.js'
 import { Leases } from './leases.js'
 import { Retries } from './retries.js'
-import { finishWayBack } from './returning-regions.js'
+import { finishRejoin } from './returning-regions.js'
 import { beginStage, inPhase, isBeingChanged, newProgress, type Run, type StageRun } from './run.js'
 import { clustersOf, reconnect, refreshClusters, setPasswords } from './set-passwords.js'
 import {
@@ -56,7 +56,7 @@ export interface ConvergeResult
     ChangeResult,
     'error' | 'findings' | 'stopped' | 'restarted' | 'converged' | 'undone'
   > {
-  readonly seen: EvidenceByRegion
+  readonly seen: ObservationsByRegion
   /** The Regions whose leases couldn't be released, with their errors. */
   readonly unreleased: ReadonlyMap<RegionName, LockstepError>
 }
@@ -74,13 +74,13 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
     const run = await inPhase(plan, { phase: 'prepare' }, () =>
       prepare(plan, given, leases, retries),
     )
-    const pause = (await orError(carryOut(run))) ?? null
+    const pause = (await catchExpected(runStages(run))) ?? null
     const unreleased = await recordRelease(run, pause)
     const [notRecorded = null] = unreleased.values()
     return {
       error: pause ?? notRecorded,
       findings: mergeFindings([run.progress]),
-      seen: evidenceOfRun(run),
+      seen: observationsOfRun(run),
       stopped: regionNames(run.regions.filter(isStopped)).filter(
         (name) => !run.progress.needNoRestart.has(name),
       ),
@@ -92,7 +92,7 @@ export async function converge(plan: Plan, given: GivenPasswords): Promise<Conve
   } finally {
     // The leases are still held only if `prepare` has failed, or after a bug.
     await leases.release()
-    plan.family.operator.report({ type: 'change-ended' })
+    plan.family.io.report({ type: 'change-ended' })
   }
 }
 
@@ -118,7 +118,7 @@ async function prepare(
     plan.regions.map(({ region, expected }) => ({ region, credentials: expected })),
   )
   // The run that had the leases before may have written a secret since the plan was made.
-  await waitForAll(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
+  await settleAll(regions.flatMap(({ secrets }) => secrets).map((secret) => secret.refresh()))
 
   // `buildGoals` tries the password that each Region's applications have, so that applications that
   // work needn't stop.
@@ -155,7 +155,7 @@ function openAdminSessions(plan: Plan): void {
 /**
  * Runs the stages in order. A stage begins only once the previous stage's applications work again.
  */
-async function carryOut(run: Run): Promise<void> {
+async function runStages(run: Run): Promise<void> {
   const { family, kind, stages } = run
   await recordDecision(run)
   for (const [index, goals] of stages.entries()) {
@@ -165,7 +165,7 @@ async function carryOut(run: Run): Promise<void> {
     const runningBefore = regionNames(
       goals.filter((goal) => goal.clusters.length > 0 && !goal.wasRefusing && !wasStopped(goal)),
     )
-    family.operator.report({
+    family.io.report({
       type: 'stage-started',
       stage: index + 1,
       regions,
@@ -177,7 +177,7 @@ async function carryOut(run: Run): Promise<void> {
 
     // A signal can fail the first half of a stage. What follows gets the applications running
     // again, with the old password or the new one, so a signal has to wait for that.
-    const failure = await orError(stopAndSet(stage))
+    const failure = await catchExpected(stopAndSet(stage))
     if (failure) {
       noteFailure(stage, failure)
       await family.uninterrupted(() => undoOrThrow(stage, failure))
@@ -185,20 +185,20 @@ async function carryOut(run: Run): Promise<void> {
       await family.uninterrupted(() => startApplications(stage))
       await bakeAndEnd(stage)
     }
-    family.operator.report({ type: 'stage-ended', undone: failure !== undefined })
+    family.io.report({ type: 'stage-ended', undone: failure !== undefined })
     if (failure && (!kind.onlyRestoresService || failure.code === 'INTERRUPTED')) throw failure
   }
   if (stages.length > 1) {
-    throwIfInterrupted(family.operator.signal)
+    throwIfInterrupted(family.io.signal)
     await run.leases.confirmAllNow()
     await requireStillWorking(run, stages.slice(0, -1).flat())
   }
-  await finishWayBack(run)
+  await finishRejoin(run)
 }
 
 /** Throws if the run should pause before the stage of these Regions, while nothing is stopped. */
 function requireNoPause({ family, request }: Run, goals: readonly RegionGoal[]): void {
-  throwIfInterrupted(family.operator.signal)
+  throwIfInterrupted(family.io.signal)
   if (request.pauseBefore && regionNames(goals).includes(request.pauseBefore))
     throw new LockstepError('PAUSE_REQUESTED', `you asked to pause before ${request.pauseBefore}`)
   requireNoBlockerElsewhere(request, goals)
@@ -224,13 +224,13 @@ async function prepareLaterStage(stage: StageRun): Promise<void> {
     // Ask AWS before logging in. If a Region is lost, AWS times out much sooner than a login does.
     await leases.confirmAllNow()
     const earlier = stage.progress.ended.filter((goal) => !hasFreshLogin(stage, goal))
-    await waitForAll<unknown>([
+    await settleAll<unknown>([
       requireStillWorking(stage, earlier),
       refreshClusters(stage).catch(failStage),
     ])
   }
 
-  await waitForAll<unknown>([checkRegions(), sessions.closeBroken(clustersOf(goals), family.clock)])
+  await settleAll<unknown>([checkRegions(), sessions.closeBroken(clustersOf(goals), family.clock)])
   await writer.logInAdmins(clustersOf(goals)).catch(failStage)
   await renewCredentials(stage, goals)
   // The admin's login may have waited a long time for a signature, so check the leases again.
@@ -248,7 +248,7 @@ async function stopAndSet(stage: StageRun): Promise<void> {
   await stopAndTestSessions(stage, stage.goals)
   // This comes first, since a cluster that is verified no longer counts as started from a backup.
   await setInactiveUsers(stage)
-  const failure = await orError(setPasswords(stage))
+  const failure = await catchExpected(setPasswords(stage))
   if (failure) await stopAndRetry(stage, failure)
   await shareKeys(stage)
 }
@@ -270,7 +270,7 @@ async function stopAndTestSessions(stage: StageRun, goals: readonly RegionGoal[]
   const { approvers, adminMfa } = family.settings.signers
   const role = approvers.length > 0 || adminMfa.length > 0 ? undefined : 'admin'
   const wasBroken = await sessions.closeBroken(clustersOf(stage.goals), family.clock, role)
-  throwIfInterrupted(family.operator.signal)
+  throwIfInterrupted(family.io.signal)
   if (wasBroken) await reconnect(stage)
 }
 
@@ -311,7 +311,7 @@ async function bakeAndEnd(stage: StageRun): Promise<void> {
     if (failure) throw failure
     await bake(stage, bakeTimeMs)
     // Applications that read the secret by themselves have switched users only meanwhile.
-    await waitForAll(started.map((goal) => confirmKeys(stage, goal)))
+    await settleAll(started.map((goal) => confirmKeys(stage, goal)))
   }
   await recordEnd(stage, started)
   stage.progress.ended.push(...started)

@@ -2,15 +2,15 @@
 // contact with a Region's HSMs decides whether the Region is said to work.
 
 import {
+  catchExpected,
   type ErrorCode,
   hasCode,
   LockstepError,
-  orError,
-  waitForAll,
+  settleAll,
 } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
-import type { Evidence, EvidenceByRegion } from '../../family/regions/condition.js'
+import type { ObservationsByRegion, RegionObservation } from '../../family/regions/condition.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
@@ -42,9 +42,11 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
     listActiveClusters(run, goal),
     sessions.closeBroken(goal.clusters, family.clock, 'user'),
   ])
-  const result = await orError(waitForAll(clusters.map((cluster) => writer.verifyAgain(cluster))))
+  const result = await catchExpected(
+    settleAll(clusters.map((cluster) => writer.verifyAgain(cluster))),
+  )
   const error = result instanceof LockstepError ? result : null
-  if (error?.code !== 'INTERRUPTED') progress.lastContact.set(goal.region.name, error)
+  if (error?.code !== 'INTERRUPTED') progress.lastProbe.set(goal.region.name, error)
   if (error) throw error
 }
 
@@ -53,14 +55,14 @@ export async function logInAgain(run: Run, goal: RegionGoal): Promise<void> {
  * since, or an application that was slow to restart may have locked the user with the old password.
  */
 export async function requireStillWorking(run: Run, goals: readonly RegionGoal[]): Promise<void> {
-  await waitForAll(goals.map((goal) => logInAgain(run, goal)))
+  await settleAll(goals.map((goal) => logInAgain(run, goal)))
 }
 
 /** Tells whether a Region has just accepted its passwords, and nothing has cast doubt on that. */
 export function hasFreshLogin({ family, writer, progress }: Run, goal: RegionGoal): boolean {
   const at = writer.verifiedAt(goal.clusters.flatMap(({ targets }) => targets)) ?? 0
   const isFresh = family.clock.now() - at < LOGIN_IS_FRESH_MS
-  return isFresh && progress.lastContact.get(goal.region.name) === null
+  return isFresh && progress.lastProbe.get(goal.region.name) === null
 }
 
 /**
@@ -73,7 +75,7 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
   const end = family.clock.now() + limitMs
   async function watch(): Promise<boolean> {
     if (family.clock.now() >= end) return true
-    await waitForAll([...progress.ended, ...goals].map((goal) => requireUnlocked(stage, goal)))
+    await settleAll([...progress.ended, ...goals].map((goal) => requireUnlocked(stage, goal)))
     return false
   }
 
@@ -90,10 +92,10 @@ export function bake(stage: StageRun, limitMs: number): Promise<void> {
 /** Logs in again, but lets a Region pass that doesn't answer just now. */
 export async function requireUnlocked(stage: StageRun, goal: RegionGoal): Promise<void> {
   // A run that has taken over may have set another password, and the login would count as failed.
-  const unconfirmed = await orError(stage.leases.confirm([goal.region.name]))
+  const unconfirmed = await catchExpected(stage.leases.confirm([goal.region.name]))
   if (unconfirmed?.code === 'IN_USE') throw unconfirmed
   if (unconfirmed) return
-  const error = await orError(logInAgain(stage, goal))
+  const error = await catchExpected(logInAgain(stage, goal))
   if (error && !hasCode(error, ...NO_ANSWER)) throw error
 }
 
@@ -106,16 +108,16 @@ export function noteFailure({ goals, leases, progress }: StageRun, error: unknow
   if (!(error instanceof LockstepError)) return
   if (!hasCode(error, ...NO_ANSWER) && !leases.hasInFlightWrite) return
   const named = error instanceof HsmFailure ? [error.where.region] : []
-  for (const region of [...regionNames(goals), ...named]) progress.lastContact.set(region, error)
+  for (const region of [...regionNames(goals), ...named]) progress.lastProbe.set(region, error)
 }
 
 /**
  * Returns what a run has seen of each Region. The plan's listings are left out, since they may show
  * a locked user that the run has unlocked.
  */
-export function evidenceOfRun({ regions, progress }: Run): EvidenceByRegion {
-  function contactWith(name: RegionName): Evidence['contact'] {
-    const error = progress.lastContact.get(name)
+export function observationsOfRun({ regions, progress }: Run): ObservationsByRegion {
+  function probeOf(name: RegionName): RegionObservation['probe'] {
+    const error = progress.lastProbe.get(name)
     if (error === null) return 'accepted'
     const isOwn = error instanceof HsmFailure && error.where.region === name
     return isOwn && error.code === 'HSM_UNREACHABLE' ? 'unreachable' : undefined
@@ -124,7 +126,7 @@ export function evidenceOfRun({ regions, progress }: Run): EvidenceByRegion {
   return new Map(
     regionNames(regions).map((name) => {
       const lacksKeys = progress.findings.some(({ region }) => region === name)
-      return [name, { contact: contactWith(name), lacksKeys }]
+      return [name, { probe: probeOf(name), lacksKeys }]
     }),
   )
 }

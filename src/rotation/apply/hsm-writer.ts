@@ -1,11 +1,11 @@
-import { cached } from '../../core/collections.js'
-import { hasCode, LockstepError, Message, Quotation, waitForAll } from '../../core/errors/errors.js'
+import { getOrCreate } from '../../core/collections.js'
+import { hasCode, LockstepError, Message, Quotation, settleAll } from '../../core/errors/errors.js'
 import type { HsmId, RegionName } from '../../core/ids.js'
 import { waitFor } from '../../core/io/wait.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
 import { findUser, formatUser, type HsmUserRef } from '../../core/model/hsm-user.js'
 import type { Credential } from '../../core/model/password.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { type FailedLogin, hasRefused, refusedError } from '../../family/logins/login.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
@@ -15,10 +15,10 @@ import { type RegionState, setUserRecord, userRecord } from '../../family/state/
 import { wasVerified } from '../../family/state/history.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
 import {
-  type CommandResult,
   type HsmSession,
   isRefusedAsLoggedIn,
   type TokenKey,
+  type UtilityResult,
   type WriteOptions,
 } from '../../hsm/api/hsm-client.js'
 import type { SessionPool } from '../../hsm/api/session-pool.js'
@@ -48,7 +48,7 @@ interface Write {
   readonly credential: Credential
 }
 
-type WriteFailure = Exclude<CommandResult, { kind: 'done' }>
+type WriteFailure = Exclude<UtilityResult, { kind: 'done' }>
 
 /** Sets passwords on HSMs, and verifies each by a login. The methods throw `LockstepError`. */
 export class HsmWriter {
@@ -64,7 +64,7 @@ export class HsmWriter {
 
   /** @param goals the Regions' goals, in the order in which they will be set */
   constructor(
-    protected readonly family: OpenFamily,
+    protected readonly family: FamilyContext,
     private readonly goals: readonly RegionGoal[],
     protected readonly sessions: SessionPool,
     protected readonly guard: LoginGuard,
@@ -108,12 +108,12 @@ export class HsmWriter {
    * failed login.
    */
   async logInAdmins(clusters: readonly ActiveClusterWithState[]): Promise<void> {
-    await waitForAll(clusters.map((cluster) => this.#connect(cluster)))
+    await settleAll(clusters.map((cluster) => this.#connect(cluster)))
     const origins = clusters.filter((one) =>
       clusters.some((other) => other !== one && this.#syncSourceOf(other) === one),
     )
     for (const cluster of [...clusters.slice(0, 1), ...origins]) await this.#logInAdmin(cluster)
-    await waitForAll(clusters.map((cluster) => this.#logInAdmin(cluster)))
+    await settleAll(clusters.map((cluster) => this.#logInAdmin(cluster)))
   }
 
   /**
@@ -135,7 +135,7 @@ export class HsmWriter {
     const [first] = this.unverifiedTargets(clusters)
     if (first === undefined) return
     await this.setTargets({ ...first, targets: this.firstTargets(first) })
-    await waitForAll(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
+    await settleAll(this.unverifiedTargets(clusters).map((rest) => this.setTargets(rest)))
   }
 
   /** Sets and verifies a password that isn't part of the cluster's goal. */
@@ -300,10 +300,10 @@ export class HsmWriter {
    * `repair --restart` finds an application that would block the next rotation.
    */
   #warnIfNotStopped({ cluster, target, credential }: Write): void {
-    const { settings, operator } = this.family
+    const { settings, io } = this.family
     if (!this.goalOf(cluster).stops || !settings.hooks['before-change']) return
     const message = `${credential.user.name} is still logged in on ${formatTarget(target)} after before-change. That would block a new password.`
-    operator.report({ type: 'warning', message })
+    io.report({ type: 'warning', message })
   }
 
   /** Sets the password, and creates the user if the target lacks it. Returns null for success. */
@@ -354,9 +354,9 @@ export class HsmWriter {
   async #send(
     write: Write,
     regions: readonly RegionName[],
-    send: (options: WriteOptions) => Promise<CommandResult>,
+    send: (options: WriteOptions) => Promise<UtilityResult>,
   ): Promise<WriteFailure | null> {
-    const { operator, clock } = this.family
+    const { io, clock } = this.family
     const { target, credential } = write
     await this.guard.awaitLogout(target.clusterId)
     let sentAt: number | undefined
@@ -366,8 +366,8 @@ export class HsmWriter {
           await this.leases.confirm(regions)
           sentAt = clock.now()
           this.#sent.add(`${target.id} ${formatUser(credential.user)}`)
-          cached(this.#approvedBy, target.id, () => []).push(...approvedBy)
-          operator.report({
+          getOrCreate(this.#approvedBy, target.id, () => []).push(...approvedBy)
+          io.report({
             type: 'write',
             command,
             user: formatUser(credential.user),
@@ -390,7 +390,7 @@ export class HsmWriter {
   ): Promise<FailedLogin | null> {
     const failure = await this.guard.verifyLogin(cluster, target, credential)
     if (failure === null)
-      this.family.operator.report({
+      this.family.io.report({
         type,
         user: formatUser(credential.user),
         ...locationOf(target),
@@ -403,7 +403,7 @@ export class HsmWriter {
     const session = await this.#adminSession(cluster)
     if (this.#loggedIn.has(session)) return session
     // This reads `admin-state` from AWS. A try that failed may have left the admin logged in.
-    await this.retries.keepTrying(cluster.region, async (isRepeated) => {
+    await this.retries.withBackoff(cluster.region, async (isRepeated) => {
       if (isRepeated) await session.logout()
       await this.guard.logInAdmin(session, cluster)
     })
@@ -421,7 +421,7 @@ export class HsmWriter {
    */
   async #connect(cluster: ActiveClusterWithState): Promise<void> {
     const quorum = this.#adminSession(cluster).then((admin) => admin.quorum(cluster.targets[0]))
-    await waitForAll<unknown>([quorum, this.sessions.get('user', cluster.targets)])
+    await settleAll<unknown>([quorum, this.sessions.get('user', cluster.targets)])
   }
 
   /**
@@ -453,7 +453,7 @@ export class HsmWriter {
 }
 
 function writeError(
-  { settings }: OpenFamily,
+  { settings }: FamilyContext,
   { target, credential }: Write,
   failure: WriteFailure,
 ): LockstepError {

@@ -1,17 +1,17 @@
 // With `alternate`, applications switch to another user, who needs the same keys.
 
 import {
+  catchExpected,
   type Detail,
   hasCode,
   LockstepError,
   Message,
-  orError,
   Quotation,
-  waitForAll,
+  settleAll,
 } from '../../core/errors/errors.js'
 import { formatCluster } from '../../core/model/cluster.js'
 import type { Credential } from '../../core/model/password.js'
-import { counted, formatList } from '../../core/text/format.js'
+import { formatList, pluralize } from '../../core/text/format.js'
 import { keysDetail } from '../../family/keys/key-findings.js'
 import { isPublic, verifiedCredentials } from '../../family/keys/keys.js'
 import { shareOwnKeys } from '../../family/keys/share-keys.js'
@@ -55,7 +55,7 @@ async function setInactiveUser(
   if (isSuspect)
     return noteNotSet("Another cluster refuses its newest one, so lockstep didn't set that.")
   const set = () => stage.writer.setOtherUser(cluster, credential)
-  const error = await orError(inPhase(stage, { phase: 'set' }, set))
+  const error = await catchExpected(inPhase(stage, { phase: 'set' }, set))
   if (error === undefined) return recordInactive(stage, goal, inactive)
   if (hasCode(error, 'IN_USE', 'INTERRUPTED')) throw error
   noteNotSet(...error.text.lines)
@@ -78,7 +78,7 @@ export async function shareKeys(stage: StageRun): Promise<void> {
       if (error && isRotation && isSwitching && error.code !== 'LOGIN_REFUSED') throw error
     }
   }
-  await waitForAll(goals.map(shareIn))
+  await settleAll(goals.map(shareIn))
 }
 
 /**
@@ -160,13 +160,13 @@ async function shareOnCluster(
   const credential = formerCredential(stage, goal, cluster)
   if (next === undefined || credential === undefined) return null
   const sharing = {
-    operator: family.operator,
+    io: family.io,
     guard,
     user: next.user,
     listTheirs: () => writer.listKeys(cluster, next),
     beforeSend: () => leases.confirm([cluster.region]),
   }
-  const result = await orError(shareOwnKeys({ cluster, credential }, sharing))
+  const result = await catchExpected(shareOwnKeys({ cluster, credential }, sharing))
   if (result instanceof LockstepError) {
     // An HSM that has only just joined looks the same. The run then pauses, which is safe.
     const isNextRefused = writer.verifiedAt(cluster.targets) === null
@@ -179,7 +179,7 @@ async function shareOnCluster(
   if (unshared.length === 0) return null
   const owners = new Set(unshared.map(({ owner }) => owner ?? 'another user'))
   const message = new Message(
-    `lockstep can't share ${counted(unshared.length, 'key')} of ${formatList([...owners])} with ${next.user.name} on ${formatCluster(cluster)}`,
+    `lockstep can't share ${pluralize(unshared.length, 'key')} of ${formatList([...owners])} with ${next.user.name} on ${formatCluster(cluster)}`,
     keysDetail(unshared),
     ...refusals.map((words) => new Quotation(words)),
   )

@@ -1,17 +1,22 @@
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import pLimit from 'p-limit'
-import { LockstepError, orError, throwIfInterrupted, waitForAll } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  settleAll,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { type Clock, isoTime } from '../../core/io/clock.js'
 import { ownProcessIdentity } from '../../core/os/process-identity.js'
 import { formatList } from '../../core/text/format.js'
-import { ForeignText } from '../../core/text/printable.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import { UntrustedText } from '../../core/text/printable.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import type { Region } from '../../family/regions/region.js'
 import type { Outage, RegionState } from '../../family/state/document.js'
 import { isSameOutage, openOutage } from '../../family/state/outages.js'
-import { type StoredState, TakenOver } from '../../family/state/stored-state.js'
+import { LeaseLostError, type StoredState } from '../../family/state/stored-state.js'
 import { inFlightOnTaking, withInFlightWrite } from '../plan/in-flight-writes.js'
 import type { Retries } from './retries.js'
 
@@ -37,7 +42,7 @@ export class Leases {
   readonly #held = new Map<RegionName, Lease>()
 
   constructor(
-    private readonly family: OpenFamily,
+    private readonly family: FamilyContext,
     private readonly responseTimeoutMs: number,
     private readonly retries: Retries,
   ) {}
@@ -67,8 +72,8 @@ export class Leases {
   async confirm(regions: readonly RegionName[]): Promise<void> {
     const { retries } = this
     const urgent = regions.filter((region) => retries.isEnabled(region))
-    await waitForAll(
-      urgent.map((one) => retries.keepTrying(one, () => this.#confirmTogether([one]))),
+    await settleAll(
+      urgent.map((one) => retries.withBackoff(one, () => this.#confirmTogether([one]))),
     )
     // That wait may have let another Region's confirmation grow old.
     await this.#confirmTogether(regions)
@@ -82,7 +87,7 @@ export class Leases {
   async confirmForStage(): Promise<void> {
     await this.confirm([...this.#held.keys()])
     if ([...this.#held.values()].some((lease) => lease.hasNewOutage))
-      throw new TakenOver('IN_USE', `a failover has taken over ${this.family.settings.name}`)
+      throw new LeaseLostError('IN_USE', `a failover has taken over ${this.family.settings.name}`)
   }
 
   async #confirmTogether(regions: readonly RegionName[]): Promise<void> {
@@ -96,9 +101,9 @@ export class Leases {
         const message = `the state in ${formatList(regions, 'or')} answers too slowly to rule out another run`
         throw new LockstepError('AWS_UNREACHABLE', message)
       }
-      await waitForAll(leases.map((lease) => lease.confirmSince(clock.now() - SHARED_FOR_MS)))
+      await settleAll(leases.map((lease) => lease.confirmSince(clock.now() - SHARED_FOR_MS)))
     }
-    throwIfInterrupted(this.family.operator.signal)
+    throwIfInterrupted(this.family.io.signal)
   }
 
   /**
@@ -107,7 +112,7 @@ export class Leases {
    * @throws {LockstepError} `IN_USE`, or the error of a Region that doesn't answer
    */
   async confirmAllNow(): Promise<void> {
-    await waitForAll([...this.#held.values()].map((lease) => lease.confirmNow()))
+    await settleAll([...this.#held.values()].map((lease) => lease.confirmNow()))
   }
 
   /**
@@ -126,9 +131,9 @@ export class Leases {
 
   /** Writes `inFlight` in those of these Regions in which a write got no answer. */
   async recordInFlightWrites(regions: readonly RegionName[]): Promise<void> {
-    await waitForAll(
+    await settleAll(
       regions.map((region) =>
-        this.retries.keepTrying(region, () => this.#leaseOf(region).recordInFlightWrite()),
+        this.retries.withBackoff(region, () => this.#leaseOf(region).recordInFlightWrite()),
       ),
     )
   }
@@ -146,7 +151,7 @@ export class Leases {
     this.#held.clear()
     const results = await Promise.all(
       held.map(async ([region, lease]) => {
-        const error = await orError(lease.release((draft) => change?.(draft, region)))
+        const error = await catchExpected(lease.release((draft) => change?.(draft, region)))
         return error ? [[region, error] as const] : []
       }),
     )
@@ -232,7 +237,7 @@ class Lease {
       await this.clock.wait(60_000, signal)
       if (signal.aborted) return
       // Ignore a failure here. The next `confirm` tries again, and throws.
-      if (this.#isRenewalDue()) await orError(this.confirmNow())
+      if (this.#isRenewalDue()) await catchExpected(this.confirmNow())
     }
   }
 
@@ -259,7 +264,7 @@ class Lease {
   #extend(draft: RegionState): void {
     const until = this.clock.now() + LEASE_MS + this.responseTimeoutMs
     draft.lease = {
-      holder: new ForeignText(this.holder),
+      holder: new UntrustedText(this.holder),
       until: isoTime(until),
       process: ownProcessIdentity(),
     }

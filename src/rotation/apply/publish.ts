@@ -1,8 +1,8 @@
-import { hasCode, LockstepError, waitForAll } from '../../core/errors/errors.js'
+import { hasCode, LockstepError, settleAll } from '../../core/errors/errors.js'
 import { waitFor } from '../../core/io/wait.js'
 import type { Credential } from '../../core/model/password.js'
 import { formatList } from '../../core/text/format.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { credentialFor, includesCredentials } from '../../family/secrets/credentials.js'
 import type { PublishedSecret } from '../../family/secrets/published-secret.js'
 import type { RegionGoal } from './goal.js'
@@ -17,17 +17,17 @@ export async function publish(stage: StageRun, goal: RegionGoal): Promise<void> 
   const { retries, leases, progress } = stage
   const { region, credentials, published } = goal
   // Another tool may have edited a secret's other keys since the run began.
-  const refresh = () => waitForAll(region.secrets.map((secret) => secret.refresh()))
-  await retries.keepTrying(region.name, refresh)
+  const refresh = () => settleAll(region.secrets.map((secret) => secret.refresh()))
+  await retries.withBackoff(region.name, refresh)
   const outdated = region.secrets.filter((secret) => !secret.hasOneOf(credentials))
   if (outdated.length === 0 && includesCredentials(published, credentials)) return
 
   await recordPublish(stage, goal)
   progress.needNoRestart.delete(region.name)
-  await retries.keepTrying(region.name, async (isRepeated) => {
+  await retries.withBackoff(region.name, async (isRepeated) => {
     // A put that got no answer may have arrived all the same.
     if (isRepeated) await refresh()
-    await waitForAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
+    await settleAll(outdated.map((secret) => publishSecret(stage, secret, credentials)))
   })
   // Or it may still arrive, after the change has ended here.
   await leases.recordInFlightWrites([region.name])
@@ -39,14 +39,14 @@ async function publishSecret(
   credentials: readonly Credential[],
 ): Promise<void> {
   const { name, scope, label } = published.secret
-  const credential = credentialFor(published.slot, credentials)
+  const credential = credentialFor(published.appIdentity, credentials)
   if (credential === undefined || published.hasOneOf(credentials)) return
   await leases.confirm([scope.region])
   try {
     const leftovers = await published.put(credential)
     if (leftovers.length > 0) {
       const message = `In ${label}, the previous password is still part of ${formatList(leftovers)}.`
-      family.operator.report({ type: 'warning', message })
+      family.io.report({ type: 'warning', message })
     }
     await awaitCredential(family, published, credential)
   } catch (error) {
@@ -55,7 +55,7 @@ async function publishSecret(
     if (!hasCode(error, 'AWS_DENIED')) leases.noteInFlightWrite(scope.region, family.clock.now())
     throw error
   }
-  family.operator.report({ type: 'published', region: scope.region, secret: name })
+  family.io.report({ type: 'published', region: scope.region, secret: name })
 }
 
 /**
@@ -63,7 +63,7 @@ async function publishSecret(
  * earlier would get the old password, and lock the user with it.
  */
 async function awaitCredential(
-  family: OpenFamily,
+  family: FamilyContext,
   published: PublishedSecret,
   credential: Credential,
 ): Promise<void> {

@@ -8,7 +8,7 @@ import { readCredentials } from '../../family/context/given-passwords.js'
 import { readAdminPasswords, requireNoAdminPassword } from '../../family/logins/admin-state.js'
 import { includesCredentials } from '../../family/secrets/credentials.js'
 import { type GivenPasswords, storedHistory } from '../model/change-context.js'
-import { publishedInSituation } from '../model/current-passwords.js'
+import { allPublishedCredentials } from '../model/current-passwords.js'
 import { expectedStages, type Plan } from '../plan/plan.js'
 
 /**
@@ -67,7 +67,7 @@ function requireUnused(plan: Plan, { current, next }: GivenPasswords): void {
   )
   const used = [
     ...stored,
-    ...[...current, ...publishedInSituation(plan)].map(({ password }) => password),
+    ...[...current, ...allPublishedCredentials(plan)].map(({ password }) => password),
   ]
   const reused = next.find(({ password }) => used.some((one) => one.equals(password)))
   if (reused === undefined) return

@@ -1,8 +1,13 @@
 import { isTransient } from '../../aws/errors.js'
-import { LockstepError, Message, orError, throwIfInterrupted } from '../../core/errors/errors.js'
+import {
+  catchExpected,
+  LockstepError,
+  Message,
+  throwIfInterrupted,
+} from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { formatDuration } from '../../core/text/format.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 
 /** No repetition begins later than this after the first try began. */
 export const KEEP_TRYING_MS = 5 * 60_000
@@ -24,7 +29,7 @@ const LONGEST_PAUSE_MS = 15_000
 export class Retries {
   readonly #regions = new Set<RegionName>()
 
-  constructor(private readonly family: OpenFamily) {}
+  constructor(private readonly family: FamilyContext) {}
 
   /** From now on, repeats the work in these Regions, since stopped applications are waiting for it. */
   enable(regions: readonly RegionName[]): void {
@@ -45,17 +50,17 @@ export class Retries {
    * @param work must confirm the lease itself if it needs one, since minutes may have passed
    * @throws {LockstepError} the last error, or `INTERRUPTED`
    */
-  async keepTrying<T>(
+  async withBackoff<T>(
     region: RegionName,
     work: (isRepeated: boolean) => Promise<T>,
-    { limitMs = KEEP_TRYING_MS, mayPass = isTransient } = {},
+    { limitMs = KEEP_TRYING_MS, isRetryable = isTransient } = {},
   ): Promise<T> {
     const { clock } = this.family
     const startedAt = clock.now()
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
-      const result = await orError(work(pauseMs > FIRST_PAUSE_MS))
+      const result = await catchExpected(work(pauseMs > FIRST_PAUSE_MS))
       if (!(result instanceof LockstepError)) return result
-      if (!mayPass(result)) throw result
+      if (!isRetryable(result)) throw result
       const spentMs = clock.now() + pauseMs - startedAt
       // A Region that is lost holds up the others of its stage, so it's waited for only once.
       if (spentMs > KEEP_TRYING_MS) this.disable([region])
@@ -69,14 +74,14 @@ export class Retries {
    * @throws {LockstepError} `INTERRUPTED`
    */
   async pauseAfter({ code, text }: LockstepError, pauseMs: number): Promise<void> {
-    const { clock, operator } = this.family
+    const { clock, io } = this.family
     const message = new Message(
       `${text.headline}. lockstep tries again in ${formatDuration(pauseMs)}.`,
       code === 'AWS_UNREACHABLE' &&
         "If the Region is lost, don't wait: fail over from another terminal.",
     )
-    operator.report({ type: 'warning', message })
-    await clock.wait(pauseMs, operator.signal)
-    throwIfInterrupted(operator.signal)
+    io.report({ type: 'warning', message })
+    await clock.wait(pauseMs, io.signal)
+    throwIfInterrupted(io.signal)
   }
 }

@@ -1,33 +1,33 @@
-// The two points at which a run calls its kind's `WayBack`.
+// The two points at which a run calls its kind's `RejoinHandler`.
 
 import { hasCode } from '../../core/errors/errors.js'
 import { isStopped } from '../../family/regions/condition.js'
 import { publishedCredentials } from '../../family/regions/region.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
-import type { RegionAccess, RunAccess } from '../model/change-kind.js'
+import type { RegionSnapshot, RejoinContext } from '../model/change-kind.js'
 import { regionNames } from '../plan/stages.js'
 import type { RegionGoal } from './goal.js'
 import { mayBeWritten, type Run, type StageRun } from './run.js'
 
 /** Throws unless a Region whose `after-change` is about to run has all that its applications need. */
 export async function prepareStart(stage: StageRun, goal: RegionGoal): Promise<void> {
-  const { wayBack } = stage.kind
+  const { rejoin } = stage.kind
   const { name } = goal.region
   if (!stage.family.settings.hooks['after-change'] || goal.clusters.length === 0) return
-  if (!wayBack?.returning.includes(name)) return
-  await wayBack.beforeStart(accessTo(stage, goal), name).catch((error) => fail(stage, error))
+  if (!rejoin?.returning.includes(name)) return
+  await rejoin.beforeStart(accessTo(stage, goal), name).catch((error) => fail(stage, error))
 }
 
 /** Completes the return of the lost Regions, if this run is for that. */
-export async function finishWayBack(run: Run): Promise<void> {
-  const findings = await run.kind.wayBack?.finish(accessTo(run)).catch((error) => fail(run, error))
+export async function finishRejoin(run: Run): Promise<void> {
+  const findings = await run.kind.rejoin?.finish(accessTo(run)).catch((error) => fail(run, error))
   run.progress.findings.push(...(findings ?? []))
 }
 
 function fail({ progress }: Run, error: unknown): never {
   // The clusters are listed at once, so others may have failed as well as the one that the error names.
-  if (!hasCode(error, 'KEYS_MISSING')) progress.lastContact.clear()
-  if (error instanceof HsmFailure) progress.lastContact.set(error.where.region, error)
+  if (!hasCode(error, 'KEYS_MISSING')) progress.lastProbe.clear()
+  if (error instanceof HsmFailure) progress.lastProbe.set(error.where.region, error)
   throw error
 }
 
@@ -36,10 +36,10 @@ function fail({ progress }: Run, error: unknown): never {
  * set them, and none while a write may have replaced the published ones.
  * @param starting the goal whose applications are about to start
  */
-function accessTo(run: Run, starting?: RegionGoal): RunAccess {
-  const regions = run.regions.map((listed): RegionAccess => {
+function accessTo(run: Run, starting?: RegionGoal): RejoinContext {
+  const regions = run.regions.map((listed): RegionSnapshot => {
     const { region } = listed
-    const isAccepted = run.progress.lastContact.get(region.name) === null
+    const isAccepted = run.progress.lastProbe.get(region.name) === null
     const begun = run.progress.begun.get(region.name)
     if (begun === undefined) {
       const credentials = isStopped(listed) ? [] : publishedCredentials(run.family.settings, region)

@@ -1,4 +1,4 @@
-import { type LockstepError, orError, waitForAll } from '../../core/errors/errors.js'
+import { catchExpected, type LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { PhaseScope } from '../../core/io/io.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
@@ -51,7 +51,7 @@ interface RunProgress {
    * How the last contact with each Region's HSMs ended: with an error, or with null if they all
    * accepted the applications' password.
    */
-  readonly lastContact: Map<RegionName, LockstepError | null>
+  readonly lastProbe: Map<RegionName, LockstepError | null>
   /** The clusters on which both alternating users see keys, so that no further listing is needed. */
   readonly bothSeeKeys: Set<ClusterId>
   /** What is still wrong with keys, although it hasn't paused the run. */
@@ -80,7 +80,7 @@ export function newProgress(
     needNoRestart: new Set(regionNames(running)),
     restarted: [],
     undone: [],
-    lastContact: new Map(accepting.map((region) => [region, null])),
+    lastProbe: new Map(accepting.map((region) => [region, null])),
     bothSeeKeys: new Set(),
     findings: [],
   }
@@ -99,20 +99,19 @@ export async function inPhase<T>(
   scope: PhaseScope,
   work: () => Promise<T>,
 ): Promise<T> {
-  family.operator.report({ type: 'phase-started', ...scope })
-  const { wasInterrupted } = family.operator
+  family.io.report({ type: 'phase-started', ...scope })
+  const { wasInterrupted } = family.io
   const result = await work().catch((error) => {
     // Ctrl-C ends a hook even while the run holds that signal back.
-    const isCanceled =
-      family.operator.signal.aborted || family.operator.wasInterrupted !== wasInterrupted
-    family.operator.report({
+    const isCanceled = family.io.signal.aborted || family.io.wasInterrupted !== wasInterrupted
+    family.io.report({
       type: 'phase-failed',
       isCanceled,
       ...scope,
     })
     throw error
   })
-  family.operator.report({ type: 'phase-ended', ...scope })
+  family.io.report({ type: 'phase-ended', ...scope })
   return result
 }
 
@@ -129,13 +128,14 @@ export async function inEachRegion(
 ): Promise<void> {
   const remaining = goals.filter((goal) => !stage.failures.has(goal))
   async function workOn(goal: RegionGoal): Promise<void> {
-    const error = await orError(work(goal))
+    const error = await catchExpected(work(goal))
     if (error === undefined) return
     stage.failures.set(goal, error)
     throw error
   }
-  const workOnAll = () => waitForAll(remaining.map(workOn))
-  if (remaining.length > 0) await orError(scope ? inPhase(stage, scope, workOnAll) : workOnAll())
+  const workOnAll = () => settleAll(remaining.map(workOn))
+  if (remaining.length > 0)
+    await catchExpected(scope ? inPhase(stage, scope, workOnAll) : workOnAll())
 }
 
 /**

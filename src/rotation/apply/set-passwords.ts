@@ -1,4 +1,4 @@
-import { LockstepError, orError, waitForAll } from '../../core/errors/errors.js'
+import { catchExpected, LockstepError, settleAll } from '../../core/errors/errors.js'
 import { requireDistinctAddresses } from '../../core/model/cluster.js'
 import {
   type ActiveClusterWithState,
@@ -27,14 +27,14 @@ export function setPasswords(
 ): Promise<void> {
   const { family, leases, kind } = stage
   return inPhase(stage, { phase: 'set' }, async () => {
-    const failure = await orError(setUntilVerified(stage, clusters, relist))
+    const failure = await catchExpected(setUntilVerified(stage, clusters, relist))
     if (failure === undefined) return
-    const isUrgent = kind.hasApplications && !family.operator.signal.aborted
+    const isUrgent = kind.hasApplications && !family.io.signal.aborted
     const isUnanswered = leases.hasInFlightWrite || hasLostConnection(failure)
     if (!isUnanswered || !isUrgent) throw failure
 
     const message = `${failure.text.headline}. lockstep connects again, and tries once more.`
-    family.operator.report({ type: 'warning', message })
+    family.io.report({ type: 'warning', message })
     await setUntilVerified(stage, await reconnect(stage, relist), relist)
   })
 }
@@ -70,7 +70,7 @@ export async function reconnect(
   const { goals, leases, sessions, writer, progress } = stage
   // These Regions count as working again only once they have accepted a login.
   for (const region of [...regionNames(goals), ...writer.sourcesOf(clustersOf(goals))])
-    progress.lastContact.delete(region)
+    progress.lastProbe.delete(region)
   await leases.recordInFlightWrites(regionNames(goals))
   await sessions.close()
   const clusters = await relist(stage)
@@ -85,13 +85,13 @@ export async function reconnect(
  */
 export async function refreshClusters(stage: StageRun): Promise<ActiveClusterWithState[]> {
   const { family, request, sessions, goals, retries } = stage
-  await waitForAll(
+  await settleAll(
     goals.map(async (goal) => {
       const { region } = goal
       // An undo doesn't need this list, so it's soon the faster way to start applications that worked.
       const limitMs = goals.every((one) => canGoBack(stage, one)) ? TRY_BRIEFLY_MS : KEEP_TRYING_MS
       const list = () => family.listClusters(region.name)
-      region.clusters = await retries.keepTrying(region.name, list, { limitMs })
+      region.clusters = await retries.withBackoff(region.name, list, { limitMs })
       goal.clusters = changeableClusters(
         family.settings,
         region,
@@ -118,7 +118,7 @@ export async function listActiveClusters(
   { family, request, sessions }: Run,
   { region, clusters: known }: RegionGoal,
 ): Promise<readonly ActiveClusterWithState[]> {
-  const clusters = await orError(family.listClusters(region.name))
+  const clusters = await catchExpected(family.listClusters(region.name))
   if (clusters instanceof LockstepError) return known
   const { utility } = sessions.client
   const listed = { clusters, state: region.state }

@@ -2,11 +2,11 @@
 // refused logins write there too.) Each write uses up a version of the state's secret, and AWS
 // allows about 100 versions a day.
 
-import { type LockstepError, waitForAll } from '../../core/errors/errors.js'
+import { type LockstepError, settleAll } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import { isoTime } from '../../core/io/clock.js'
 import { hsmIdsOf } from '../../core/model/cluster.js'
-import { ForeignText } from '../../core/text/printable.js'
+import { UntrustedText } from '../../core/text/printable.js'
 import { historyOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
 import { type Changing, type RegionState, setUserRecord } from '../../family/state/document.js'
@@ -131,12 +131,12 @@ export function recordRelease(
     const begun = run.progress.begun.get(region)
     if (begun === undefined || draft.changing === null) return
     const { stage, goal } = begun
-    draft.changing.error = pause ? new ForeignText(pause.code) : undefined
+    draft.changing.error = pause ? new UntrustedText(pause.code) : undefined
     // A write whose answer was lost may have marked applications as stopped that nothing has touched.
     if (run.progress.needNoRestart.has(region) && draft.lastPublished === goal.publishedId)
       draft.changing.stopped = false
     // Once a cluster is marked as verified, an unknown password in the secret counts as set by a
-    // person, and stops a repair (see `credentialsSetByHand`). So don't mark any while the applications
+    // person, and stops a repair (see `driftedCredentials`). So don't mark any while the applications
     // still have a password from before lockstep.
     if (goal.published.every((credential) => isKnown(run.history, credential)))
       markVerified(draft, stage, goal)
@@ -184,9 +184,9 @@ async function updateEach(
   goals: readonly RegionGoal[],
   change: (draft: RegionState, goal: RegionGoal) => void,
 ): Promise<void> {
-  await waitForAll(
+  await settleAll(
     goals.map((goal) =>
-      retries.keepTrying(goal.region.name, () =>
+      retries.withBackoff(goal.region.name, () =>
         goal.region.state.update((draft) => change(draft, goal)),
       ),
     ),

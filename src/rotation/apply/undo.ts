@@ -1,20 +1,20 @@
 // After a stage has failed, this gets its applications running again with the password that they
 // had. Whatever made the stage fail may still be there, so an undo needs as little as possible.
 
-import { LockstepError, orError } from '../../core/errors/errors.js'
+import { catchExpected, LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import { isStopped } from '../../family/regions/condition.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
   credentialsOf,
-  fillsAllSlots,
+  hasAllCredentials,
   includesCredentials,
 } from '../../family/secrets/credentials.js'
 import { fallbackGeneration, generationById, isKnown } from '../../family/state/history.js'
 import { HsmFailure } from '../../hsm/api/hsm-client.js'
 import type { Target } from '../../hsm/api/target.js'
-import { safeFrom } from '../plan/in-flight-writes.js'
+import { earliestSafeWriteAt } from '../plan/in-flight-writes.js'
 import { regionNames } from '../plan/stages.js'
 import { startApplications } from './applications.js'
 import type { RegionGoal } from './goal.js'
@@ -34,9 +34,9 @@ import { awaitInFlightWrites } from './waits.js'
 export async function undoOrThrow(stage: StageRun, failure: LockstepError): Promise<void> {
   const { goals, errors } = await prepareUndo(stage)
   const { code, text: message } = failure
-  if (goals.length > 0) stage.family.operator.report({ type: 'undo-started', code, message })
+  if (goals.length > 0) stage.family.io.report({ type: 'undo-started', code, message })
   for (const goal of goals) {
-    const error = await orError(undo(stage, goal))
+    const error = await catchExpected(undo(stage, goal))
     if (error) errors.push(error)
   }
   const takeover = errors.find((error) => error.code === 'IN_USE')
@@ -67,7 +67,9 @@ async function prepareUndo(
     await leases.confirm([region])
     await leases.recordInFlightWrites([region])
   }
-  const results = await Promise.all(regionNames(allowed).map((region) => orError(secure(region))))
+  const results = await Promise.all(
+    regionNames(allowed).map((region) => catchExpected(secure(region))),
+  )
   const errors = results.filter((result) => result !== undefined)
   const goals = allowed.filter((_, index) => results[index] === undefined)
   // Without a secret, all Regions may get their password from one place. So once an HSM may have
@@ -79,7 +81,7 @@ async function prepareUndo(
 
   // A Region that has to wait for a late write comes last, so that it doesn't hold up the others.
   function readyAt({ region, credentials }: RegionGoal): number {
-    return safeFrom(stage, region.state.document, credentials)
+    return earliestSafeWriteAt(stage, region.state.document, credentials)
   }
   return { goals: goals.toSorted((a, b) => readyAt(a) - readyAt(b)), errors }
 }
@@ -101,7 +103,7 @@ function undoGoalOf({ family, history, writer }: StageRun, goal: RegionGoal): Re
   const canReturn = wasStopped(goal)
     ? !isSame && goal.published.every((credential) => isKnown(history, credential))
     : wasTried && !goal.wasRefusing && includesCredentials(credentials, goal.published)
-  if (!canReturn || !fillsAllSlots(family.settings, credentials)) return null
+  if (!canReturn || !hasAllCredentials(family.settings, credentials)) return null
 
   function mayHaveChanged(target: Target, credential: Credential): boolean {
     // An earlier run may have written to any target.
@@ -148,13 +150,13 @@ async function undo(failed: StageRun, goal: RegionGoal): Promise<void> {
     // The failure may have broken a session.
     const [clusters] = await Promise.all([relist(), sessions.close()])
     await recordBegin(stage)
-    await retries.keepTrying(
+    await retries.withBackoff(
       goal.region.name,
       async (isRepeated) =>
         setPasswords(stage, isRepeated ? await reconnect(stage, relist) : clusters, relist),
       {
         limitMs: TRY_BRIEFLY_MS,
-        mayPass: (error) => error instanceof HsmFailure && error.kind === 'unreachable',
+        isRetryable: (error) => error instanceof HsmFailure && error.kind === 'unreachable',
       },
     )
   }

@@ -5,13 +5,13 @@ import { LockstepError } from '../../core/errors/errors.js'
 import { type Credential, generatePassword } from '../../core/model/password.js'
 import { Skip } from '../../core/model/skip.js'
 import { formatList } from '../../core/text/format.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { firstAdminCredential, requireAdmins } from '../../family/logins/admin-state.js'
 import { nextStep } from '../../family/next-step/next-step.js'
 import { readFamily } from '../../family/regions/read-family.js'
 import { unpublishedSources } from '../../family/secrets/admin-secret.js'
-import { credentialsOf, fillsAllSlots } from '../../family/secrets/credentials.js'
-import type { Member } from '../../family/settings/settings.js'
+import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
+import type { ClusterSettings } from '../../family/settings/settings.js'
 import type { Generation } from '../../family/state/document.js'
 import {
   desiredGeneration,
@@ -23,12 +23,12 @@ import { AdminWriter } from '../apply/admin-writer.js'
 import type { ChangeRequest, ChangeResult } from '../model/change.js'
 import type { ListedRegion } from '../model/change-context.js'
 import {
-  type Choice,
+  type ChangeContext,
   type ConfirmedCredential,
+  type DesiredPasswords,
   desiredEverywhere,
   type GivenPasswords,
-  type LoginSituation,
-  type Situation,
+  type LeasedContext,
   storedHistory,
   withOwnDecision,
 } from '../model/change-context.js'
@@ -52,8 +52,8 @@ const ADMINS_KIND: ChangeKind = {
   Writer: AdminWriter,
   confirmCurrent,
   choose,
-  notes: (situation) =>
-    unfinishedGeneration(situation)
+  notes: (context) =>
+    unfinishedGeneration(context)
       ? ['This finishes an earlier run, with the passwords that it has generated.']
       : ['There is no rollback. If it stops, run it again.'],
   // It can't skip anything.
@@ -66,7 +66,7 @@ const ADMINS_KIND: ChangeKind = {
  * otherwise as `runChange` does
  */
 export async function rotateAdmins(
-  family: OpenFamily,
+  family: FamilyContext,
   request: Omit<ChangeRequest, 'skip'>,
 ): Promise<ChangeResult> {
   const admins = requireAdmins(family)
@@ -77,7 +77,7 @@ export async function rotateAdmins(
   })
   const outdated = unpublishedSources(family.settings)
   if (result.outcome === 'done' && outdated.length > 0) {
-    family.operator.report({
+    family.io.report({
       type: 'warning',
       message: `admin-password (${formatList(outdated)}) is outdated now, and logins with it would lock the admin.`,
       remedy: {
@@ -90,7 +90,7 @@ export async function rotateAdmins(
 }
 
 /** The admins change on every cluster or on none, so this can't leave a lost Region out. */
-async function requireNoOutage(family: OpenFamily): Promise<void> {
+async function requireNoOutage(family: FamilyContext): Promise<void> {
   const { allRegions, skip } = await readFamily(family, Skip.NOTHING)
   if (skip.lost.length === 0) return
   const message = `can't change the admins while ${family.settings.name} is failed over`
@@ -98,13 +98,13 @@ async function requireNoOutage(family: OpenFamily): Promise<void> {
 }
 
 /** Finds an admin who can log in on each cluster. So a mistyped password is never stored. */
-async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedCredential[]> {
-  const { members } = situation.family.settings
+async function confirmCurrent(context: LeasedContext): Promise<ConfirmedCredential[]> {
+  const { members } = context.family.settings
   const confirmed: ConfirmedCredential[] = []
-  for (const listed of situation.regions) {
+  for (const listed of context.regions) {
     const { name, secrets } = listed.region
     for (const member of members.filter(({ region }) => region === name)) {
-      const { user, password } = await findCredential(situation, listed, member)
+      const { user, password } = await findCredential(context, listed, member)
       confirmed.push({ user, password, clusterId: member.clusterId })
     }
     // Keep the passwords in the admin's secrets too, because this run will overwrite them. A person
@@ -119,9 +119,9 @@ async function confirmCurrent(situation: LoginSituation): Promise<ConfirmedCrede
  * credential is returned untried, so that it's stored before `admin-password` changes.
  */
 async function findCredential(
-  { family, sessions, guard }: LoginSituation,
+  { family, sessions, guard }: LeasedContext,
   { region, clusters }: ListedRegion,
-  member: Member,
+  member: ClusterSettings,
 ): Promise<Credential> {
   const cluster = clusters.find(({ clusterId }) => clusterId === member.clusterId)
   if (cluster === undefined) return firstAdminCredential(family, member, region.state)
@@ -132,29 +132,33 @@ async function findCredential(
   return credential
 }
 
-function choose(situation: Situation, _: GivenPasswords, confirmed: readonly Credential[]): Choice {
-  const { settings, clock } = situation.family
+function choose(
+  context: ChangeContext,
+  _: GivenPasswords,
+  confirmed: readonly Credential[],
+): DesiredPasswords {
+  const { settings, clock } = context.family
   const generated = settings.users.map((user) => ({ user, password: generatePassword() }))
-  const next = unfinishedGeneration(situation) ?? newGeneration(generated, 'generated', clock.now())
+  const next = unfinishedGeneration(context) ?? newGeneration(generated, 'generated', clock.now())
 
-  let history = storedHistory(situation)
+  let history = storedHistory(context)
   for (const credential of confirmed) {
     if (isKnown(history, credential)) continue
     const adopted = newGeneration([credential], 'given', Date.parse(next.createdAt))
     // Only the very first password gets a decision, so that `password get --at` finds it.
     history =
       history.decisions.length === 0
-        ? withOwnDecision(situation, history, adopted, { kind: 'adopt' })
+        ? withOwnDecision(context, history, adopted, { kind: 'adopt' })
         : withGeneration(history, adopted)
   }
-  return desiredEverywhere(situation, withOwnDecision(situation, history, next, { kind: 'rotate' }))
+  return desiredEverywhere(context, withOwnDecision(context, history, next, { kind: 'rotate' }))
 }
 
 /** Returns the generation of an interrupted run, if any, which this run then finishes. */
-function unfinishedGeneration(situation: Situation): Generation | undefined {
-  const { settings } = situation.family
-  const desired = desiredGeneration(storedHistory(situation))
-  const isUnfinished = situation.regions.some(({ region }) => region.state.document.changing)
-  const hasBoth = fillsAllSlots(settings, credentialsOf(settings, desired))
+function unfinishedGeneration(context: ChangeContext): Generation | undefined {
+  const { settings } = context.family
+  const desired = desiredGeneration(storedHistory(context))
+  const isUnfinished = context.regions.some(({ region }) => region.state.document.changing)
+  const hasBoth = hasAllCredentials(settings, credentialsOf(settings, desired))
   return isUnfinished && hasBoth ? desired : undefined
 }

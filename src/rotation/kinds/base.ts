@@ -21,9 +21,9 @@ export const USUAL_KIND: Omit<ChangeKind, 'name' | 'password' | 'choose'> = {
   sources: () => ({ current: [], next: [] }),
   requireReady() {},
   confirmCurrent: async () => [],
-  leavesAlone: () => false,
+  needsNoChange: () => false,
   notes: () => [],
   remedyForUnusableRegion: failOverIfLost,
   toRepeat: null,
-  wayBack: null,
+  rejoin: null,
 }

@@ -6,9 +6,9 @@ import type { Credential } from '../../core/model/password.js'
 import type { UserPasswordFlag } from '../../family/context/given-passwords.js'
 import {
   credentialsOf,
-  emptySlots,
+  identitiesWithoutPassword,
   includesCredential,
-  oneForEachSlot,
+  onePerIdentity,
 } from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
@@ -18,21 +18,21 @@ import {
   newGeneration,
 } from '../../family/state/history.js'
 import {
-  type Choice,
+  type ChangeContext,
+  type DesiredPasswords,
   desiredEverywhere,
   type GivenPasswords,
-  type LoginSituation,
+  type LeasedContext,
   nothingToSet,
-  type Situation,
   storedHistory,
   withOwnDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
 import {
+  allPublishedCredentials,
   currentRefusedError,
   currentSources,
-  publishedInSituation,
-  requireNotSetByHand,
+  requireNoDrift,
   tryCurrentPassword,
   wasTyped,
 } from '../model/current-passwords.js'
@@ -62,7 +62,7 @@ export function repairKind({ currentPasswords = [] }: RepairOptions = {}): Chang
     name: 'repair',
     password: 'stored',
     setsInactiveUser: true,
-    sources: (situation) => ({ current: currentSources(situation, currentPasswords), next: [] }),
+    sources: (context) => ({ current: currentSources(context, currentPasswords), next: [] }),
     requireReady,
     confirmCurrent,
     choose,
@@ -75,9 +75,9 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
   return {
     ...plain,
     applicationsStop: 'everywhere',
-    requireReady(situation, given) {
-      requireAfterChange(situation)
-      plain.requireReady(situation, given)
+    requireReady(context, given) {
+      requireAfterChange(context)
+      plain.requireReady(context, given)
     },
     // `rotate resume` wouldn't run the hooks in the remaining Regions.
     toRepeat: { kind: 'rehearsal' },
@@ -85,31 +85,31 @@ export function rehearsalKind(options: RepairOptions = {}): ChangeKind {
 }
 
 /** Returns the passwords to set: those that a person gave, or else the desired or the published ones. */
-function credentialsToSet(situation: Situation, given: GivenPasswords): Credential[] {
-  const { settings } = situation.family
-  const desired = credentialsOf(settings, desiredGeneration(storedHistory(situation)))
-  return oneForEachSlot(settings, [
+function credentialsToSet(context: ChangeContext, given: GivenPasswords): Credential[] {
+  const { settings } = context.family
+  const desired = credentialsOf(settings, desiredGeneration(storedHistory(context)))
+  return onePerIdentity(settings, [
     ...given.current,
     ...desired,
-    ...publishedInSituation(situation),
+    ...allPublishedCredentials(context),
   ])
 }
 
-function requireReady(situation: Situation, given: GivenPasswords): void {
-  const { family } = situation
-  const credentials = credentialsToSet(situation, given)
-  const [user] = emptySlots(family.settings, credentials).flat()
+function requireReady(context: ChangeContext, given: GivenPasswords): void {
+  const { family } = context
+  const credentials = credentialsToSet(context, given)
+  const [user] = identitiesWithoutPassword(family.settings, credentials).flat()
   if (user !== undefined) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `lockstep doesn't know the password of ${user.name} yet`,
-      stepForUnknownPassword(situation, user),
+      stepForUnknownPassword(context, user),
     )
   }
-  requireNotSetByHand(situation, given, 'repair', credentials)
+  requireNoDrift(context, given, 'repair', credentials)
 }
 
-function requireAfterChange({ family: { settings } }: Situation): void {
+function requireAfterChange({ family: { settings } }: ChangeContext): void {
   if (settings.hooks['after-change'] !== undefined) return
   throw new LockstepError(
     'USAGE',
@@ -123,38 +123,38 @@ function requireAfterChange({ family: { settings } }: Situation): void {
  * That way neither a typo nor a write to the secret can choose the HSMs' password.
  */
 async function confirmCurrent(
-  situation: LoginSituation,
+  context: LeasedContext,
   given: GivenPasswords,
 ): Promise<Credential[]> {
-  const { regions } = situation
-  const history = storedHistory(situation)
-  const published = publishedInSituation(situation)
+  const { regions } = context
+  const history = storedHistory(context)
+  const published = allPublishedCredentials(context)
   const clusters = regions.flatMap((listed) => listed.clusters)
-  const unknown = credentialsToSet(situation, given).filter(
+  const unknown = credentialsToSet(context, given).filter(
     (credential) => !isKnown(history, credential),
   )
   for (const credential of unknown) {
     if (includesCredential(given.current, credential) && includesCredential(published, credential))
       continue
-    const message = await tryCurrentPassword(situation, given, clusters, credential)
+    const message = await tryCurrentPassword(context, given, clusters, credential)
     if (message === null) continue
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
     const otherWay = wasTyped(given, credential)
-      ? stepForRefusedPassword(situation, credential.user, SURE)
-      : stepForUnknownPassword(situation, credential.user)
-    throw currentRefusedError(situation, given, credential, message, otherWay)
+      ? stepForRefusedPassword(context, credential.user, SURE)
+      : stepForUnknownPassword(context, credential.user)
+    throw currentRefusedError(context, given, credential, message, otherWay)
   }
   return unknown
 }
 
-function choose(situation: Situation, given: GivenPasswords): Choice {
-  const credentials = credentialsToSet(situation, given)
-  if (credentials.length === 0) return nothingToSet(situation)
-  const history = storedHistory(situation)
+function choose(context: ChangeContext, given: GivenPasswords): DesiredPasswords {
+  const credentials = credentialsToSet(context, given)
+  if (credentials.length === 0) return nothingToSet(context)
+  const history = storedHistory(context)
   const stored = generationWith(history, credentials)
-  const generation = stored ?? newGeneration(credentials, 'given', situation.family.clock.now())
+  const generation = stored ?? newGeneration(credentials, 'given', context.family.clock.now())
   // This adds no decision if the generation is the desired one already.
-  const decided = withOwnDecision(situation, history, generation, { kind: 'adopt' })
-  return desiredEverywhere(situation, decided, stored ? undefined : generation)
+  const decided = withOwnDecision(context, history, generation, { kind: 'adopt' })
+  return desiredEverywhere(context, decided, stored ? undefined : generation)
 }

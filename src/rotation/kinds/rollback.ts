@@ -3,8 +3,8 @@
 import { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import { formatMinute } from '../../core/text/format.js'
-import { typeCurrentPassword } from '../../family/next-step/change-steps.js'
-import { credentialsOf, fillsAllSlots } from '../../family/secrets/credentials.js'
+import { promptCurrentStep } from '../../family/next-step/change-steps.js'
+import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
   isKnown,
@@ -13,16 +13,16 @@ import {
   rollbackTarget,
 } from '../../family/state/history.js'
 import {
-  type Choice,
+  type ChangeContext,
+  type DesiredPasswords,
   desiredEverywhere,
   type GivenPasswords,
   nothingToSet,
-  type Situation,
   storedHistory,
   withOwnDecision,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
-import { publishedInSituation, requireNotSetByHand } from '../model/current-passwords.js'
+import { allPublishedCredentials, requireNoDrift } from '../model/current-passwords.js'
 import { inputsOf, stepForRefusedPassword } from '../model/remedies.js'
 import { USUAL_KIND } from './base.js'
 
@@ -38,46 +38,46 @@ export function rollbackKind(): ChangeKind {
   }
 }
 
-function requireReady(situation: Situation, given: GivenPasswords): void {
-  const { family } = situation
-  const credentials = credentialsOf(family.settings, rollbackTarget(storedHistory(situation)))
-  if (!fillsAllSlots(family.settings, credentials)) {
+function requireReady(context: ChangeContext, given: GivenPasswords): void {
+  const { family } = context
+  const credentials = credentialsOf(family.settings, rollbackTarget(storedHistory(context)))
+  if (!hasAllCredentials(family.settings, credentials)) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       `${family.settings.name} has no previous password to roll back to`,
-      remedyWithoutTarget(situation),
+      remedyWithoutTarget(context),
     )
   }
-  requireNotSetByHand(situation, given, 'rollback', credentials)
+  requireNoDrift(context, given, 'rollback', credentials)
 }
 
 /** A rotation refuses a password that is still in a secret, but a repair takes it from a person. */
-function remedyWithoutTarget(situation: Situation): Step | null {
-  const history = storedHistory(situation)
-  const published = publishedInSituation(situation).find(
+function remedyWithoutTarget(context: ChangeContext): Step | null {
+  const history = storedHistory(context)
+  const published = allPublishedCredentials(context).find(
     (credential) => !isKnown(history, credential),
   )
   if (published) {
     const instruction = 'If a secret still has the previous password, type it:'
-    return typeCurrentPassword(inputsOf(situation), published.user, instruction)
+    return promptCurrentStep(inputsOf(context), published.user, instruction)
   }
-  const { alternate, users } = situation.family.settings
+  const { alternate, users } = context.family.settings
   const instruction = 'If you know the previous password, type it as the new one:'
-  return alternate ? null : stepForRefusedPassword(situation, users[0], instruction)
+  return alternate ? null : stepForRefusedPassword(context, users[0], instruction)
 }
 
-function choose(situation: Situation): Choice {
-  const history = storedHistory(situation)
+function choose(context: ChangeContext): DesiredPasswords {
+  const history = storedHistory(context)
   const target = rollbackTarget(history)
-  if (target === undefined) return nothingToSet(situation)
-  const decided = withOwnDecision(situation, history, target, { kind: 'rollback' })
-  return desiredEverywhere(situation, decided)
+  if (target === undefined) return nothingToSet(context)
+  const decided = withOwnDecision(context, history, target, { kind: 'rollback' })
+  return desiredEverywhere(context, decided)
 }
 
 /** Says which rotation is undone, since a person may have pasted this command without knowing that. */
-function notesOnRollback(situation: Situation): string[] {
-  const isUnderWay = situation.regions.some(({ region }) => isUnfinished(region.state.document))
-  const history = storedHistory(situation)
+function notesOnRollback(context: ChangeContext): string[] {
+  const isUnderWay = context.regions.some(({ region }) => isUnfinished(region.state.document))
+  const history = storedHistory(context)
   const rotation = lastRotation(history)
   if (rotation === undefined) return []
   if (!isUnderWay && rotation.previous === desiredGeneration(history)?.id)

@@ -7,21 +7,21 @@ import { type Credential, generatePassword } from '../../core/model/password.js'
 import { matchUsers, type UserPasswordFlag } from '../../family/context/given-passwords.js'
 import { publishedCredentials } from '../../family/regions/region.js'
 import {
-  emptySlots,
-  fillsAllSlots,
+  hasAllCredentials,
+  identitiesWithoutPassword,
   includesCredential,
-  oneForEachSlot,
+  onePerIdentity,
 } from '../../family/secrets/credentials.js'
 import { PROMPT } from '../../family/settings/password-source.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
 import { isKnown, newGeneration } from '../../family/state/history.js'
 import {
-  type Choice,
+  type ChangeContext,
+  type DesiredPasswords,
   desiredEverywhere,
   type GivenPasswords,
-  type LoginSituation,
+  type LeasedContext,
   type PasswordSources,
-  type Situation,
   storedHistory,
   withOwnDecision,
 } from '../model/change-context.js'
@@ -49,7 +49,7 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
     password: 'new',
     // Otherwise, retrying a failed `rotate start` would generate yet another password.
     refusesUnfinished: true,
-    sources: (situation) => sourcesOf(situation, options),
+    sources: (context) => sourcesOf(context, options),
     requireReady: requireOnePublishedUser,
     confirmCurrent,
     choose,
@@ -58,14 +58,14 @@ export function rotationKind(options: RotationOptions = {}): ChangeKind {
 }
 
 function sourcesOf(
-  situation: Situation,
+  context: ChangeContext,
   { currentPasswords = [], newPasswords = [] }: RotationOptions,
 ): PasswordSources {
-  const { settings } = situation.family
-  const current = currentSources(situation, currentPasswords)
-  const inUse = credentialsInUse(situation, [])
-  if (situation.request.asksForCurrent) {
-    for (const [user] of emptySlots(settings, [...current, ...inUse]))
+  const { settings } = context.family
+  const current = currentSources(context, currentPasswords)
+  const inUse = credentialsInUse(context, [])
+  if (context.request.asksForCurrent) {
+    for (const [user] of identitiesWithoutPassword(settings, [...current, ...inUse]))
       current.push({ user, source: PROMPT, mayBeEmpty: true })
   }
   const users = usersToSet(settings, [...current, ...inUse])
@@ -85,8 +85,8 @@ function usersToSet(
  * With `alternate`, throws unless all Regions' applications have the same user. The new password is
  * for the other user, which no application may be using.
  */
-function requireOnePublishedUser(situation: Situation): void {
-  const { family, regions } = situation
+function requireOnePublishedUser(context: ChangeContext): void {
+  const { family, regions } = context
   if (!family.settings.alternate) return
   const published = regions.flatMap(({ region }) =>
     publishedCredentials(family.settings, region).map(({ user }) => ({
@@ -103,25 +103,25 @@ function requireOnePublishedUser(situation: Situation): void {
       "the Regions' applications have different users",
       `${first.region} has ${first.user.name}, and ${other.region} has ${other.user.name}. A new password for either one would stop applications.`,
     ),
-    familyStep(situation),
+    familyStep(context),
   )
 }
 
 async function confirmCurrent(
-  situation: LoginSituation,
+  context: LeasedContext,
   given: GivenPasswords,
 ): Promise<Credential[]> {
-  const { family, request } = situation
-  const history = storedHistory(situation)
-  const current = credentialsInUse(situation, given.current)
+  const { family, request } = context
+  const history = storedHistory(context)
+  const current = credentialsInUse(context, given.current)
   const unknown = current.filter((credential) => !isKnown(history, credential))
-  const canAdopt = unknown.length > 0 && fillsAllSlots(family.settings, current)
-  if (canAdopt && (await sourceAccepts(situation, given, unknown))) return current
+  const canAdopt = unknown.length > 0 && hasAllCredentials(family.settings, current)
+  if (canAdopt && (await sourceAccepts(context, given, unknown))) return current
   if (request.attempt && history.decisions.length === 0) {
     throw new LockstepError(
       'PASSWORD_UNKNOWN',
       "the current password is refused, so a job's first rotation couldn't be rolled back",
-      stepForUnknownPassword(situation, family.settings.users[0]),
+      stepForUnknownPassword(context, family.settings.users[0]),
     )
   }
   return []
@@ -133,63 +133,63 @@ async function confirmCurrent(
  * that a person gave, this throws.
  */
 async function sourceAccepts(
-  situation: LoginSituation,
+  context: LeasedContext,
   given: GivenPasswords,
   credentials: readonly Credential[],
 ): Promise<boolean> {
-  const [source] = situation.regions.flatMap(({ clusters }) => clusters)
+  const [source] = context.regions.flatMap(({ clusters }) => clusters)
   if (source === undefined) return false
   for (const credential of credentials) {
-    const message = await tryCurrentPassword(situation, given, [source], credential)
+    const message = await tryCurrentPassword(context, given, [source], credential)
     if (message === null) continue
     if (includesCredential(given.current, credential)) {
       const otherWay = {
         instruction:
           'A rotation also works if you give no current password, but then you may have no rollback.',
       }
-      throw currentRefusedError(situation, given, credential, message, otherWay)
+      throw currentRefusedError(context, given, credential, message, otherWay)
     }
     const warning = message.withDetails("So you can't roll back to the current password.")
-    situation.family.operator.report({ type: 'warning', message: warning })
+    context.family.io.report({ type: 'warning', message: warning })
     return false
   }
   return true
 }
 
 function choose(
-  situation: Situation,
+  context: ChangeContext,
   given: GivenPasswords,
   confirmed: readonly Credential[],
-): Choice {
-  const { settings, clock } = situation.family
-  const current = credentialsInUse(situation, given.current)
-  let history = storedHistory(situation)
+): DesiredPasswords {
+  const { settings, clock } = context.family
+  const current = credentialsInUse(context, given.current)
+  let history = storedHistory(context)
 
   // A current password that is unknown and wasn't confirmed may have replaced the stored one after a
   // leak. Then there is no rollback, which would restore the leaked password.
   const isStored = current.every((credential) => isKnown(history, credential))
   const adopted = confirmed.length > 0 ? newGeneration(confirmed, 'given', clock.now()) : undefined
-  const previous = isStored ? generationInUse(situation) : adopted
-  if (adopted) history = withOwnDecision(situation, history, adopted, { kind: 'adopt' })
+  const previous = isStored ? generationInUse(context) : adopted
+  if (adopted) history = withOwnDecision(context, history, adopted, { kind: 'adopt' })
 
   const users = usersToSet(settings, current)
   const own = given.next.filter((credential) =>
     users.some((user) => sameUser(user, credential.user)),
   )
   const generated = users.map((user) => ({ user, password: generatePassword() }))
-  const credentials = oneForEachSlot(settings, [...own, ...generated])
+  const credentials = onePerIdentity(settings, [...own, ...generated])
   const next = newGeneration(credentials, own.length > 0 ? 'given' : 'generated', clock.now())
-  history = withOwnDecision(situation, history, next, { kind: 'rotate', previous: previous?.id })
-  return desiredEverywhere(situation, history, adopted)
+  history = withOwnDecision(context, history, next, { kind: 'rotate', previous: previous?.id })
+  return desiredEverywhere(context, history, adopted)
 }
 
 function notesOnRollback(
-  situation: Situation,
+  context: ChangeContext,
   placeholders: GivenPasswords,
   sources: PasswordSources,
 ): string[] {
-  const current = credentialsInUse(situation, placeholders.current)
-  if (!fillsAllSlots(situation.family.settings, current))
+  const current = credentialsInUse(context, placeholders.current)
+  if (!hasAllCredentials(context.family.settings, current))
     return [
       "You won't be able to roll back, unless you rotate this family by itself with --current-password",
     ]

@@ -3,8 +3,8 @@
 import type { ClusterId, RegionName } from '../../core/ids.js'
 import type { Credential } from '../../core/model/password.js'
 import type { Skip } from '../../core/model/skip.js'
-import { ForeignText } from '../../core/text/printable.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import { UntrustedText } from '../../core/text/printable.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import type { GivenCredential, UserSource } from '../../family/context/given-passwords.js'
 import type { LoginGuard } from '../../family/logins/login-guard.js'
 import type { Condition } from '../../family/regions/condition.js'
@@ -29,12 +29,12 @@ export interface ListedRegion {
   readonly clusters: readonly ActiveClusterWithState[]
   readonly listings: readonly UserListing[]
   /** Set once every target has accepted the applications' passwords, after these listings. */
-  readonly contact?: 'accepted' | undefined
+  readonly probe?: 'accepted' | undefined
 }
 
 /** What a kind of change has to go by. */
-export interface Situation {
-  readonly family: OpenFamily
+export interface ChangeContext {
+  readonly family: FamilyContext
   readonly request: ChangeRequest & { readonly skip: Skip }
   /** The Regions that take part. Their `listings` are empty until the plan has examined them. */
   readonly regions: readonly ListedRegion[]
@@ -45,7 +45,7 @@ export interface Situation {
 }
 
 /** The situation of a run that has the leases, and may log in. */
-export interface LoginSituation extends Situation {
+export interface LeasedContext extends ChangeContext {
   readonly sessions: SessionPool
   readonly guard: LoginGuard
 }
@@ -72,7 +72,7 @@ export interface ConfirmedCredential extends Credential {
 }
 
 /** What a change sets, and what it adds to the history. */
-export interface Choice {
+export interface DesiredPasswords {
   /** The merged history of all Regions, with this change's generations and decisions added. */
   readonly history: History
   /** The generation to set in each Region. A Region without one isn't examined or changed. */
@@ -82,13 +82,13 @@ export interface Choice {
 }
 
 /** Returns the merged history of the Regions, as it's stored. */
-export function storedHistory({ regions }: Situation): History {
+export function storedHistory({ regions }: ChangeContext): History {
   return historyOf(regions.map(({ region }) => region))
 }
 
 /** Adds a decision of this run's caller to a history. See `withDecision`. */
 export function withOwnDecision(
-  { family, request, caller }: Situation,
+  { family, request, caller }: ChangeContext,
   history: History,
   generation: Generation,
   decision: Pick<Decision, 'kind' | 'previous'>,
@@ -98,29 +98,29 @@ export function withOwnDecision(
   return withDecision(
     history,
     generation,
-    { ...decision, by: new ForeignText(caller), reason },
+    { ...decision, by: new UntrustedText(caller), reason },
     family.clock.now(),
   )
 }
 
 /** Returns the choice that gives every Region the generation of a history's last decision. */
 export function desiredEverywhere(
-  { regions }: Situation,
+  { regions }: ChangeContext,
   history: History,
   adopted?: Generation,
-): Choice {
+): DesiredPasswords {
   const desired = desiredGeneration(history)
   const byRegion = new Map(desired && regions.map(({ region }) => [region.name, desired]))
   return { history, byRegion, adopted }
 }
 
 /** Returns the choice of a change that has no password to set, and that `requireReady` refuses. */
-export function nothingToSet(situation: Situation): Choice {
-  return { history: storedHistory(situation), byRegion: new Map(), adopted: undefined }
+export function nothingToSet(context: ChangeContext): DesiredPasswords {
+  return { history: storedHistory(context), byRegion: new Map(), adopted: undefined }
 }
 
 /** The part of a plan or a run that says which family it changes, and without which HSMs. */
-export type ChangeScope = Pick<Situation, 'family' | 'request'>
+export type ChangeScope = Pick<ChangeContext, 'family' | 'request'>
 
 /**
  * Returns a Region's condition as a change sees it, from the state and the users that were listed.
@@ -128,10 +128,10 @@ export type ChangeScope = Pick<Situation, 'family' | 'request'>
  */
 export function conditionInChange(
   { family, request }: ChangeScope,
-  { region, listings, contact }: ListedRegion,
+  { region, listings, probe }: ListedRegion,
   credentials?: readonly Credential[],
 ): Condition {
-  const seen = { listings, contact, skip: request.skip, credentials }
+  const seen = { listings, probe, skip: request.skip, credentials }
   return conditionOf(family.settings, region, seen)
 }
 

@@ -9,13 +9,13 @@ import type { Finding } from '../../family/results/findings.js'
 import type { HsmWriter } from '../apply/hsm-writer.js'
 import type { ChangeKindName } from './change.js'
 import type {
-  Choice,
+  ChangeContext,
   ConfirmedCredential,
+  DesiredPasswords,
   GivenPasswords,
+  LeasedContext,
   ListedRegion,
-  LoginSituation,
   PasswordSources,
-  Situation,
 } from './change-context.js'
 import type { ChangeRules } from './change-rules.js'
 import type { UnusableRegion } from './remedies.js'
@@ -33,66 +33,66 @@ export interface ChangeKind extends ChangeRules {
    * Returns where to read the passwords that a person gives. They're read once the plan is confirmed.
    * @throws {LockstepError} `USAGE`
    */
-  sources(situation: Situation): PasswordSources
+  sources(context: ChangeContext): PasswordSources
 
   /** Throws if the change must not be made. The plan asks, and so does the run, with the leases. */
-  requireReady(situation: Situation, given: GivenPasswords): void
+  requireReady(context: ChangeContext, given: GivenPasswords): void
 
   /**
    * Tries current passwords that the state lacks, and returns those that may be stored.
    * @throws {LockstepError} if the change can't be made without one that was refused
    */
-  confirmCurrent(situation: LoginSituation, given: GivenPasswords): Promise<ConfirmedCredential[]>
+  confirmCurrent(context: LeasedContext, given: GivenPasswords): Promise<ConfirmedCredential[]>
 
   /**
    * Chooses the passwords to set, without any I/O. The plan calls it with placeholders and nothing
    * `confirmed`, and the run with the real passwords. It must not throw: that is for `requireReady`.
    */
   choose(
-    situation: Situation,
+    context: ChangeContext,
     given: GivenPasswords,
     confirmed: readonly ConfirmedCredential[],
-  ): Choice
+  ): DesiredPasswords
 
   /**
    * Tells whether a Region gets no write and no hook, although `choose` has a generation for it. The
    * plan asks, and the run asks again once it has tried the applications' passwords.
    */
-  leavesAlone(situation: Situation, listed: ListedRegion, choice: Choice): boolean
+  needsNoChange(context: ChangeContext, listed: ListedRegion, choice: DesiredPasswords): boolean
 
   /** Returns whole sentences for the plan, about what a person might not expect. */
-  notes(situation: Situation, placeholders: GivenPasswords, sources: PasswordSources): string[]
+  notes(context: ChangeContext, placeholders: GivenPasswords, sources: PasswordSources): string[]
 
   /** Returns the remedy for a Region that doesn't answer, or whose cluster can't be changed. */
-  remedyForUnusableRegion(situation: Situation, unusable: UnusableRegion): Step | null
+  remedyForUnusableRegion(context: ChangeContext, unusable: UnusableRegion): Step | null
 
   /** Set if a paused run must be repeated, since `rotate resume` wouldn't finish it. */
   readonly toRepeat: RepeatedChange | null
 
   /** Set if the change brings lost Regions back. */
-  readonly wayBack: WayBack | null
+  readonly rejoin: RejoinHandler | null
 }
 
 /** What returning Regions need besides their passwords. If a method throws, the run pauses. */
-export interface WayBack {
+export interface RejoinHandler {
   readonly returning: readonly RegionName[]
   /** Whether it copies missing keys, if the utility can. */
   readonly copiesKeys: boolean
   /** Called just before `after-change` starts a returning Region's applications, also in an undo. */
-  beforeStart(run: RunAccess, region: RegionName): Promise<void>
+  beforeStart(run: RejoinContext, region: RegionName): Promise<void>
   /** Called after the last stage, while the run still has its leases. Returns what is still wrong. */
-  finish(run: RunAccess): Promise<Finding[]>
+  finish(run: RejoinContext): Promise<Finding[]>
 }
 
-/** What a run lends to its `WayBack`. */
-export interface RunAccess extends Omit<LoginSituation, 'regions' | 'inFlight'> {
-  readonly regions: readonly RegionAccess[]
+/** What a run lends to its `RejoinHandler`. */
+export interface RejoinContext extends Omit<LeasedContext, 'regions' | 'inFlight'> {
+  readonly regions: readonly RegionSnapshot[]
   /** @throws {LockstepError} unless the run still has all its leases */
   confirmLeases(): Promise<void>
 }
 
 /** A Region as a run knows it just now. */
-export interface RegionAccess extends Pick<ListedRegion, 'region' | 'clusters'> {
+export interface RegionSnapshot extends Pick<ListedRegion, 'region' | 'clusters'> {
   /** The applications' passwords. Empty while a change has left it open which ones the HSMs have. */
   readonly credentials: readonly Credential[]
   /** Whether every HSM has accepted them at the last contact. */

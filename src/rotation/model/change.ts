@@ -6,7 +6,7 @@ import type { ClusterId, HsmId, RegionName } from '../../core/ids.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import type { Status } from '../../family/regions/status.js'
-import type { Ending } from '../../family/results/command-result.js'
+import type { CommandResult } from '../../family/results/command-result.js'
 import type { HookName } from '../../family/settings/settings.js'
 import type { PasswordName } from '../../family/state/decisions.js'
 import type { ChangingKind } from '../../family/state/document.js'
@@ -28,7 +28,7 @@ export interface ChangeRequest {
    */
   readonly takeOver?: boolean | undefined
   /** Whether `confirm` asks a person. If so, their yes also allows taking another run's leases. */
-  readonly asksPerson?: boolean | undefined
+  readonly isInteractive?: boolean | undefined
   /**
    * Whether a change may prompt for a current password that lockstep doesn't know. Without that
    * password, a rotation can't be rolled back.
@@ -161,7 +161,7 @@ export interface StageRegion {
  * `partial` if it has skipped a Region or an HSM, has left a Region pending or changing, or has
  * findings: one for each cluster on which an alternating user may lack keys.
  */
-export interface ChangeResult extends Ending {
+export interface ChangeResult extends CommandResult {
   /** The plan that was carried out, or that of a dry run. Missing if nothing was to be changed. */
   readonly plan?: PlanSummary | undefined
   /** The Regions whose condition is `works` at the end of the run. */

@@ -21,30 +21,30 @@ import {
   type FailedLogin,
   hasRefused,
 } from '../../family/logins/login.js'
-import { keepPasswordSetByHand } from '../../family/next-step/change-steps.js'
-import { credentialsSetByHand, publishedCredentials } from '../../family/regions/region.js'
+import { adoptDriftStep } from '../../family/next-step/change-steps.js'
+import { driftedCredentials, publishedCredentials } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
+  appIdentitiesOf,
   credentialFor,
   credentialsOf,
   includesCredential,
-  oneForEachSlot,
-  slotsOf,
+  onePerIdentity,
 } from '../../family/secrets/credentials.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import type { Generation } from '../../family/state/document.js'
 import { desiredGeneration, generationById, hasCredential } from '../../family/state/history.js'
 import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
 import {
+  type ChangeContext,
   type GivenPasswords,
-  type LoginSituation,
-  type Situation,
+  type LeasedContext,
   storedHistory,
 } from './change-context.js'
 import { inputsOf } from './remedies.js'
 
 /** Returns the passwords that the Regions have published, in the order of the Regions. */
-export function publishedInSituation({ family, regions }: Situation): Credential[] {
+export function allPublishedCredentials({ family, regions }: ChangeContext): Credential[] {
   return regions.flatMap(({ region }) => publishedCredentials(family.settings, region))
 }
 
@@ -52,19 +52,22 @@ export function publishedInSituation({ family, regions }: Situation): Credential
  * Returns the passwords that applications use: those that a person has given, or else those that are
  * published, or else those of `generationInUse`.
  */
-export function credentialsInUse(situation: Situation, given: readonly Credential[]): Credential[] {
-  const { settings } = situation.family
-  const stored = credentialsOf(settings, generationInUse(situation))
-  return oneForEachSlot(settings, [...given, ...publishedInSituation(situation), ...stored])
+export function credentialsInUse(
+  context: ChangeContext,
+  given: readonly Credential[],
+): Credential[] {
+  const { settings } = context.family
+  const stored = credentialsOf(settings, generationInUse(context))
+  return onePerIdentity(settings, [...given, ...allPublishedCredentials(context), ...stored])
 }
 
 /** Returns the family's users, without the inactive user of `alternate`. */
 export function usersInUse(
-  situation: Situation,
+  context: ChangeContext,
   given: readonly Credential[],
 ): readonly HsmUserRef[] {
-  const { alternate, users } = situation.family.settings
-  return alternate ? [credentialsInUse(situation, given)[0]?.user ?? users[0]] : users
+  const { alternate, users } = context.family.settings
+  return alternate ? [credentialsInUse(context, given)[0]?.user ?? users[0]] : users
 }
 
 /**
@@ -72,14 +75,14 @@ export function usersInUse(
  * last rotation or rollback hasn't reached the applications of any Region, they still use the
  * generation before it.
  */
-export function generationInUse(situation: Situation): Generation | undefined {
-  const history = storedHistory(situation)
+export function generationInUse(context: ChangeContext): Generation | undefined {
+  const history = storedHistory(context)
   const desired = desiredGeneration(history)
-  const hasEndedSomewhere = situation.regions.some(({ region }) => {
+  const hasEndedSomewhere = context.regions.some(({ region }) => {
     const { lastPublished, changing } = region.state.document
     return changing === null && lastPublished === desired?.id
   })
-  const isPublished = publishedInSituation(situation).some((credential) =>
+  const isPublished = allPublishedCredentials(context).some((credential) =>
     hasCredential(desired, credential),
   )
   if (hasEndedSomewhere || isPublished || rulesOfLastDecision(history).isInEffectAtOnce)
@@ -92,11 +95,11 @@ export function generationInUse(situation: Situation): Generation | undefined {
  * @throws {LockstepError} `USAGE`
  */
 export function currentSources(
-  situation: Situation,
+  context: ChangeContext,
   flags: readonly UserPasswordFlag[],
 ): UserSource[] {
-  const { users } = situation.family.settings
-  return matchUsers('--current-password', flags, users, usersInUse(situation, []))
+  const { users } = context.family.settings
+  return matchUsers('--current-password', flags, users, usersInUse(context, []))
 }
 
 /**
@@ -107,20 +110,23 @@ export function currentSources(
  * @param toSet the passwords that would be set
  * @throws {LockstepError} `PASSWORD_UNKNOWN`
  */
-export function requireNotSetByHand(
-  situation: Situation,
+export function requireNoDrift(
+  context: ChangeContext,
   given: GivenPasswords,
   change: string,
   toSet: readonly Credential[],
 ): void {
-  const { family, regions } = situation
+  const { family, regions } = context
   const { settings } = family
-  const history = storedHistory(situation)
-  const undecided = slotsOf(settings).filter((slot) => !credentialFor(slot, given.current))
+  const history = storedHistory(context)
+  const undecided = appIdentitiesOf(settings).filter(
+    (appIdentity) => !credentialFor(appIdentity, given.current),
+  )
   for (const { region } of regions) {
-    const credential = credentialsSetByHand(settings, region, history).find(
+    const credential = driftedCredentials(settings, region, history).find(
       (one) =>
-        !includesCredential(toSet, one) && undecided.some((slot) => credentialFor(slot, [one])),
+        !includesCredential(toSet, one) &&
+        undecided.some((appIdentity) => credentialFor(appIdentity, [one])),
     )
     if (credential === undefined) continue
     throw new LockstepError(
@@ -129,7 +135,7 @@ export function requireNotSetByHand(
         `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      keepPasswordSetByHand(inputsOf(situation)),
+      adoptDriftStep(inputsOf(context)),
     )
   }
 }
@@ -140,7 +146,7 @@ export function requireNotSetByHand(
  * @returns null if any HSM accepts it, or else what has failed
  */
 export async function tryCurrentPassword(
-  { guard }: LoginSituation,
+  { guard }: LeasedContext,
   given: GivenPasswords,
   clusters: readonly ActiveClusterWithState[],
   credential: Credential,
@@ -163,7 +169,7 @@ export async function tryCurrentPassword(
  * @param otherWay how to go on without that password
  */
 export function currentRefusedError(
-  { family, regions }: Situation,
+  { family, regions }: ChangeContext,
   given: GivenPasswords,
   credential: Credential,
   message: Message,
@@ -176,8 +182,8 @@ export function currentRefusedError(
   }
   const isTyped = wasTyped(given, credential)
   const again = isTyped
-    ? rerunStep(family.operator, 'Type the password again')
-    : rerunStep(family.operator, 'Try the same password once more', { retry: true })
+    ? rerunStep(family.io, 'Type the password again')
+    : rerunStep(family.io, 'Try the same password once more', { retry: true })
   const Refusal = isTyped ? MistypedPassword : LockstepError
   const warning = 'Check the password, since about five failed logins lock a user.'
   // A person has had a second try by then, so a command that needs no further one is better.

@@ -4,16 +4,16 @@ import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import {
+  adoptDriftStep,
   canRotate,
-  keepPasswordSetByHand,
+  promptCurrentStep,
+  promptNewStep,
   rotate,
-  typeCurrentPassword,
-  typeNewPassword,
 } from '../../family/next-step/change-steps.js'
 import { type RunFacts, type StepInputs, stepInputs } from '../../family/next-step/facts.js'
 import { nextStep } from '../../family/next-step/next-step.js'
 import type { RegionsByName } from '../../family/regions/region.js'
-import type { Situation } from './change-context.js'
+import type { ChangeContext } from './change-context.js'
 
 /** A Region that doesn't answer, or whose cluster can't be changed. */
 export interface UnusableRegion {
@@ -28,43 +28,41 @@ export interface UnusableRegion {
  * Returns the usual way past an unusable Region. It's never `--skip`: that Region may be down, and the
  * change would then stop the Regions that are left.
  */
-export function failOverIfLost(situation: Situation, unusable: UnusableRegion): Step | null {
+export function failOverIfLost(context: ChangeContext, unusable: UnusableRegion): Step | null {
   const { name, mayBeLost, hasOthers } = unusable
-  const seen = new Map([[name, { contact: 'unreachable' } as const]])
-  return hasOthers && mayBeLost ? familyStep(situation, { seen }) : null
+  const seen = new Map([[name, { probe: 'unreachable' } as const]])
+  return hasOthers && mayBeLost ? familyStep(context, { seen }) : null
 }
 
 /** Returns the family's next step, for an error that it covers. */
-export function familyStep(situation: Situation, facts?: RunFacts): Step | null {
-  return nextStep(situation.family, regionsByName(situation), situation.request.skip, facts)
+export function familyStep(context: ChangeContext, facts?: RunFacts): Step | null {
+  return nextStep(context.family, regionsByName(context), context.request.skip, facts)
 }
 
 /** Returns the step for a person's password that no HSM accepts. */
 export function stepForRefusedPassword(
-  situation: Situation,
+  context: ChangeContext,
   user: HsmUserRef,
   instruction: string,
 ): Step | null {
-  const inputs = inputsOf(situation)
-  if (!canRotate(inputs)) return keepPasswordSetByHand(inputs)
-  return (
-    typeNewPassword(inputs, user, instruction) ?? rotate(inputs, 'If no password works, rotate:')
-  )
+  const inputs = inputsOf(context)
+  if (!canRotate(inputs)) return adoptDriftStep(inputs)
+  return promptNewStep(inputs, user, instruction) ?? rotate(inputs, 'If no password works, rotate:')
 }
 
 /** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
-export function stepForUnknownPassword(situation: Situation, user: HsmUserRef): Step {
-  const inputs = inputsOf(situation)
-  const typed = typeCurrentPassword(inputs, user, 'If you know the password, type it:')
+export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef): Step {
+  const inputs = inputsOf(context)
+  const typed = promptCurrentStep(inputs, user, 'If you know the password, type it:')
   if (!canRotate(inputs)) return typed
   return { ...typed, alternative: rotate(inputs, "If you don't know the password, rotate:") }
 }
 
 /** Returns what the steps in `advice/` need to know about a change's family. */
-export function inputsOf(situation: Situation): StepInputs {
-  return stepInputs(situation.family, regionsByName(situation), situation.request.skip)
+export function inputsOf(context: ChangeContext): StepInputs {
+  return stepInputs(context.family, regionsByName(context), context.request.skip)
 }
 
-function regionsByName({ regions }: Situation): RegionsByName {
+function regionsByName({ regions }: ChangeContext): RegionsByName {
   return new Map(regions.map(({ region }) => [region.name, region]))
 }

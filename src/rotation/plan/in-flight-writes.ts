@@ -3,7 +3,7 @@
 // until when that is possible, and which generation the command would set.
 import { isoTime } from '../../core/io/clock.js'
 import type { Credential } from '../../core/model/password.js'
-import type { OpenFamily } from '../../family/context/family.js'
+import type { FamilyContext } from '../../family/context/family.js'
 import { credentialsOf, includesCredentials } from '../../family/secrets/credentials.js'
 import { type RegionState, unlessExpired } from '../../family/state/document.js'
 import { generationById } from '../../family/state/history.js'
@@ -54,8 +54,8 @@ export function inFlightOnTaking(
  * 1970. It's 0 if no in-flight write can do harm: there is none, it would set the same passwords, or
  * this run sets nothing there.
  */
-export function safeFrom(
-  { family, kind }: { readonly family: OpenFamily; readonly kind: ChangeRules },
+export function earliestSafeWriteAt(
+  { family, kind }: { readonly family: FamilyContext; readonly kind: ChangeRules },
   state: RegionState,
   credentials: readonly Credential[],
 ): number {

@@ -7,7 +7,7 @@ import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import { credentialFor, credentialsOf } from '../../family/secrets/credentials.js'
 import { userRecord } from '../../family/state/document.js'
 import { generationById } from '../../family/state/history.js'
-import { type ListedRegion, type Situation, storedHistory } from '../model/change-context.js'
+import { type ChangeContext, type ListedRegion, storedHistory } from '../model/change-context.js'
 import type { ChangeRules } from '../model/change-rules.js'
 
 /** A password to set on one cluster, for the alternating user that applications don't get. */
@@ -25,21 +25,21 @@ export interface InactiveUser {
  * @param active what the change gives to the applications
  */
 export function inactiveToSet(
-  situation: Situation,
+  context: ChangeContext,
   kind: ChangeRules,
   { region, clusters }: ListedRegion,
   active: readonly Credential[],
 ): InactiveUser[] {
-  const { settings } = situation.family
+  const { settings } = context.family
   if (!settings.alternate || !kind.setsInactiveUser) return []
-  const history = storedHistory(situation)
+  const history = storedHistory(context)
   const credential = history.decisions
     .flatMap(({ generation }) => credentialsOf(settings, generationById(history, generation)))
     .findLast(({ user }) => !credentialFor([user], active))
   if (credential === undefined) return []
 
   const inUse = credentialFor([credential.user], publishedCredentials(settings, region))
-  const refusing = situation.regions
+  const refusing = context.regions
     .flatMap((one) => one.clusters)
     .filter((one) => hasRefused(one, credential))
   return clusters

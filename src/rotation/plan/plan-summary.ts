@@ -32,7 +32,7 @@ import { canSyncUser } from '../../hsm/users/copy-rules.js'
 import { lacksUser } from '../../hsm/users/listed-users.js'
 import type { PlanSummary, RegionSummary, StageRegion } from '../model/change.js'
 import { conditionInChange, storedHistory } from '../model/change-context.js'
-import { safeFrom } from './in-flight-writes.js'
+import { earliestSafeWriteAt } from './in-flight-writes.js'
 import { inactiveToSet } from './inactive-user.js'
 import {
   expectedStages,
@@ -74,9 +74,9 @@ export async function summarizePlan(plan: Plan): Promise<PlanSummary> {
       stage.map((planned) => summarizeChange(plan, planned, planned === stages[0]?.[0])),
     ),
     risk: riskOf(plan, stages),
-    returning: kind.wayBack?.returning ?? [],
+    returning: kind.rejoin?.returning ?? [],
     copiesKeys:
-      Boolean(kind.wayBack?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
+      Boolean(kind.rejoin?.copiesKeys) && capabilitiesOf(plan.sessions.client.utility).listsKeys,
     bakeTimeMs: bakeTimeOf(settings, kind, plan.choice.history),
     pauseBefore: request.pauseBefore ?? null,
     restartsAll: kind.applicationsStop === 'everywhere',
@@ -102,7 +102,7 @@ function riskOf(plan: Plan, stages: readonly RegionPlan[][]): PlanSummary['risk'
   const stopped = workingToStop(plan, first).length > 0 ? regionNames(first.filter(isStopped)) : []
   const stops = workingToStop(plan, stages.flat())
   const down = [...skipped, ...stopped]
-  const lost = plan.kind.wayBack?.returning ?? plan.request.skip.lost
+  const lost = plan.kind.rejoin?.returning ?? plan.request.skip.lost
   const withTraffic = lost.length > 0 ? stops.filter((name) => !lost.includes(name)) : []
   if (withTraffic.length > 0) return { stops: withTraffic, down: lost, hasTraffic: true }
   // No traffic goes to a returning Region yet, so stopping that risks nothing.
@@ -208,8 +208,8 @@ function describeWait(plan: Plan): string | null {
     const taken = { ...region.state.document, inFlight: plan.inFlight.get(region.name) ?? null }
     return {
       region: region.name,
-      ms: safeFrom(plan, taken, expected) - now,
-      resumeMs: safeFrom(plan, taken, desired) - now,
+      ms: earliestSafeWriteAt(plan, taken, expected) - now,
+      resumeMs: earliestSafeWriteAt(plan, taken, desired) - now,
     }
   })
   const where = waits.filter(({ ms }) => ms > 0).map(({ region }) => region)

@@ -3,11 +3,11 @@
 
 import { describeCaller, findCaller } from '../../aws/aws.js'
 import {
+  catchExpected,
   hasCode,
   LockstepError,
   Message,
-  orError,
-  waitForAll,
+  settleAll,
   withoutErrors,
 } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
@@ -51,12 +51,12 @@ import {
 } from '../../hsm/users/listed-users.js'
 import type { ListedRegion } from '../model/change-context.js'
 import {
-  type Choice,
+  type ChangeContext,
   conditionInChange,
+  type DesiredPasswords,
   type GivenPasswords,
   mustStop,
   type PasswordSources,
-  type Situation,
   storedHistory,
 } from '../model/change-context.js'
 import type { ChangeKind } from '../model/change-kind.js'
@@ -66,18 +66,18 @@ import { inFlightOnTaking } from './in-flight-writes.js'
 import { regionNames, requirePausable, stagesOf } from './stages.js'
 
 /** What a command asks for, and what it has to work with. */
-interface PlanInput extends Pick<Situation, 'family' | 'request'> {
+interface PlanInput extends Pick<ChangeContext, 'family' | 'request'> {
   readonly kind: ChangeKind
   readonly allRegions: RegionsByName
   readonly sessions: SessionPool
 }
 
 /** A plan whose passwords are chosen, but whose Regions haven't been examined yet. */
-interface Draft extends PlanInput, Situation {
+interface Draft extends PlanInput, ChangeContext {
   readonly sources: PasswordSources
   readonly placeholders: GivenPasswords
   /** What the kind of change has chosen with the `placeholders`. The run lets it choose again. */
-  readonly choice: Choice
+  readonly choice: DesiredPasswords
 }
 
 /** What a command would do. Only a plan without a blocker may be passed to `converge`. */
@@ -124,9 +124,10 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
   const draft = draftPlan(input)
   const results = [...input.allRegions].map(async ([name, region]) => ({
     name,
-    result: region instanceof LockstepError ? region : await orError(planRegion(draft, region)),
+    result:
+      region instanceof LockstepError ? region : await catchExpected(planRegion(draft, region)),
   }))
-  const planned = await waitForAll(results)
+  const planned = await settleAll(results)
   const regions = withoutErrors(planned.map(({ result }) => result))
   const blockers = new Map<RegionName, LockstepError>()
   for (const { name, result } of planned) {
@@ -138,7 +139,7 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
   const blocker = errors.find(isUnreachableError) ?? errors[0] ?? null
   const caller = regions[0] ? await callerOf(input, regions[0]) : ''
   const plan = { ...draft, regions, caller, blockers, blocker }
-  const familyBlocker = blocker ?? (await orError(requireFamilyReady(plan)))
+  const familyBlocker = blocker ?? (await catchExpected(requireFamilyReady(plan)))
   if (familyBlocker) return { ...plan, blocker: familyBlocker }
   requirePausable(input.family.settings, input.request, expectedStages(plan))
   return plan
@@ -151,7 +152,7 @@ export async function buildPlan(input: PlanInput): Promise<Plan> {
 export function expectedStages(plan: Plan): RegionPlan[][] {
   const { kind, regions } = plan
   const changed = regions.filter(
-    (one) => one.expected.length > 0 && !kind.leavesAlone(plan, one, plan.choice),
+    (one) => one.expected.length > 0 && !kind.needsNoChange(plan, one, plan.choice),
   )
   return stagesOf(plan, kind, changed)
 }
@@ -192,13 +193,13 @@ function draftPlan(input: PlanInput): Draft {
     ]),
   )
   const regions = readable.map((region) => unexamined(input, region))
-  const situation = { ...input, regions, inFlight, caller: '' }
-  const sources = kind.sources(situation)
+  const context = { ...input, regions, inFlight, caller: '' }
+  const sources = kind.sources(context)
   const placeholders = {
     current: sources.current.map(placeholderFor),
     next: sources.next.map(placeholderFor),
   }
-  return { ...situation, sources, placeholders, choice: kind.choose(situation, placeholders, []) }
+  return { ...context, sources, placeholders, choice: kind.choose(context, placeholders, []) }
 }
 
 function placeholderFor({ user }: UserSource): GivenCredential {
@@ -225,16 +226,17 @@ async function planRegion(draft: Draft, region: Region): Promise<RegionPlan> {
   const expected = credentialsOf(settings, draft.choice.byRegion.get(region.name))
   // In a Region that will be left alone if it works, an HSM that is still starting is no blocker.
   const isBystander =
-    expected.length === 0 || (clusters.length > 0 && kind.leavesAlone(draft, listed, draft.choice))
+    expected.length === 0 ||
+    (clusters.length > 0 && kind.needsNoChange(draft, listed, draft.choice))
   if (!isBystander) requireChangeable(settings.members, region.clusters, request.skip)
   for (const secret of outdatedSecrets({ region, expected }))
     secret.requirePublishable(settings, readableRegions(draft.allRegions))
 
-  const listings = waitForAll(
+  const listings = settleAll(
     clusters.map((cluster) => planCluster(draft, cluster, expected, isBystander)),
   )
   const callerArn = findCaller(family.aws, family.scopeOf(region.name))
-  await waitForAll<unknown>([listings, callerArn])
+  await settleAll<unknown>([listings, callerArn])
   return { ...listed, expected, callerArn: await callerArn, listings: (await listings).flat() }
 }
 
@@ -246,9 +248,9 @@ function requireNotInUse(draft: Draft, { state }: Region): void {
   const { family, request, kind } = draft
   const lease = liveLease(state.document, family.clock.now())
   const mustFinish = isUnfinished(state.document) && kind.refusesUnfinished
-  if (lease && !request.asksPerson && !kind.takesLeases) {
+  if (lease && !request.isInteractive && !kind.takesLeases) {
     const wait = 'Wait until that run has ended.'
-    const takeOver = rerunStep(family.operator, `${wait} If it was killed, take over from it`, {
+    const takeOver = rerunStep(family.io, `${wait} If it was killed, take over from it`, {
       'take-over': true,
     })
     throw new LockstepError(
@@ -374,7 +376,7 @@ function remedyForUnreachableHsms(
   const purpose = `If the other HSMs work, go on without ${formatList(hsmIds)}`
   // A job and `rotate admin` take no --skip.
   const wait = { instruction: 'Try again when every HSM answers.' }
-  return rerunStep(family.operator, purpose, { skip: hsmIds }) ?? wait
+  return rerunStep(family.io, purpose, { skip: hsmIds }) ?? wait
 }
 
 /** Returns who makes a decision. Without a role, the plan has asked AWS already. */

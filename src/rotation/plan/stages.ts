@@ -3,7 +3,7 @@ import type { RegionName } from '../../core/ids.js'
 import { formatList } from '../../core/text/format.js'
 import { CONDITIONS, isRefusing, isStopped } from '../../family/regions/condition.js'
 import { publishedCredentials } from '../../family/regions/region.js'
-import { fillsAllSlots } from '../../family/secrets/credentials.js'
+import { hasAllCredentials } from '../../family/secrets/credentials.js'
 import type { FamilySettings } from '../../family/settings/settings.js'
 import { rulesOfLastDecision } from '../../family/state/decisions.js'
 import type { History } from '../../family/state/history.js'
@@ -23,7 +23,7 @@ import type { ChangeRules } from '../model/change-rules.js'
  */
 export function stagesOf<T extends ListedRegion>(
   scope: ChangeScope,
-  { isStaged, wayBack }: Pick<ChangeKind, 'isStaged' | 'wayBack'>,
+  { isStaged, rejoin }: Pick<ChangeKind, 'isStaged' | 'rejoin'>,
   regions: readonly T[],
 ): T[][] {
   function isUrgent(listed: T): boolean {
@@ -34,12 +34,12 @@ export function stagesOf<T extends ListedRegion>(
 
   const { settings } = scope.family
   if (regions.length === 0) return []
-  const returning = regions.filter(({ region }) => wayBack?.returning.includes(region.name))
+  const returning = regions.filter(({ region }) => rejoin?.returning.includes(region.name))
   const others = regions.filter((one) => !returning.includes(one))
   if (!isStaged || !hasStages(settings)) return [[...others, ...returning]]
   if (returning.length > 0) {
     const isDown = (one: T) => hasNoLogin(scope, one)
-    const inUsualOrder = (some: T[]) => stagesOf(scope, { isStaged, wayBack: null }, some)
+    const inUsualOrder = (some: T[]) => stagesOf(scope, { isStaged, rejoin: null }, some)
     return [
       ...inUsualOrder(others.filter(isDown)),
       returning.filter(isDown),
@@ -60,7 +60,7 @@ export function stagesOf<T extends ListedRegion>(
 export function hasNoLogin(scope: ChangeScope, listed: ListedRegion): boolean {
   const { settings } = scope.family
   const published = publishedCredentials(settings, listed.region)
-  const isUnknown = listed.clusters.length > 0 && !fillsAllSlots(settings, published)
+  const isUnknown = listed.clusters.length > 0 && !hasAllCredentials(settings, published)
   return isUnknown || CONDITIONS[conditionInChange(scope, listed)].isDown
 }
 

@@ -36,7 +36,7 @@ test("a command that can't skip an HSM that is down says to wait, and doesn't na
   const world = await rotated({ hooks: true })
   world.hsms.setReachable(world.hsms.in(US)[1]?.hsmId ?? '', false)
   const run = world.run((family) => {
-    family.operator.rerun = () => null
+    family.io.rerun = () => null
     return change(family, 'rotate', { confirm: world.confirm })
   })
   expect(commandsIn((await errorOf(run)).remedy)).toEqual([])
@@ -122,7 +122,7 @@ test("the step after a pause keeps an HSM's --skip", async () => {
 
 async function commandsAfterBlocker(world: World, action: ChangeName): Promise<string[]> {
   const run = world.run((family) => {
-    family.operator.rerun = again
+    family.io.rerun = again
     return change(family, action, { confirm: world.confirm })
   })
   const { remedy } = await errorOf(run)

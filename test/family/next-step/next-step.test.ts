@@ -7,13 +7,13 @@ import type { Block } from '../../../src/cli/render/blocks.js'
 import { drawLines } from '../../../src/cli/render/lines.js'
 import { changeView } from '../../../src/cli/views/change-result.js'
 import { renderCheck } from '../../../src/cli/views/check.js'
-import { renderEndings } from '../../../src/cli/views/command-result.js'
+import { renderResults } from '../../../src/cli/views/command-result.js'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import { planHeadline } from '../../../src/cli/views/plan-wording.js'
 import { byUrgency } from '../../../src/cli/views/status.js'
 import { lastStep } from '../../../src/cli/views/step.js'
 import { LockstepCommand } from '../../../src/core/errors/command.js'
-import { NO_REPEATED_FLAGS } from '../../../src/core/errors/global-flags.js'
+import { NO_GLOBAL_FLAGS } from '../../../src/core/errors/global-flags.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import { PROMPT } from '../../../src/family/settings/password-source.js'
 import { readStatus } from '../../../src/status/status-report.js'
@@ -250,7 +250,7 @@ test.each([
   })
   world.calls.at({ name, region: EU }, 'deny', 'always')
   const result = await world.change('rotate')
-  const rows = drawLines(renderEndings([result], changeView()), NO_REPEATED_FLAGS, {
+  const rows = drawLines(renderResults([result], changeView()), NO_GLOBAL_FLAGS, {
     isTTY: true,
     columns: 80,
   })

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { afterAll, afterEach, beforeEach, expect, test } from '@jest/globals'
 import { Outbox } from '../../../src/cli/outbox.js'
-import { TerminalOperator } from '../../../src/cli/terminal/terminal-io.js'
+import { TerminalIo } from '../../../src/cli/terminal/terminal-io.js'
 import { failureNotice } from '../../../src/cli/views/command-result.js'
 import { LockstepCommand } from '../../../src/core/errors/command.js'
 import { Message } from '../../../src/core/errors/errors.js'
@@ -13,7 +13,7 @@ import { openFamily } from '../../../src/family/context/family.js'
 import { notify } from '../../../src/family/notify/notify.js'
 import type { FamilySettings } from '../../../src/family/settings/settings.js'
 import { parseSettings } from '../../../src/family/settings/settings-file.js'
-import { TakenOver } from '../../../src/family/state/stored-state.js'
+import { LeaseLostError } from '../../../src/family/state/stored-state.js'
 import { errorOf } from '../../assertions/errors.js'
 import { listenOnLoopback, startAwsBehindProxy, useAwsEnvironment } from '../../aws/stand-ins.js'
 import { RecordingOperator } from '../../harness/io.js'
@@ -134,13 +134,13 @@ test('a webhook is reached through the proxy, with the CA bundle', async () => {
 })
 
 test('only the family whose approvers must sign is notified of that', async () => {
-  const operator = new TerminalOperator(new AbortController().signal)
-  const outbox = new Outbox(operator, 'rotate start')
+  const io = new TerminalIo(new AbortController().signal)
+  const outbox = new Outbox(io, 'rotate start')
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   for (const name of ['payments', 'billing'])
-    outbox.addFamily(openFamily({ ...settings, name }, operator), [])
+    outbox.addFamily(openFamily({ ...settings, name }, io), [])
   const commands = [new LockstepCommand('approve', {}, ['requests'])]
-  operator.emit('event', {
+  io.emit('event', {
     family: 'billing',
     type: 'signatures-needed',
     message: new Message('Sign.'),
@@ -181,7 +181,7 @@ test.each([
 test('a job that was taken over is critical, unlike one that has lost a race', async () => {
   const settings = settingsWith({ notify: [`webhook:${webhook.url}/200`] })
   const family = openFamily(settings, new RecordingOperator())
-  const notice = failureNotice(new TakenOver('IN_USE', 'taken over').withRemedy('Look.'))
+  const notice = failureNotice(new LeaseLostError('IN_USE', 'taken over').withRemedy('Look.'))
   await notify(
     family,
     { command: 'rotate start', excluded: [], isWatched: false },
@@ -195,13 +195,13 @@ async function send(
   receivers: string[],
   { keys, skip = [], clock = systemClock }: { keys?: object; skip?: string[]; clock?: Clock } = {},
 ): Promise<string[]> {
-  const operator = new RecordingOperator()
+  const io = new RecordingOperator()
   await notify(
-    openFamily(settingsWith({ notify: receivers, ...keys }), operator, { services: { clock } }),
+    openFamily(settingsWith({ notify: receivers, ...keys }), io, { services: { clock } }),
     { command: 'repair', excluded: skipping(...skip).regions, isWatched: false },
     { outcome: 'paused', code: 'WRITE_FAILED', lines: ['<!channel>\u0007'] },
   )
-  return operator.warnings
+  return io.warnings
 }
 
 async function published() {

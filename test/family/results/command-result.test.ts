@@ -1,21 +1,21 @@
 import { expect, test } from '@jest/globals'
 import { type ErrorCode, LockstepError } from '../../../src/core/errors/errors.js'
 import {
-  type Ending,
+  aggregateResults,
+  type CommandResult,
   exitCodeFor,
-  Failure,
-  overall,
-  unchanged,
+  FailedResult,
+  unchangedResult,
 } from '../../../src/family/results/command-result.js'
 
-const DONE: Ending = { ...unchanged('a', 'done'), changed: true }
-const PAUSED: Ending = { ...DONE, outcome: 'paused' }
+const DONE: CommandResult = { ...unchangedResult('a', 'done'), changed: true }
+const PAUSED: CommandResult = { ...DONE, outcome: 'paused' }
 
-function failed(code: ErrorCode): Ending {
-  return new Failure('b', new LockstepError(code, 'it failed'))
+function failed(code: ErrorCode): CommandResult {
+  return new FailedResult('b', new LockstepError(code, 'it failed'))
 }
 
-test.each<[string, Ending[], string, number]>([
+test.each<[string, CommandResult[], string, number]>([
   ['a pause outranks every error', [PAUSED, failed('USAGE')], 'paused', 4],
   [
     'a wrong setting outranks other errors',
@@ -24,27 +24,32 @@ test.each<[string, Ending[], string, number]>([
     2,
   ],
   ['an error is partial once a family has changed', [failed('AWS_DENIED'), DONE], 'partial', 6],
-  ['a no is partial once a family has changed', [unchanged('b', 'declined'), DONE], 'partial', 6],
+  [
+    'a no is partial once a family has changed',
+    [unchangedResult('b', 'declined'), DONE],
+    'partial',
+    6,
+  ],
   [
     'a family that needed no change excuses no error',
-    [failed('AWS_DENIED'), unchanged('a', 'done')],
+    [failed('AWS_DENIED'), unchangedResult('a', 'done')],
     'failed',
     3,
   ],
   [
     'a blocked family outranks one that is in use',
-    [unchanged('a', 'blocked'), failed('IN_USE')],
+    [unchangedResult('a', 'blocked'), failed('IN_USE')],
     'blocked',
     6,
   ],
   ['a family that is in use outranks one that is done', [failed('IN_USE'), DONE], 'failed', 5],
   [
     "a dry run isn't done while a family has a plan",
-    [unchanged('b', 'planned'), unchanged('a', 'done')],
+    [unchangedResult('b', 'planned'), unchangedResult('a', 'done')],
     'planned',
     0,
   ],
 ])('with several families, %s', (_, endings, outcome, exitCode) => {
-  const whole = overall(endings)
+  const whole = aggregateResults(endings)
   expect([whole.outcome, exitCodeFor(whole)]).toEqual([outcome, exitCode])
 })

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../../src/core/ids.js'
 import { isoTime } from '../../../src/core/io/clock.js'
-import { ForeignText } from '../../../src/core/text/printable.js'
+import { UntrustedText } from '../../../src/core/text/printable.js'
 import { Secret } from '../../../src/core/text/secret.js'
 import {
   emptyState,
@@ -27,7 +27,7 @@ function rotate(state: RegionState, now = NOW): RegionState {
   const generation = newGeneration([{ user, password }], 'generated', now)
   return {
     ...state,
-    ...withDecision(state, generation, { kind: 'rotate', by: new ForeignText('alice') }, now),
+    ...withDecision(state, generation, { kind: 'rotate', by: new UntrustedText('alice') }, now),
   }
 }
 

@@ -32,13 +32,13 @@ const REQUEST: SigningRequest = {
 }
 let folder: string
 let key: string
-let operator: RecordingOperator
+let io: RecordingOperator
 
 beforeEach(async () => {
   folder = await newFolder()
   key = join(await newFolder(), 'alice.key')
   await writeFile(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
-  operator = new RecordingOperator(['TEST-passphrase'])
+  io = new RecordingOperator(['TEST-passphrase'])
 })
 
 test.each([
@@ -50,7 +50,7 @@ test.each([
   const { client, b, changed } = await startFleet(utility, { users, cluster: { quorum: 2 } })
   const codes: string[] = []
   const collector = collectorOf(() => approve(async (request) => codes.push(codeOf(request)) > 0))
-  const session = await withApprovals(client, collector).open([b], operator.signal)
+  const session = await withApprovals(client, collector).open([b], io.signal)
   try {
     await session.login(b, { type: 'CO', name: 'alice' }, OLD, SEND)
     await session.prepareWrites?.(b)
@@ -59,7 +59,7 @@ test.each([
     await session.close()
   }
   expect(await changed()).toEqual(idsOf(b))
-  expect(operator.events.filter(({ type }) => type === 'signatures-needed')).toMatchObject(
+  expect(io.events.filter(({ type }) => type === 'signatures-needed')).toMatchObject(
     codes.map((code) => ({ message: { headline: expect.stringContaining(code) } })),
   )
   expect(await readdir(folder)).toEqual([])
@@ -80,7 +80,7 @@ test("an encrypted key's passphrase is asked for once", async () => {
   const [signer, collector] = [alice('file', key), collectorOf()]
   await collect(signer, collector)
   expect(await collect(signer, collector)).toEqual([SIGNATURE])
-  expect(operator.questions).toHaveLength(1)
+  expect(io.questions).toHaveLength(1)
 })
 
 test.each<[string, (path: string) => unknown]>([
@@ -101,7 +101,7 @@ test.each<[string, (path: string) => unknown]>([
   await plant(answer)
   const collector = collectorOf(() => unlink(answer).then(() => approve()))
   expect(await collect(alice('dir', folder), collector)).toEqual([SIGNATURE])
-  expect(operator.warnings).toHaveLength(1)
+  expect(io.warnings).toHaveLength(1)
 })
 
 describe('approve', () => {
@@ -165,7 +165,7 @@ function collectorOf(meanwhile?: () => Promise<unknown>): SignatureCollector {
     approvers: [person, { ...alice('file', key), name: 'bob' }],
     adminMfa: [person],
   }
-  return new SignatureCollector(signers, { now: Date.now, wait }, operator, runShell)
+  return new SignatureCollector(signers, { now: Date.now, wait }, io, runShell)
 }
 
 async function collect(signer: Signer, collector = collectorOf()) {
@@ -176,7 +176,7 @@ async function collect(signer: Signer, collector = collectorOf()) {
 }
 
 function approve(confirm = async (_: SigningRequest) => true): Promise<string[]> {
-  return approveRequests(folder, { name: 'Alice', key, confirm }, operator)
+  return approveRequests(folder, { name: 'Alice', key, confirm }, io)
 }
 
 function plantRequest(change: object, name = 'alice'): Promise<void> {
