@@ -38,12 +38,12 @@ export interface Aws {
    * Returns the ARN of the signed-in identity.
    * @throws {LockstepError} one of the `AWS_` codes
    */
-  callerArn(scope: AwsScope): Promise<string>
+  fetchCallerArn(scope: AwsScope): Promise<string>
   /**
    * Returns the Regions that the account has enabled. If they can't be listed, returns all Regions
    * of the partition that have CloudHSM.
    */
-  enabledRegions(scope: AwsScope): Promise<readonly RegionName[]>
+  listEnabledRegions(scope: AwsScope): Promise<readonly RegionName[]>
   /**
    * Tells whether the endpoint is lockstep's simulator.
    * @throws {LockstepError} `AWS_UNREACHABLE` if a plain HTTP endpoint, which may be the simulator,
@@ -76,7 +76,7 @@ export function scopeKey({ region, profile, roleArn }: AwsScope): string {
  * network may have no route to STS.
  */
 export function findCaller(aws: Aws, scope: AwsScope): Promise<string> {
-  return aws.callerArn(scope).catch(() => 'unknown')
+  return aws.fetchCallerArn(scope).catch(() => 'unknown')
 }
 
 /** Works like `findCaller`, but returns the person or job that assumes the scope's role. */
@@ -110,7 +110,7 @@ export async function describeCaller(aws: Aws, scope: AwsScope): Promise<string>
  * Returns a value for which AWS has a list of names, such as a state or a Region. Any name passes,
  * since AWS adds new ones, but other text becomes `unknown`, because screens show these values.
  */
-export function asName<Text extends string | undefined>(text: Text): Text | 'unknown' {
+export function sanitizeAwsName<Text extends string | undefined>(text: Text): Text | 'unknown' {
   return text === undefined || /^[\w.-]{0,64}$/.test(text) ? text : 'unknown'
 }
 

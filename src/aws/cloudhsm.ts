@@ -12,7 +12,7 @@ import { type Cluster, type Hsm, normalizeAddress } from '../core/model/cluster.
 import { sha256Hex } from '../core/sha256.js'
 import { sanitizeUntrusted } from '../core/text/printable.js'
 import { accountOf } from './arn.js'
-import { type Aws, type AwsScope, asName } from './aws.js'
+import { type Aws, type AwsScope, sanitizeAwsName } from './aws.js'
 import { awsError, timeoutSignal } from './errors.js'
 
 /** A backup as `DescribeBackups` reports it. */
@@ -104,14 +104,16 @@ function toCluster(listed: AwsCluster, scope: AwsScope): Cluster {
     profile: scope.profile ?? null,
     ...(scope.roleArn && { roleArn: scope.roleArn }),
     ...readResourceState(listed),
-    hsmType: asName(listed.HsmType) ?? 'unknown',
+    hsmType: sanitizeAwsName(listed.HsmType) ?? 'unknown',
     hsmTypeRollbackExpiration: listed.HsmTypeRollbackExpiration?.toJSON() ?? null,
-    mode: asName(listed.Mode) ?? null,
+    mode: sanitizeAwsName(listed.Mode) ?? null,
     // The API accepts a backup's ARN, and might return one.
-    sourceBackupId: asName(listed.SourceBackupId?.split('backup/').at(-1)) || null,
+    sourceBackupId: sanitizeAwsName(listed.SourceBackupId?.split('backup/').at(-1)) || null,
     ...getOrCreate(certificates, pem, () => readCertificate(pem)),
-    ...(listed.SubnetMapping && { zones: Object.keys(listed.SubnetMapping).map(asName).sort() }),
-    ...(listed.SecurityGroup && { securityGroup: asName(listed.SecurityGroup) }),
+    ...(listed.SubnetMapping && {
+      zones: Object.keys(listed.SubnetMapping).map(sanitizeAwsName).sort(),
+    }),
+    ...(listed.SecurityGroup && { securityGroup: sanitizeAwsName(listed.SecurityGroup) }),
     ...(/^[a-z][\w-]{0,63}$/i.test(name) && { nameTag: name }),
     hsms: hsms.filter((hsm) => !isDeleted(hsm)),
     ...(leaving.length > 0 && { leavingHsmIds: leaving.map(({ hsmId }) => hsmId) }),
@@ -126,10 +128,10 @@ function isDeleted({ state }: Cluster | Hsm): boolean {
 function toHsm(listed: AwsHsm): Hsm {
   return {
     hsmId: requireForm(listed.HsmId, isHsmId, 'HsmId'),
-    hsmType: asName(listed.HsmType) ?? null,
+    hsmType: sanitizeAwsName(listed.HsmType) ?? null,
     eniIp: readAddress(listed.EniIp),
     eniIpV6: readAddress(listed.EniIpV6),
-    availabilityZone: asName(listed.AvailabilityZone) ?? null,
+    availabilityZone: sanitizeAwsName(listed.AvailabilityZone) ?? null,
     ...readResourceState(listed),
   }
 }
@@ -138,24 +140,24 @@ function readResourceState({
   State,
   StateMessage,
 }: AwsCluster | AwsHsm): Pick<Hsm, 'state' | 'stateMessage'> {
-  const state = asName(State) ?? 'UNKNOWN'
+  const state = sanitizeAwsName(State) ?? 'UNKNOWN'
   if (state === 'ACTIVE' || !StateMessage) return { state }
   return { state, stateMessage: sanitizeUntrusted(StateMessage, MAX_STATE_MESSAGE_LENGTH) }
 }
 
 function toBackup(listed: AwsBackup, region: RegionName, isShared: boolean): Backup {
   return {
-    backupId: asName(listed.BackupId) ?? '',
+    backupId: sanitizeAwsName(listed.BackupId) ?? '',
     region,
     isShared,
     account: accountOf(listed.BackupArn),
     // A copy may name the cluster in either field.
-    clusterId: asName(listed.SourceCluster) || asName(listed.ClusterId) || null,
-    sourceRegion: asName(listed.SourceRegion) || null,
-    state: asName(listed.BackupState) ?? 'UNKNOWN',
+    clusterId: sanitizeAwsName(listed.SourceCluster) || sanitizeAwsName(listed.ClusterId) || null,
+    sourceRegion: sanitizeAwsName(listed.SourceRegion) || null,
+    state: sanitizeAwsName(listed.BackupState) ?? 'UNKNOWN',
     createdAt: listed.CreateTimestamp?.toJSON() ?? null,
-    hsmType: asName(listed.HsmType),
-    mode: asName(listed.Mode),
+    hsmType: sanitizeAwsName(listed.HsmType),
+    mode: sanitizeAwsName(listed.Mode),
   }
 }
 

@@ -4,9 +4,9 @@ import type { RegionName } from '../core/ids.js'
 import { isoTime } from '../core/io/clock.js'
 import type { Io } from '../core/io/io.js'
 import type { AwsScope } from './aws.js'
-import { RequestTimeout } from './errors.js'
-import { HttpHandler, REQUEST_MS } from './http-handler.js'
-import { findEndpoint, profileName, type Service } from './profiles.js'
+import { RequestTimeoutError } from './errors.js'
+import { HttpHandler, REQUEST_TIMEOUT_MS } from './http-handler.js'
+import { type AwsService, findEndpoint, profileName } from './profiles.js'
 
 /**
  * How many times the SDK tries a request, unless `AWS_MAX_ATTEMPTS` or the profile overrides it.
@@ -17,7 +17,7 @@ const ATTEMPTS = 3
  * What all AWS clients of a run share, including those that sign in: the HTTP handlers, and a
  * record of which endpoints answer.
  */
-export class Connections {
+export class AwsConnections {
   readonly #handlers = new Map<string, Promise<HttpHandler>>()
   readonly #waits = new Set<string>()
   /**
@@ -32,7 +32,7 @@ export class Connections {
   ) {}
 
   /** Returns the constructor options for an SDK client, except for its credentials. */
-  async optionsFor(service: Service, scope: AwsScope) {
+  async optionsFor(service: AwsService, scope: AwsScope) {
     const profile = profileName(scope)
     const endpoint = await findEndpoint(service, scope)
     const handler = getOrCreate(this.#handlers, profile, () => HttpHandler.open(scope, this.io))
@@ -51,7 +51,7 @@ export class Connections {
    * Returns an SDK plugin that reports slow calls to the operator. If an endpoint times out without
    * ever having answered, the plugin fails later calls to it at once.
    */
-  silenceWatcher<Input extends object, Output extends object>({
+  timeoutPlugin<Input extends object, Output extends object>({
     region,
   }: AwsScope): Pluggable<Input, Output> {
     return {
@@ -82,7 +82,7 @@ export class Connections {
       this.#endpoints.set(endpoint, 'answered')
       return answer
     } catch (error) {
-      if (error instanceof RequestTimeout && !this.#endpoints.has(endpoint))
+      if (error instanceof RequestTimeoutError && !this.#endpoints.has(endpoint))
         this.#endpoints.set(endpoint, error)
       throw error
     }
@@ -90,14 +90,14 @@ export class Connections {
 
   async #reportWait<T>(region: RegionName, call: Promise<T>): Promise<T> {
     const what = `AWS in ${region}`
-    const until = isoTime(Date.now() + ATTEMPTS * REQUEST_MS)
+    const until = isoTime(Date.now() + ATTEMPTS * REQUEST_TIMEOUT_MS)
     let isReported = false
     const timer = setTimeout(() => {
       if (this.#waits.has(what) || this.timedOutRegions.has(region)) return
       this.#waits.add(what)
       isReported = true
       this.io.report({ type: 'wait-started', what, until })
-    }, REQUEST_MS)
+    }, REQUEST_TIMEOUT_MS)
     try {
       return await call
     } finally {

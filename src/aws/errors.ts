@@ -28,7 +28,7 @@ const UNTRUSTED = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 /** The variables that choose credentials if no profile is named, the strongest first. */
 const CREDENTIAL_VARIABLES = ['AWS_ACCESS_KEY_ID', 'AWS_DEFAULT_PROFILE', 'AWS_PROFILE']
 
-/** Error names that would add nothing to a message, so `messageOf` leaves them out. */
+/** Error names that would add nothing to a message, so `sdkErrorMessage` leaves them out. */
 const PLAIN_NAMES = ['Error', 'TimeoutError', 'CredentialsProviderError', 'TokenProviderError']
 
 /**
@@ -45,21 +45,21 @@ export function awsError(error: unknown, action: string, scope: AwsScope): Locks
   function failure(errorCode: ErrorCode, headline: string, remedy?: string): LockstepError {
     return new LockstepError(
       errorCode,
-      new Message(headline, new Quotation(messageOf(error))),
+      new Message(headline, new Quotation(sdkErrorMessage(error))),
       remedy,
       error,
     )
   }
 
-  if (isDenial(error)) {
+  if (isAccessDenied(error)) {
     const remedy = 'docs/aws-access.md lists the permissions that each command needs.'
     return failure('AWS_DENIED', `AWS denied ${action} in ${region}`, remedy)
   }
   if (BAD_CREDENTIALS.test(name) || UNKNOWN_KEYS.test(name)) {
     const message = new Message(
       `${region} rejected the AWS credentials`,
-      new Quotation(messageOf(error)),
-      describeOrigin(scope),
+      new Quotation(sdkErrorMessage(error)),
+      describeCredentialSource(scope),
     )
     return new LockstepError('AWS_SIGN_IN_FAILED', message, signInRemedy(scope), error)
   }
@@ -92,12 +92,12 @@ export function isNetworkError(error: unknown): boolean {
 }
 
 /** Tells whether an error of the SDK could mean that the account hasn't enabled the Region. */
-export function mayBeDisabled(error: unknown): boolean {
+export function mayBeDisabledRegion(error: unknown): boolean {
   return UNKNOWN_KEYS.test((error as SdkError | undefined)?.name ?? '')
 }
 
 /** Returns the name and message of an error of the SDK on one line. */
-export function messageOf(error: unknown): string {
+export function sdkErrorMessage(error: unknown): string {
   const { name, message, code, $metadata } = error as SdkError
   // The parser's error quotes the response, which may be a secret.
   if (name === 'SyntaxError' || name === 'Unknown') {
@@ -111,7 +111,7 @@ export function messageOf(error: unknown): string {
 }
 
 /** Returns a sentence that says where the credentials were chosen, and how to choose others. */
-export function describeOrigin({ profile, profileFile }: Identity): string {
+export function describeCredentialSource({ profile, profileFile }: Identity): string {
   const other = 'To sign in another way, add --profile NAME.'
   if (profileFile) return `${profileFile} chooses the profile "${profile}". ${other}`
   if (profile) return `--profile chooses the profile "${profile}".`
@@ -149,10 +149,10 @@ class Timeout extends Error {
 }
 
 /**
- * A request got no answer within the full `REQUEST_MS`. Only this error makes `Connections` give up
+ * A request got no answer within the full `REQUEST_TIMEOUT_MS`. Only this error makes `AwsConnections` give up
  * on an endpoint. The shorter limit of a `timeoutSignal` doesn't.
  */
-export class RequestTimeout extends Timeout {}
+export class RequestTimeoutError extends Timeout {}
 
 /**
  * Tells whether an error of the SDK means that a Region is down: a timeout, a failed connection or
@@ -165,6 +165,6 @@ function isOutage(error: unknown): boolean {
 }
 
 /** Tells whether the SDK's error says that a permission is missing. */
-export function isDenial(error: unknown): boolean {
+export function isAccessDenied(error: unknown): boolean {
   return DENIED.test((error as SdkError).name)
 }

@@ -6,12 +6,12 @@ import type { HttpHandlerOptions } from '@smithy/types'
 import { LockstepError } from '../core/errors/errors.js'
 import { resolvePath } from '../core/os/files.js'
 import type { Identity } from './aws.js'
-import { RequestTimeout } from './errors.js'
+import { RequestTimeoutError } from './errors.js'
 import { readProfile } from './profiles.js'
 import { openTunnel, proxyFor } from './proxy.js'
 
 /** The time limit for one request, up to the end of its response. The SDK may then retry. */
-export const REQUEST_MS = 10_000
+export const REQUEST_TIMEOUT_MS = 10_000
 
 /**
  * An interruption such as Ctrl-C aborts only requests that have already taken this long, so that a
@@ -65,7 +65,7 @@ export class HttpHandler extends NodeHttpHandler {
 }
 
 /**
- * Returns a signal that aborts a request after `REQUEST_MS`, or sooner if the run is interrupted.
+ * Returns a signal that aborts a request after `REQUEST_TIMEOUT_MS`, or sooner if the run is interrupted.
  * The signal's reason is the error to throw.
  */
 function limitRequest(interrupt: Interrupt): { signal: AbortSignal; clear(): void } {
@@ -78,8 +78,8 @@ function limitRequest(interrupt: Interrupt): { signal: AbortSignal; clear(): voi
     waitedMs += tickMs
     if (interrupt.signal.aborted && waitedMs >= INTERRUPTIBLE_AFTER_MS) {
       controller.abort(new LockstepError('INTERRUPTED', 'interrupted while waiting for AWS'))
-    } else if (waitedMs >= REQUEST_MS) {
-      controller.abort(new RequestTimeout(REQUEST_MS))
+    } else if (waitedMs >= REQUEST_TIMEOUT_MS) {
+      controller.abort(new RequestTimeoutError(REQUEST_TIMEOUT_MS))
     }
   }, tickMs)
   return { signal: controller.signal, clear: () => clearInterval(timer) }

@@ -7,9 +7,9 @@ import { isRegionName, type RegionName } from '../core/ids.js'
 import { type GuardedIo, withInterruptGuard } from '../core/io/interrupt-guard.js'
 import type { Io } from '../core/io/io.js'
 import { type Aws, type AwsScope, scopeKey } from './aws.js'
-import { Connections } from './connections.js'
+import { AwsConnections } from './connections.js'
 import { awsError, timeoutSignal } from './errors.js'
-import { findEndpoint, type Service } from './profiles.js'
+import { type AwsService, findEndpoint } from './profiles.js'
 import { regionsInPartition } from './regions.js'
 import { SignIn } from './sign-in.js'
 
@@ -31,12 +31,12 @@ export function openAws(io: Io): Aws {
 
 class SdkAws implements Aws {
   readonly timedOutRegions = new Set<RegionName>()
-  readonly #connections: Connections
+  readonly #connections: AwsConnections
   readonly #signIn: SignIn
   readonly #secretsClients = new Map<string, SecretsManagerClient>()
 
   constructor(private readonly io: GuardedIo) {
-    this.#connections = new Connections(io, this.timedOutRegions)
+    this.#connections = new AwsConnections(io, this.timedOutRegions)
     this.#signIn = new SignIn(io, this.#connections, this)
   }
 
@@ -50,7 +50,7 @@ class SdkAws implements Aws {
       ...(await this.#signedOptions('cloudhsm_v2', scope)),
       ...(!retries && { maxAttempts: 1 }),
     })
-    client.middlewareStack.use(this.#connections.silenceWatcher(scope))
+    client.middlewareStack.use(this.#connections.timeoutPlugin(scope))
     return client
   }
 
@@ -60,7 +60,7 @@ class SdkAws implements Aws {
     // would add a third to their CPU time.
     return getOrCreate(this.#secretsClients, scopeKey(scope), () => {
       const client = new SecretsManagerClient(options)
-      client.middlewareStack.use(this.#connections.silenceWatcher(scope))
+      client.middlewareStack.use(this.#connections.timeoutPlugin(scope))
       return client
     })
   }
@@ -70,7 +70,7 @@ class SdkAws implements Aws {
     return new SNSClient(await this.#signedOptions('sns', scope))
   }
 
-  async callerArn(scope: AwsScope): Promise<string> {
+  async fetchCallerArn(scope: AwsScope): Promise<string> {
     const { GetCallerIdentityCommand, STSClient } = await import('@aws-sdk/client-sts')
     const client = new STSClient(await this.#signedOptions('sts', scope))
     try {
@@ -82,7 +82,7 @@ class SdkAws implements Aws {
     }
   }
 
-  async enabledRegions(scope: AwsScope): Promise<readonly RegionName[]> {
+  async listEnabledRegions(scope: AwsScope): Promise<readonly RegionName[]> {
     const { AccountClient, paginateListRegions } = await import('@aws-sdk/client-account')
     const client = new AccountClient({
       ...(await this.#signedOptions('account', scope)),
@@ -134,7 +134,7 @@ class SdkAws implements Aws {
     return this.#signIn.renewCredentials(scope)
   }
 
-  async #signedOptions(service: Service, scope: AwsScope) {
+  async #signedOptions(service: AwsService, scope: AwsScope) {
     // Sign in before the call starts, so that an MFA prompt doesn't use up the call's time limit.
     await this.#signIn.credentialsFor(scope)
     const options = await this.#connections.optionsFor(service, scope)

@@ -5,7 +5,7 @@ import type { Identity } from './aws.js'
 type Section = Readonly<Record<string, string | undefined>>
 
 /** A service, as a `services` section of the AWS config file names it. */
-export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'sns' | 'sts' | 'account'
+export type AwsService = 'cloudhsm_v2' | 'secrets_manager' | 'sns' | 'sts' | 'account'
 
 /**
  * Reads the sections of the AWS config and credentials files, by name. The SDK caches the files.
@@ -32,7 +32,7 @@ export async function readProfile(identity: Identity): Promise<Section> {
  * @throws {LockstepError} `USAGE`
  */
 export async function findEndpoint(
-  service: Service,
+  service: AwsService,
   identity: Identity,
 ): Promise<string | undefined> {
   const { env } = process

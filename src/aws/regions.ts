@@ -26,7 +26,7 @@ export function regionsInPartition(region: RegionName): RegionName[] {
 }
 
 /** Pairs an identity with the Region that the AWS CLI would use for it, or else us-east-1. */
-export async function defaultScope(identity: Identity): Promise<AwsScope> {
+export async function resolveDefaultScope(identity: Identity): Promise<AwsScope> {
   const { AWS_REGION, AWS_DEFAULT_REGION } = process.env
   const region = AWS_REGION || AWS_DEFAULT_REGION || (await readProfile(identity))['region'] || ''
   return { ...identity, region: isRegionName(region) ? region : ('us-east-1' as RegionName) }

@@ -12,8 +12,8 @@ import { formatList, shellQuote } from '../core/text/format.js'
 import { encodingsOf, Redactor } from '../core/text/redactor.js'
 import { Secret } from '../core/text/secret.js'
 import { parseArn } from './arn.js'
-import { type Aws, type AwsScope, asName } from './aws.js'
-import { awsError, isDenial } from './errors.js'
+import { type Aws, type AwsScope, sanitizeAwsName } from './aws.js'
+import { awsError, isAccessDenied } from './errors.js'
 
 /** More of AWS's message than an error shows. */
 const MAX_SEARCHED_LENGTH = 2000
@@ -37,7 +37,7 @@ export interface SecretVersion {
 }
 
 /** Thrown for a secret that doesn't exist, unlike one that is only scheduled for deletion. */
-export class MissingSecret extends LockstepError {}
+export class MissingSecretError extends LockstepError {}
 
 /** One secret of Secrets Manager in one Region. The methods throw `LockstepError`. */
 export class AwsSecret {
@@ -65,7 +65,7 @@ export class AwsSecret {
         instruction: 'Create the missing secrets:',
         command: this.init,
       }
-      throw new MissingSecret(
+      throw new MissingSecretError(
         'SECRET_UNUSABLE',
         `${region} has no secret named ${this.name}`,
         remedy,
@@ -80,10 +80,10 @@ export class AwsSecret {
     const { ARN = '', PrimaryRegion = region, ReplicationStatus = [] } = found
     return {
       arn: ARN,
-      primaryRegion: PrimaryRegion === region ? null : asName(PrimaryRegion),
+      primaryRegion: PrimaryRegion === region ? null : sanitizeAwsName(PrimaryRegion),
       replicas: ReplicationStatus.map(({ Region = '', Status = '' }) => ({
-        region: asName(Region),
-        status: asName(Status),
+        region: sanitizeAwsName(Region),
+        status: sanitizeAwsName(Status),
       })),
       rotationEnabled: found.RotationEnabled === true,
       isEmpty: !Object.values(found.VersionIdsToStages ?? {})
@@ -236,7 +236,7 @@ export class AwsSecret {
  */
 function withoutText(error: Error, text: Secret): Error {
   // A denial doesn't quote the request, but names the caller's ARN, which a state has too.
-  if (error instanceof LockstepError || isDenial(error)) return error
+  if (error instanceof LockstepError || isAccessDenied(error)) return error
   const redactor = new Redactor()
   for (const form of encodingsOf(text.reveal())) redactor.add(form)
   const value = redactor.redact(error.message.slice(0, MAX_SEARCHED_LENGTH))

@@ -6,13 +6,13 @@ import { catchExpected, hasCode, LockstepError, Message, Quotation } from '../co
 import type { Io } from '../core/io/io.js'
 import { isSessionOf, parseArn } from './arn.js'
 import { type Aws, type AwsScope, findCaller, type Identity } from './aws.js'
-import type { Connections } from './connections.js'
+import type { AwsConnections } from './connections.js'
 import {
   awsError,
-  describeOrigin,
+  describeCredentialSource,
   isNetworkError,
-  mayBeDisabled,
-  messageOf,
+  mayBeDisabledRegion,
+  sdkErrorMessage,
   signInRemedy,
 } from './errors.js'
 import { profileName, readProfile, readProfiles } from './profiles.js'
@@ -68,7 +68,7 @@ export class SignIn {
 
   constructor(
     private readonly io: Io,
-    private readonly connections: Connections,
+    private readonly connections: AwsConnections,
     private readonly aws: Aws,
   ) {}
 
@@ -178,7 +178,7 @@ export class SignIn {
       masterCredentials,
       params: { RoleArn: roleArn, RoleSessionName: sessionNameOf(caller) },
       clientConfig: await this.connections.optionsFor('sts', base),
-      clientPlugins: [this.connections.silenceWatcher(base)],
+      clientPlugins: [this.connections.timeoutPlugin(base)],
     })()
   }
 
@@ -191,7 +191,7 @@ export class SignIn {
     if (profile !== 'default' && profiles[profile] === undefined) {
       const message = new Message(
         `the AWS profile "${profile}" doesn't exist`,
-        describeOrigin(scope),
+        describeCredentialSource(scope),
       )
       throw new LockstepError('AWS_SIGN_IN_FAILED', message, {
         instruction: 'See your profiles:',
@@ -203,7 +203,7 @@ export class SignIn {
 
     const sts = await import('@aws-sdk/client-sts')
     const options = await this.connections.optionsFor('sts', scope)
-    const plugins = [this.connections.silenceWatcher<ServiceInputTypes, ServiceOutputTypes>(scope)]
+    const plugins = [this.connections.timeoutPlugin<ServiceInputTypes, ServiceOutputTypes>(scope)]
     const init = {
       profile,
       // No Region is set here, because the SSO client gets these options too, and has its own.
@@ -266,13 +266,16 @@ function signInError(error: unknown, scope: AwsScope): LockstepError {
     : `can't sign in to AWS with the profile "${profileName(scope)}"`
   // If `credential_process` fails, the SDK's error quotes the command and its output, which may
   // contain keys. So that text is replaced, and the SDK's error isn't kept as the `cause`.
-  const words = messageOf(error).replace(/Command failed: .*/, 'Its credential_process failed.')
+  const words = sdkErrorMessage(error).replace(
+    /Command failed: .*/,
+    'Its credential_process failed.',
+  )
   const optIn =
-    mayBeDisabled(error) &&
+    mayBeDisabledRegion(error) &&
     'If this is an opt-in Region, the account that you sign in to must have enabled it too.'
   return new LockstepError(
     'AWS_SIGN_IN_FAILED',
-    new Message(headline, new Quotation(words), optIn, describeOrigin(scope)),
+    new Message(headline, new Quotation(words), optIn, describeCredentialSource(scope)),
     signInRemedy(scope),
   )
 }

@@ -253,7 +253,7 @@ async function listKeys(
 async function checkAdmin(context: LoginContext, cluster: GuardedCluster): Promise<void> {
   const { health, sessions, options } = context
   const session = await sessions.get('user', cluster.targets)
-  const quorum = await session.quorum(cluster.targets[0])
+  const quorum = await session.readQuorum(cluster.targets[0])
   const listings = health.listings.filter(({ target }) => target.clusterId === cluster.clusterId)
   const locked = listings.find(({ users }) => isLocked(findUser(users, cluster.admin)))
   // A login tells better than CMU's count whether the admin is locked.

@@ -5,7 +5,7 @@ import { hasTerminal } from '../cli/terminal/prompts.js'
 import { renderRequest } from '../cli/views/signing-request.js'
 import { LockstepError } from '../core/errors/errors.js'
 import { approveRequests } from '../hsm/approvals/approve.js'
-import type { SigningRequest } from '../hsm/approvals/folder.js'
+import type { SigningRequest } from '../hsm/approvals/request-files.js'
 
 export default class Approve extends BaseCommand {
   static override summary = "Sign requests for a quorum or an admin's MFA."

@@ -24,14 +24,18 @@ import {
   updatedCliConfig,
 } from '../hsm/client-config/cloudhsm-cli.js'
 import { type CmuDocument, mergedCmuConfig } from '../hsm/client-config/cmu.js'
-import { findEntry, type KnownClusters, type RoutedCluster } from '../hsm/client-config/entries.js'
+import {
+  findConfigEntry,
+  type KnownClusters,
+  type RoutedCluster,
+} from '../hsm/client-config/entries.js'
 import type { ClientConfig, HostConfig } from '../hsm/client-config/host-config.js'
 import {
   configPath,
+  HSM_PORTS,
   type Installation,
-  LOCATIONS,
-  PORTS,
   programPath,
+  UTILITY_LOCATIONS,
 } from '../hsm/client-config/installation.js'
 
 interface GenerateOptions {
@@ -84,14 +88,17 @@ export async function generateConfig(
   }))
   requireDistinctAddresses(clusters)
 
-  const known = { family: [...clusters.map(({ clusterId }) => clusterId), ...omitted], listed }
+  const known = {
+    family: [...clusters.map(({ clusterId }) => clusterId), ...omitted],
+    listedClusters: listed,
+  }
   const members = await Promise.all(
     clusters.map(async (cluster) => {
-      const entry = findEntry(base.entries, cluster, known)
+      const entry = findConfigEntry(base.entries, cluster, known)
       const hsms = await chooseAddresses(activeHsms(cluster), {
-        port: PORTS[utility],
+        port: HSM_PORTS[utility],
         hostnames: entry.hostnames,
-        listed,
+        listedClusters: listed,
       })
       return { ...cluster, hsms, entry }
     }),
@@ -124,14 +131,16 @@ export function stepsToTry(
         { instruction: 'Try it with CMU:', command: ExternalCommand.of(program, shellQuote(path)) },
         {
           instruction: 'Use its server IDs in "users sync":',
-          command: ExternalCommand.of(`export ${LOCATIONS.cmu.configVariable}=${shellQuote(path)}`),
+          command: ExternalCommand.of(
+            `export ${UTILITY_LOCATIONS.cmu.configVariable}=${shellQuote(path)}`,
+          ),
         },
       ]
     case 'cloudhsm-cli': {
       // Leave out `--config` for the host's own file, because some versions of CloudHSM CLI read
       // only that file, and have no such option.
       const own = [
-        LOCATIONS[config.utility].config,
+        UTILITY_LOCATIONS[config.utility].config,
         resolve(configPath(config.utility, clientConfig)),
       ]
       const option = !own.includes(resolve(path)) && `--config ${shellQuote(path)}`

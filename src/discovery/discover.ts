@@ -1,7 +1,7 @@
 import { type Aws, type AwsScope, scopeKey } from '../aws/aws.js'
 import { type Backup, describeBackups, describeClusters } from '../aws/cloudhsm.js'
-import { mayBeDisabled } from '../aws/errors.js'
-import { CLOUDHSM_REGIONS, defaultScope, regionsInPartition } from '../aws/regions.js'
+import { mayBeDisabledRegion } from '../aws/errors.js'
+import { CLOUDHSM_REGIONS, regionsInPartition, resolveDefaultScope } from '../aws/regions.js'
 import { distinctBy, groupBy } from '../core/collections.js'
 import { LockstepCommand } from '../core/errors/command.js'
 import { catchExpected, hasCode, LockstepError, type Message } from '../core/errors/errors.js'
@@ -124,7 +124,7 @@ export async function searchProfiles(
   const from: AwsScope[] = []
   for (const profile of profiles) {
     for (const ref of refs.length > 0 ? refs : [undefined]) {
-      const scope = await defaultScope({ profile: ref?.profile ?? profile })
+      const scope = await resolveDefaultScope({ profile: ref?.profile ?? profile })
       // The identity signs in at this Region, so it must not be a skipped one.
       const choices = [ref?.region, ...(regions ?? regionsInPartition(scope.region))]
       const region = choices.find((choice) => choice !== undefined && !without?.includes(choice))
@@ -196,7 +196,7 @@ async function searchAs(
 ): Promise<RegionListing[]> {
   const [home] = scopes
   const named = [...scopes.map(({ region }) => region), ...(search.regions ?? [])]
-  const enabled = search.regions ?? (await catchExpected(aws.enabledRegions(home)))
+  const enabled = search.regions ?? (await catchExpected(aws.listEnabledRegions(home)))
   if (enabled instanceof LockstepError) return [{ region: home.region, error: enabled }]
 
   const regions = [...new Set([...named, ...enabled])].filter(
@@ -228,7 +228,7 @@ async function listRegion(aws: Aws, scope: AwsScope): Promise<RegionListing> {
 function isUnavailable({ region, clusters, error }: RegionListing): boolean {
   if (error === undefined || clusters !== undefined) return false
   return (
-    mayBeDisabled(error.cause) ||
+    mayBeDisabledRegion(error.cause) ||
     (error.code === 'AWS_UNREACHABLE' && !CLOUDHSM_REGIONS.includes(region))
   )
 }

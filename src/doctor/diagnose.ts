@@ -1,7 +1,7 @@
 // The `doctor` command: checks that this host has what lockstep needs, and can reach AWS and HSMs.
 
 import type { Aws, AwsScope } from '../aws/aws.js'
-import { defaultScope } from '../aws/regions.js'
+import { resolveDefaultScope } from '../aws/regions.js'
 import { distinctBy } from '../core/collections.js'
 import { LockstepCommand } from '../core/errors/command.js'
 import {
@@ -30,13 +30,13 @@ import { activeTargets, clusterTarget } from '../hsm/api/target.js'
 import { readPublicKey } from '../hsm/approvals/rsa.js'
 import {
   chooseUtility,
+  HSM_PORTS,
   isUtilityInstalled,
-  PORTS,
   UNIVERSAL_UTILITY,
 } from '../hsm/client-config/installation.js'
 import { findUnreachable } from '../hsm/driver/routes.js'
 import { openClient } from '../hsm/open-client.js'
-import { requireListed } from '../hsm/users/listed-users.js'
+import { requireUserListed } from '../hsm/users/listed-users.js'
 import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './doctor-check.js'
 import { diagnoseHostConfig } from './host-config.js'
 import { diagnoseSecrets } from './secrets.js'
@@ -104,13 +104,13 @@ async function diagnoseFamily(family: FamilyContext): Promise<DoctorCheck[]> {
 export async function diagnoseHost(aws: Aws, io: Io, profile?: string): Promise<Diagnosis> {
   const utilities = UTILITIES.filter(isUtilityInstalled)
   if (utilities.length === 0) utilities.push(UNIVERSAL_UTILITY)
-  const clients = utilities.map((utility) => openClient({ utility, io, listed: () => [] }))
+  const clients = utilities.map((utility) => openClient({ utility, io, listedClusters: () => [] }))
   const checks = await Promise.all([
     ...clients.map((client) => runCheck('utility', null, client.then(checkUtility))),
     runCheck(
       'identity',
       null,
-      defaultScope({ profile }).then((scope) => checkIdentity(aws, scope)),
+      resolveDefaultScope({ profile }).then((scope) => checkIdentity(aws, scope)),
     ),
   ])
   throwIfInterrupted(io.signal)
@@ -201,7 +201,7 @@ async function checkUsers(
   listings: readonly UserListing[],
 ): Promise<string> {
   const users = settings.alternate ? [settings.users[0]] : settings.users
-  for (const user of users) requireListed(listings, user)
+  for (const user of users) requireUserListed(listings, user)
   return `the utility lists ${summarizeUsers(users.map(formatUser))}`
 }
 
@@ -211,12 +211,12 @@ async function checkState(cluster: Cluster): Promise<string> {
 }
 
 async function checkUtility(client: HsmClient): Promise<string> {
-  const version = await client.version()
+  const version = await client.readVersion()
   return `${capabilitiesOf(client.utility).title} ${version ?? 'is installed'}`
 }
 
 async function checkIdentity(aws: Aws, scope: AwsScope): Promise<string> {
-  const arn = await aws.callerArn(scope)
+  const arn = await aws.fetchCallerArn(scope)
   return (await aws.isSimulated(scope)) ? `SIMULATOR ${arn}` : arn
 }
 
@@ -235,18 +235,18 @@ async function checkRoute(
   const targets = activeTargets(utility, cluster)
   if (targets.length === 0) return { unchecked: `${cluster.clusterId} has no active HSM to try` }
   // Pass the whole cluster as one target, so that the error lists every address that fails.
-  const unreachable = await findUnreachable([clusterTarget(cluster)], PORTS[utility], [cluster])
+  const unreachable = await findUnreachable([clusterTarget(cluster)], HSM_PORTS[utility], [cluster])
   if (unreachable) throw unreachable
   const hsms = pluralize(activeHsms(cluster).length, 'HSM')
   if (client === null)
     return {
-      unchecked: `port ${PORTS[utility]} is open on ${hsms}, but the utility couldn't try it`,
+      unchecked: `port ${HSM_PORTS[utility]} is open on ${hsms}, but the utility couldn't try it`,
     }
   for (const target of targets) {
     const session = await client.open([target], io.signal)
     try {
       listings.push({ target, users: await session.listUsers(target) })
-      await session.quorum(target)
+      await session.readQuorum(target)
     } finally {
       await session.close()
     }

@@ -9,9 +9,9 @@ import {
   type Certificates,
   checkIssuer,
   findCertificateFault,
-  readExpiry,
+  readCaExpiry,
 } from '../hsm/client-config/certificates.js'
-import { findEntry } from '../hsm/client-config/entries.js'
+import { findConfigEntry } from '../hsm/client-config/entries.js'
 import { type HostConfig, readHostConfig } from '../hsm/client-config/host-config.js'
 import { type CheckMessage, type DoctorCheck, failedCheck, runCheck } from './doctor-check.js'
 
@@ -31,10 +31,10 @@ export async function diagnoseHostConfig(
 
   const known = {
     family: settings.members.map(({ clusterId }) => clusterId),
-    listed: family.seenClusters(),
+    listedClusters: family.seenClusters(),
   }
   const certificates = clusters.map((cluster) => {
-    const entry = findEntry(host.entries, cluster, known)
+    const entry = findConfigEntry(host.entries, cluster, known)
     const hasConnected = connected.includes(cluster.clusterId)
     return runCheck(
       'certificate',
@@ -72,7 +72,7 @@ async function checkCertificates(
     return {
       unchecked: `${caFile} isn't the issuer of ${cluster.clusterId}, but the utility accepts it, so it may be the root of a chain`,
     }
-  const expiry = readExpiry(caFile, cluster)
+  const expiry = readCaExpiry(caFile, cluster)
   if (expiry === null) return { unchecked: `${caFile} isn't on this host` }
   return `${caFile} expires on ${formatDay(expiry)}`
 }

@@ -8,7 +8,7 @@ import { readState } from '../family/regions/region.js'
 import { asksForPassphrase } from '../family/settings/settings.js'
 import { readUsers, type UserListing } from '../hsm/api/hsm-client.js'
 import { activeTargets } from '../hsm/api/target.js'
-import { requireListed } from '../hsm/users/listed-users.js'
+import { requireUserListed } from '../hsm/users/listed-users.js'
 
 /** @throws {LockstepError} `STATE_UNUSABLE` if a state or an admin-state belongs to other clusters */
 export async function requireOwnStates(family: FamilyContext): Promise<void> {
@@ -27,7 +27,7 @@ export async function requireKnownUsers(family: FamilyContext): Promise<void> {
   const { users, alternate } = family.settings
   const listings = await catchExpected(listAllUsers(family))
   if (listings instanceof LockstepError) return
-  for (const user of alternate ? [users[0]] : users) requireListed(listings, user, '--user')
+  for (const user of alternate ? [users[0]] : users) requireUserListed(listings, user, '--user')
 }
 
 async function listAllUsers(family: FamilyContext): Promise<UserListing[]> {

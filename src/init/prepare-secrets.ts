@@ -2,7 +2,7 @@
 
 import { accountOf } from '../aws/arn.js'
 import { findCaller } from '../aws/aws.js'
-import { type AwsSecret, MissingSecret } from '../aws/secret.js'
+import { type AwsSecret, MissingSecretError } from '../aws/secret.js'
 import { catchExpected, hasCode, LockstepError, throwIfInterrupted } from '../core/errors/errors.js'
 import type { Step } from '../core/errors/step.js'
 import type { RegionName } from '../core/ids.js'
@@ -110,7 +110,7 @@ async function findSecrets(family: FamilyContext, region: RegionName): Promise<F
 
 async function stateOf(secret: AwsSecret): Promise<FoundSecret['state']> {
   const found = await catchExpected(secret.describe())
-  if (found instanceof MissingSecret) return 'missing'
+  if (found instanceof MissingSecretError) return 'missing'
   if (!('isEmpty' in found)) return found
   // A replica can't be written, and gets its primary's value.
   return found.isEmpty && found.primaryRegion === null ? 'empty' : 'filled'

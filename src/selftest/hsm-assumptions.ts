@@ -20,7 +20,7 @@ import {
 import { KEY_ASSUMPTIONS } from './key-assumptions.js'
 
 /** This many failed logins lock a user on one HSM, in a cluster of February 2018 or later. */
-const LOCKING_FAILURES = 6
+const LOCKOUT_THRESHOLD = 6
 const LEFT_OUT = 'you left out a step'
 
 const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
@@ -36,7 +36,7 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
       for (const target of testbed.targets) {
         const session = await testbed.open([target])
         assert.ok((await session.listUsers(target)).some(({ type }) => type === 'AU'))
-        await session.quorum(target)
+        await session.readQuorum(target)
       }
     },
   },
@@ -84,7 +84,7 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
     async test(testbed) {
       const credential = await testbed.createUser(await testbed.openAsAdmin())
       const session = await testbed.open()
-      for (let count = 0; count < LOCKING_FAILURES * testbed.target.hsms.length; count++) {
+      for (let count = 0; count < LOCKOUT_THRESHOLD * testbed.target.hsms.length; count++) {
         assert.equal(await testbed.accepts(session, withOtherPassword(credential)), false)
         assert.equal(await testbed.accepts(session, credential), true)
       }
@@ -99,7 +99,7 @@ const OF_BOTH: readonly Assumption<HsmTestbed>[] = [
     async test(testbed) {
       const [admin, session] = [await testbed.openAsAdmin(), await testbed.open()]
       const credential = await testbed.createUser(admin)
-      for (let count = 0; count < LOCKING_FAILURES * testbed.target.hsms.length; count++)
+      for (let count = 0; count < LOCKOUT_THRESHOLD * testbed.target.hsms.length; count++)
         await testbed.accepts(session, withOtherPassword(credential))
       if (await testbed.accepts(session, credential)) throw new Error("The user wasn't locked.")
       requireDone(
@@ -239,7 +239,7 @@ const OF_CLOUDHSM_CLI: readonly Assumption<HsmTestbed>[] = [
       try {
         if (!(await testbed.surroundings.isCutOff(testbed.target)))
           throw new Skipped('the HSM could still be reached')
-        await assert.rejects(session.quorum(testbed.target), { code: 'HSM_UNREACHABLE' })
+        await assert.rejects(session.readQuorum(testbed.target), { code: 'HSM_UNREACHABLE' })
       } finally {
         const step = { instruction: 'Remove that rule:', command: removal, fault: `${fault} --off` }
         if (await testbed.surroundings.askPerson(step)) testbed.chores.pop()

@@ -16,7 +16,7 @@ import { Skip } from '../core/model/skip.js'
 import type { HsmClient, HsmSession, UtilityResult } from '../hsm/api/hsm-client.js'
 import { activeTargets, formatTarget, type Target } from '../hsm/api/target.js'
 import { queryData } from '../hsm/cloudhsm-cli/commands.js'
-import { typedUser } from '../hsm/cloudhsm-cli/list-users.js'
+import { toCliUser } from '../hsm/cloudhsm-cli/list-users.js'
 import type { CliSession } from '../hsm/cloudhsm-cli/session.js'
 import { CmuSession } from '../hsm/cmu/session.js'
 import { isBusyResult } from '../hsm/driver/busy.js'
@@ -128,7 +128,7 @@ export class HsmTestbed implements Testbed {
       const users = await session.listUsers(target)
       const fault = describeMissingOrLocked([{ target, users }], user)
       if (fault) throw new LockstepError('ADMIN_REFUSED', fault, 'Name another admin with --admin.')
-      const { change, replicate } = await session.quorum(target)
+      const { change, replicate } = await session.readQuorum(target)
       if (findUser(users, user)?.mfa || change > 1 || replicate > 1) {
         throw new LockstepError(
           'APPROVAL_NEEDED',
@@ -255,6 +255,6 @@ async function deleteUser(admin: HsmSession, target: Target, user: HsmUserRef): 
     await runCli(
       admin,
       target,
-      `user delete --username ${user.name} --role ${typedUser(user).role}`,
+      `user delete --username ${user.name} --role ${toCliUser(user).role}`,
     )
 }

@@ -10,7 +10,7 @@ import { waitFor } from '../core/io/wait.js'
 import type { HsmUserRef } from '../core/model/hsm-user.js'
 import { AdminPasswords } from '../family/context/admin-passwords.js'
 import { type AdminPasswordFlag, PROMPT } from '../family/settings/password-source.js'
-import { PORTS } from '../hsm/client-config/installation.js'
+import { HSM_PORTS } from '../hsm/client-config/installation.js'
 import { findProgram } from '../hsm/driver/program.js'
 import { findUnreachable } from '../hsm/driver/routes.js'
 import { openClient } from '../hsm/open-client.js'
@@ -74,7 +74,7 @@ export class SelftestRun {
     const clientOptions = {
       utility: plan.utility,
       io: this.#io,
-      listed: () => this.#clusters,
+      listedClusters: () => this.#clusters,
       transcript: recording.transcript,
     }
     await findProgram(clientOptions)
@@ -84,7 +84,7 @@ export class SelftestRun {
         this.client = await openClient(clientOptions)
       },
       isCutOff: async (target) =>
-        (await findUnreachable([target], PORTS[plan.utility], [])) !== null,
+        (await findUnreachable([target], HSM_PORTS[plan.utility], [])) !== null,
       io: this.#io,
       adminOf: await this.#readAdminPasswords(),
       readClusters: () => this.#readClusters(),
@@ -96,7 +96,7 @@ export class SelftestRun {
       return new HsmTestbed(surroundings, this.#clusters, prefix)
     })
     // If the utility can't start, the first test has said so.
-    recording.utilityVersion = await surroundings.client.version().catch(() => null)
+    recording.utilityVersion = await surroundings.client.readVersion().catch(() => null)
   }
 
   async #runInTurn<L extends Testbed>(

@@ -83,7 +83,7 @@ export async function openClones(
     : await openClient({
         utility: chooseUtility({}, clusters),
         io,
-        listed: () => listed,
+        listedClusters: () => listed,
         transcript,
       })
   const host = await readHostConfig(client.utility, family?.settings)

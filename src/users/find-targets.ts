@@ -8,8 +8,8 @@ import { formatList } from '../core/text/format.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
 import type { UserListing } from '../hsm/api/hsm-client.js'
 import type { Target } from '../hsm/api/target.js'
-import { LOCATIONS } from '../hsm/client-config/installation.js'
-import { similarUsers, targetIdsOf } from '../hsm/users/listed-users.js'
+import { UTILITY_LOCATIONS } from '../hsm/client-config/installation.js'
+import { suggestSimilarUsers, targetIdsOf } from '../hsm/users/listed-users.js'
 import type { OpenClones } from './clones.js'
 
 const FROM_REMEDY = '--from must name a place that has the user, and --to one that needs it.'
@@ -55,7 +55,7 @@ function findServer({ utility, host, targets, command }: OpenClones, serverId: n
     'USAGE',
     new Message(`can't tell which HSM is server ${serverId}`, reason),
     {
-      instruction: `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
+      instruction: `If you start ${capabilitiesOf(utility).title} with another file, put its path into ${UTILITY_LOCATIONS[utility].configVariable}. If you have no merged file yet, write one:`,
       command: command('config generate', { out: 'merged.cfg' }),
     },
   )
@@ -104,6 +104,6 @@ function notFound(listings: readonly UserListing[], user: HsmUserRef | number): 
   return new LockstepError(
     'USER_NOT_FOUND',
     `found no user ${formatUser(user)} on ${searched}`,
-    similarUsers(user, listings[0]?.users ?? []).join(' ') || null,
+    suggestSimilarUsers(user, listings[0]?.users ?? []).join(' ') || null,
   )
 }

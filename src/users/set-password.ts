@@ -177,7 +177,7 @@ async function planWrites(
   for (const listing of having) requireRotatable(listing, user)
   const signers = await admins.requireAble(
     having,
-    async (target) => (await session.quorum(target)).change,
+    async (target) => (await session.readQuorum(target)).change,
   )
   const caution =
     user.type === 'CU'

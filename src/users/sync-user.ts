@@ -105,7 +105,7 @@ async function quorumOfSync(
   session: HsmSession,
   to: Target,
 ): Promise<number> {
-  const { change, replicate } = await session.quorum(to)
+  const { change, replicate } = await session.readQuorum(to)
   const { copyTakesApproval, commands } = capabilitiesOf(utility)
   if (copyTakesApproval || change <= 1) return Math.max(change, replicate)
   throw new LockstepError(

@@ -405,7 +405,7 @@ describe('endpoints', () => {
     nock(/account/)
       .post('/listRegions')
       .reply(403, {})
-    expect(await aws.enabledRegions(at('us-gov-east-1'))).toEqual([
+    expect(await aws.listEnabledRegions(at('us-gov-east-1'))).toEqual([
       'us-gov-east-1',
       'us-gov-west-1',
     ])

@@ -111,7 +111,7 @@ describe('for CloudHSM CLI', () => {
     const options = {
       utility: 'cloudhsm-cli',
       io: new RecordingOperator(),
-      listed: () => listed,
+      listedClusters: () => listed,
     } as const
     const host = parse({ clusters: [element(a.clusterId, [A2, A3, A4])] })
     const routes = listed.map((cluster) =>
@@ -134,7 +134,7 @@ describe('for CloudHSM CLI', () => {
     const options = {
       utility: 'cloudhsm-cli',
       io: new RecordingOperator(),
-      listed: () => listed,
+      listedClusters: () => listed,
     } as const
     await expect(
       routeTargets(activeTargets('cloudhsm-cli', a), host, options),

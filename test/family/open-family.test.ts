@@ -186,7 +186,7 @@ describe('an open family', () => {
     world.settings = { ...world.settings, members: [{ ...world.settings.members[0], roleArn }] }
     const roles = await world.run(async (family) => {
       const connect = jest.spyOn(family.aws, 'secretsManager')
-      family.aws.callerArn = async (place) => place.roleArn ?? 'no role'
+      family.aws.fetchCallerArn = async (place) => place.roleArn ?? 'no role'
       await change(family, 'rotate', { confirm: world.confirm })
       return new Set(connect.mock.calls.map(([place]) => place.roleArn))
     })

@@ -8,8 +8,8 @@ import { withoutLog } from '../../src/hsm/cloudhsm-cli/log.js'
 import { parseListUsers } from '../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser } from '../../src/hsm/cmu/results.js'
 import { parseBanner, parseInfoServer } from '../../src/hsm/cmu/screens.js'
-import { parseMValue, validityOf } from '../../src/hsm/cmu/tokens.js'
-import { Output } from '../../src/hsm/pty/output.js'
+import { parseMValue, parseTokenValidity } from '../../src/hsm/cmu/tokens.js'
+import { OutputBuffer } from '../../src/hsm/pty/output.js'
 
 /**
  * At this size, linear time is a fraction of a second, and quadratic time is minutes.
@@ -21,7 +21,7 @@ const GIVE_UP_MS = 50_000
 const PANIC = "thread 'a' panicked at "
 
 function replyTo(printed: string) {
-  const output = new Output({ findPrompt: findCliPrompt, withoutLog }, null)
+  const output = new OutputBuffer({ findPrompt: findCliPrompt, withoutLog }, null)
   output.add(`\n${printed}\n2026-11-29T02:31:02.150Z INFO retrying\n`)
   output.add('aws-cloudhsm > ')
   return output.reply()
@@ -36,7 +36,7 @@ const PARSERS = {
   'the banner': parseBanner,
   'info server': parseInfoServer,
   getMValue: (text) => parseMValue(text, 3),
-  listTokens: (text) => validityOf(text, 'admin', 3),
+  listTokens: (text) => parseTokenValidity(text, 'admin', 3),
   listUsers: (text) =>
     parseListUsers(`Users on server 0(a):\n${text}`, { serverId: 0, label: 'a' }),
   'a terminal sequence': (text) => plainText(`\u001b${text}`),

@@ -122,16 +122,16 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const client = await clientWith(utility, relative('.', path))
     const session = await client.open([a], new AbortController().signal)
     expect(await session.listUsers(a).finally(() => session.close())).not.toHaveLength(0)
-    expect(await client.version()).toEqual(
+    expect(await client.readVersion()).toEqual(
       utility === 'cmu' ? null : expect.stringMatching(/^5\.\d\d\./),
     )
   })
 
   test("a program that is missing, a folder or isn't executable is refused", async () => {
-    const codeOf = async (path: string) => (await errorOf(() => openWith(utility, path))).code
-    expect(await codeOf('/no/such/program')).toBe('UTILITY_FAILED')
-    expect(await codeOf(await newFolder())).toBe('UTILITY_FAILED')
-    expect(await codeOf(await script('', 0o644))).toBe('UTILITY_FAILED')
+    const errorCodeOf = async (path: string) => (await errorOf(() => openWith(utility, path))).code
+    expect(await errorCodeOf('/no/such/program')).toBe('UTILITY_FAILED')
+    expect(await errorCodeOf(await newFolder())).toBe('UTILITY_FAILED')
+    expect(await errorCodeOf(await script('', 0o644))).toBe('UTILITY_FAILED')
   })
 })
 
@@ -206,7 +206,7 @@ describe('cloudhsm-cli', () => {
     const path = await script(
       '[ "$1" = --version ] && { echo 5.1.1 rejects that; exit 2; }; echo --config',
     )
-    expect(await (await clientWith('cloudhsm-cli', path)).version()).toBeNull()
+    expect(await (await clientWith('cloudhsm-cli', path)).readVersion()).toBeNull()
   })
 
   test('a wrapper that shows the help but refuses the session is quoted, and no HSM is blamed', async () => {
@@ -342,7 +342,7 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends by 
     import { openClient } from '${source}/hsm/open-client.js'
     const [target, admin, user, utilityPath] = ${JSON.stringify([a, ADMIN, APP, path])}
     const options = { utility: 'cloudhsm-cli', utilityPath, io: { report() {} } }
-    const client = await openClient({ ...options, listed: () => [] })
+    const client = await openClient({ ...options, listedClusters: () => [] })
     const session = await client.open([target], new AbortController().signal)
     const send = { async beforeSend() {} }
     await session.login(target, admin, new Secret('${ADMIN_PASSWORD.reveal()}'), send)
@@ -371,13 +371,13 @@ test("a utility gets no password from lockstep's environment, and its folder is 
 test("the simulator's variable wins over utility-path", async () => {
   setVariables({ LOCKSTEP_CLOUDHSM_CLI: await script('echo 5.16.0') })
   const client = await clientWith('cloudhsm-cli', await script('echo 5.17.0'))
-  expect(await client.version()).toBe('5.16.0')
+  expect(await client.readVersion()).toBe('5.16.0')
 })
 
 test('opening a client starts no program, and the version is read once', async () => {
   const transcript = new Transcript()
   const client = await clientWith('cloudhsm-cli', await script('echo 5.17.0'), { transcript })
   expect(transcript.format('test')).not.toContain('--version')
-  await Promise.all([client.version(), client.version()])
+  await Promise.all([client.readVersion(), client.readVersion()])
   expect(transcript.format('test').match(/--version/g)).toHaveLength(1)
 })

@@ -75,7 +75,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     })
     const session = await openAsAdmin(a, b)
     const quorum = { change: 2, replicate: 0 }
-    expect(await session.quorum(b)).toEqual(quorum)
+    expect(await session.readQuorum(b)).toEqual(quorum)
     expect(await session.setPassword(b, APP, NEW, SEND)).toMatchObject({
       kind: 'refused',
       reason: 'quorum',
@@ -267,7 +267,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 
   test('an address that two listed clusters have gets no session', async () => {
     const listed: Cluster[] = []
-    const { a, open } = await startFleet(utility, { listed: () => listed })
+    const { a, open } = await startFleet(utility, { listedClusters: () => listed })
     listed.push(
       clusterOf(
         'd',
@@ -383,7 +383,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every erro
       login: () => session.login(a, APP, OLD, SEND),
       change: () => session.setPassword(a, APP, NEW, SEND),
       list: () => session.listUsers(a),
-      quorum: () => session.quorum(a),
+      quorum: () => session.readQuorum(a),
     }
     // A change connects again after either kind.
     expect((await failureOf(commands[operation]())).kind).toMatch(/^(disconnected|not-responding)$/)
@@ -492,7 +492,7 @@ test('hsm-info and list-quorum-values come without a login, --cluster-id ends ea
   const { a, open } = await startFleet('cloudhsm-cli', { cluster: { keys, hsms: 2 } })
   using send = jest.spyOn(TerminalDriver.prototype, 'send')
   const session = await open([a])
-  await session.quorum(a)
+  await session.readQuorum(a)
   await session.login(a, APP, OLD, { ...SEND, signMfa: sign })
   await session.keys?.list(a)
   const commands = send.mock.calls.map(([{ line }]) => line).filter((line) => line.includes(' '))
@@ -528,7 +528,7 @@ test.each([
     behaviour: { tokenLimit, cliVersion },
   })
   for (const user of ['CO:night_ops', 'CU:app']) await sim.fault('left-token', '--user', user)
-  const checked = (await openAsAdmin(a)).requireRoomForToken?.(a, ADMIN)
+  const checked = (await openAsAdmin(a)).requireNoBlockingToken?.(a, ADMIN)
   expect(
     await checked?.then(
       () => 'a token',

@@ -90,7 +90,7 @@ function openClientFor(utility: UtilityName, listing: Listing | undefined, clien
     // A transcript answers at once, so only a prompt that lockstep doesn't know takes this long.
     responseTimeoutMs: 20_000,
     io: new RecordingOperator(),
-    listed: () => [],
+    listedClusters: () => [],
   })
 }
 

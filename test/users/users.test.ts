@@ -94,7 +94,7 @@ describe('users sync', () => {
   test('a sync needs no answer from STS', async () => {
     const world = newWorld()
     const { plan } = await world.run(async (family) => {
-      family.aws.callerArn = () => Promise.reject(new Error('no route'))
+      family.aws.fetchCallerArn = () => Promise.reject(new Error('no route'))
       const user = { type: 'CU', name: BATCH } as const
       return syncUser(await openClones(family), { user, from: US, confirm: async () => true })
     })

@@ -85,8 +85,8 @@ export class Cloud {
       secretsManager: async ({ region }) =>
         this.#client(SecretsManagerClient.prototype, process, region),
       sns: () => Promise.reject(new Error('only the simulator has SNS')),
-      callerArn: async () => `arn:aws:iam::${ACCOUNT}:user/alice`,
-      enabledRegions: async () => this.regions,
+      fetchCallerArn: async () => `arn:aws:iam::${ACCOUNT}:user/alice`,
+      listEnabledRegions: async () => this.regions,
       isSimulated: async () => !this.hsms.fleet.switches.posesAsAws,
       variablesForHook: async () => ({}),
       renewCredentials: async () => Infinity,

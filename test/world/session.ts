@@ -96,7 +96,7 @@ export class MemorySession implements UtilitySession {
     await this.#run(target, { name: 'ping' }, () => true)
   }
 
-  quorum(target: Target): Promise<Quorum> {
+  readQuorum(target: Target): Promise<Quorum> {
     return this.#run(target, { name: 'quorum' }, (connections) => ({
       change: quorumOf(connections, SERVICE.userManagement),
       replicate: this.#isCmu ? quorumOf(connections, SERVICE.cloning) : 0,

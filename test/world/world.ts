@@ -238,7 +238,7 @@ export class World {
     return {
       utility,
       responseTimeoutMs: this.settings.responseTimeoutMs ?? RESPONSE_TIMEOUT_MS,
-      version: async () => (utility === 'cmu' ? null : this.hsms.fleet.switches.cliVersion),
+      readVersion: async () => (utility === 'cmu' ? null : this.hsms.fleet.switches.cliVersion),
       open: (targets, signal) =>
         new MemorySession(utility, this.hsms, process, targets, signal).connect(),
     }

@@ -7,7 +7,7 @@ import type { KeyEvent, Phase, PhaseScope, RunEvent, UserOnHsms } from '../../co
 import { userName } from '../../core/model/hsm-user.js'
 import { formatDuration, formatList, shortenList } from '../../core/text/format.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
-import { countTargets, formatLocation } from '../../hsm/api/target.js'
+import { formatLocation, formatTargetCount } from '../../hsm/api/target.js'
 import type { PlanSummary } from '../../rotation/model/change.js'
 import type { Block } from '../render/blocks.js'
 import { Hanging, indented, Marked } from '../render/blocks.js'
@@ -374,7 +374,7 @@ function describeCommands(
         alike.flatMap((one): readonly string[] => (isForClusters ? [one.clusterId] : one.hsmIds)),
       ),
     ]
-    return `${command} on ${ids.length === 1 ? ids[0] : countTargets(ids)}`
+    return `${command} on ${ids.length === 1 ? ids[0] : formatTargetCount(ids)}`
   })
   return phrases.join(', ')
 }

@@ -11,7 +11,7 @@ import type { CommandResult } from '../../family/results/command-result.js'
 import { exitCodeFor } from '../../family/results/command-result.js'
 import type { ChangingKind } from '../../family/state/document.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
-import { countTargets } from '../../hsm/api/target.js'
+import { formatTargetCount } from '../../hsm/api/target.js'
 import type { ChangeResult, PlanSummary } from '../../rotation/model/change.js'
 import { type Marked, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
@@ -145,7 +145,7 @@ function verdictOnChange(result: CommandResult | ChangeResult): Verdict {
   const isRehearsal = plan.restartsAll && kindOf(plan) === 'repair'
   const verb = isRehearsal ? 'Rehearsed the hooks, and verified' : VERBS[kindOf(plan)]
   const verified = verifiedTargets(result)
-  const where = verified.length > 0 ? ` on ${countTargets(verified)}` : ''
+  const where = verified.length > 0 ? ` on ${formatTargetCount(verified)}` : ''
   const text = `${verb} the password of ${summarizeUsers(plan.users)}${where}`
   // Without their keys, applications can't work, even though the login succeeded.
   if (findings.length > 0)

@@ -5,7 +5,7 @@ import { formatList } from '../../core/text/format.js'
 import type { Condition } from '../../family/regions/condition.js'
 import type { Finding, Readiness } from '../../family/results/findings.js'
 import { isAboutKeys, readinessOf } from '../../family/results/findings.js'
-import { countTargets } from '../../hsm/api/target.js'
+import { formatTargetCount } from '../../hsm/api/target.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import type { Text, Verdict } from '../render/style.js'
@@ -116,7 +116,7 @@ function describeReadiness({ family, state, regions, accepted }: FamilyCheck): s
     const allWork = accepted.length > 0 && regions.every(({ works, hsms }) => works || hsms === 0)
     return `${family} isn't ready${where}${allWork ? ', although logins work' : ''}`
   }
-  return `${family} is ready${where}: logins work on ${countTargets(accepted)}`
+  return `${family} is ready${where}: logins work on ${formatTargetCount(accepted)}`
 }
 
 /** Lists the families' findings. `verbose` adds the notes, and what wasn't checked. */

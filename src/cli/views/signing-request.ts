@@ -1,6 +1,6 @@
 import { formatMinute } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
-import { codeOf, type SigningRequest } from '../../hsm/approvals/folder.js'
+import { requestCodeOf, type SigningRequest } from '../../hsm/approvals/request-files.js'
 import type { Block } from '../render/blocks.js'
 import { joinText, paint } from '../render/style.js'
 
@@ -21,7 +21,7 @@ export function renderRequest(request: SigningRequest): Block[] {
     joinText(
       [
         'Sign only if the operator has the code ',
-        paint('heading', codeOf(request)),
+        paint('heading', requestCodeOf(request)),
         `. It expires at ${formatMinute(request.expiresAt)}.`,
       ],
       '',

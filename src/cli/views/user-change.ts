@@ -1,6 +1,6 @@
 // The plans and results of `users sync` and `users set-password`.
 
-import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
+import { formatTargetCount, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
 import type { UserPlan, UserResult } from '../../users/change-user.js'
 import { writtenTargets } from '../../users/change-user.js'
 import type { Block, Fact } from '../render/blocks.js'
@@ -111,7 +111,7 @@ function renderFacts(plan: UserPlan, ...first: Fact[]): Block[] {
 }
 
 function countWritten(plan: UserPlan): string {
-  return countTargets(writtenTargets(plan).map(({ id }) => id))
+  return formatTargetCount(writtenTargets(plan).map(({ id }) => id))
 }
 
 function targetTable(

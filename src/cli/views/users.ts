@@ -12,8 +12,8 @@ import {
 } from '../../core/model/hsm-user.js'
 import { pluralize, shortenList } from '../../core/text/format.js'
 import type { Target } from '../../hsm/api/target.js'
-import { countTargets, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
-import { isLocked, LOCKING_FAILURES, rowsByUser } from '../../hsm/users/listed-users.js'
+import { formatTargetCount, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
+import { isLocked, LOCKOUT_THRESHOLD, rowsByUser } from '../../hsm/users/listed-users.js'
 import type { UserReport } from '../../users/list-users.js'
 import type { LoginOutcome, Verification } from '../../users/verify-user.js'
 import { isWrong } from '../../users/verify-user.js'
@@ -85,14 +85,14 @@ export function renderVerification({
 }: Verification): Block[] {
   const accepting = logins.filter(({ outcome }) => outcome === 'accepted')
   const targets = logins.map(({ target }) => target)
-  const total = countTargets(targets.map(({ id }) => id))
+  const total = formatTargetCount(targets.map(({ id }) => id))
   let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
   if (logins.some(isWrong)) tone = 'failed'
   const rows = logins.map(({ target, serverId, outcome, failedLogins }) => [
     target.region,
     nameHsm(target.id, serverId),
     OUTCOMES[outcome],
-    failedLogins ? `${failedLogins} of about ${LOCKING_FAILURES}` : '',
+    failedLogins ? `${failedLogins} of about ${LOCKOUT_THRESHOLD}` : '',
   ])
   const name = userName(user)
   const count = `${accepting.length} of ${total} accepted the password`

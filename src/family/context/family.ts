@@ -258,7 +258,7 @@ export class FamilyContext {
     const client = await open({
       utility,
       io: this.io,
-      listed: () => this.seenClusters(),
+      listedClusters: () => this.seenClusters(),
       family: members.map(({ clusterId }) => clusterId),
       utilityPath,
       clientConfig,

@@ -60,7 +60,7 @@ async function publishToTopic({
   const { outcome } = message
   let arn = receiver.value
   if (parseArn(arn) === null) {
-    const caller = parseArn(await family.aws.callerArn(scope))
+    const caller = parseArn(await family.aws.fetchCallerArn(scope))
     arn = `arn:${caller?.partition}:sns:${scope.region}:${caller?.account}:${receiver.value}`
   }
   const command = new PublishCommand({

@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto'
 import {
   type AwsSecret,
-  MissingSecret,
+  MissingSecretError,
   type SecretDescription,
   type SecretVersion,
 } from '../../aws/secret.js'
@@ -50,10 +50,10 @@ export async function readSecret({
   format,
 }: NamedSecret): Promise<PublishedSecret> {
   const description = await secret.describe().catch((error) => {
-    if (format || !(error instanceof MissingSecret)) throw error
+    if (format || !(error instanceof MissingSecretError)) throw error
     // Creating the missing secret wouldn't help if the applications read a secret of another name.
     const otherName = `If the applications in ${secret.scope.region} read a secret of another name, give their cluster its own "secret" in lockstep.yaml.`
-    throw new MissingSecret(error.code, error.text.withDetails(otherName), error.remedy)
+    throw new MissingSecretError(error.code, error.text.withDetails(otherName), error.remedy)
   })
   const published = new PublishedSecret(secret, appIdentity, description, format)
   await published.refresh()

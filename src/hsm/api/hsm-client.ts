@@ -25,7 +25,7 @@ export interface HsmClient<Session = HsmSession> {
    * @throws {LockstepError} if the program is missing, or CloudHSM CLI is too old, can't run or
    *   doesn't answer
    */
-  version(): Promise<string | null>
+  readVersion(): Promise<string | null>
   /**
    * Checks that CMU is new enough to ask for passwords at a prompt. CMU prints no version, so this
    * starts a login for a user that doesn't exist. Sessions run this check themselves before their
@@ -51,7 +51,7 @@ export interface ClientOptions extends Installation {
   /**
    * Returns the clusters that AWS has listed so far, which may be none. Each session asks again.
    */
-  readonly listed: () => readonly Cluster[]
+  readonly listedClusters: () => readonly Cluster[]
   /**
    * The IDs of the family's clusters, with the source first. Clones share their certificates, and
    * this list identifies the clones even if a Region is lost.
@@ -79,7 +79,7 @@ export interface HsmSession {
   /** Checks that every HSM of a target still answers, with one command and without a login. */
   ping(target: Target): Promise<void>
   /** Reads how many approvals a target needs, without a login. */
-  quorum(target: Target): Promise<Quorum>
+  readQuorum(target: Target): Promise<Quorum>
   /**
    * Logs in. If the login fails after the password was typed, and every HSM still answers, the
    * result is `login-refused`, whatever the utility's message says. The exception is `busy`, for
@@ -156,7 +156,7 @@ export interface UtilitySession extends HsmSession {
    * Checks that no other admin's open token would block `requestApproval`. It needs an admin login.
    * @throws {LockstepError} `APPROVAL_NEEDED`
    */
-  requireRoomForToken?(target: Target, admin: HsmUserRef): Promise<void>
+  requireNoBlockingToken?(target: Target, admin: HsmUserRef): Promise<void>
   /**
    * Deletes the admin's earlier quorum token, and generates a new one. The token doesn't outlive
    * the admin's login. Only CMU has tokens for `replicate`.
@@ -311,7 +311,7 @@ export interface UnsignedToken {
  * The default lifetime of a quorum token.
  * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`.
  */
-export const TOKEN_SECONDS = 600
+export const TOKEN_LIFETIME_SECONDS = 600
 
 /** A quorum token, which approvers sign to allow one operation. */
 export interface ApprovalToken extends UnsignedToken {
@@ -390,19 +390,19 @@ export class HsmFailure extends LockstepError {
  * Thrown by parsers for output in an unknown format, because lockstep never guesses what output
  * means. `Dialog` turns it into the `HsmFailure` `not-understood`.
  */
-export class UnexpectedOutput extends Error {
-  override readonly name = 'UnexpectedOutput'
+export class UnexpectedOutputError extends Error {
+  override readonly name = 'UnexpectedOutputError'
 }
 
 /**
  * Validates what a utility printed or wrote against a schema, and returns the parsed data.
- * @throws {UnexpectedOutput} with `failure` and the first field that doesn't match
+ * @throws {UnexpectedOutputError} with `failure` and the first field that doesn't match
  */
 export function parseOutput<T>(form: ZodType<T>, data: unknown, failure: string): T {
   const result = form.safeParse(data)
   if (result.success) return result.data
   const [issue] = result.error.issues
-  throw new UnexpectedOutput(
+  throw new UnexpectedOutputError(
     `${failure}: ${['data', ...(issue?.path ?? [])].join('.')}: ${issue?.message}`,
   )
 }

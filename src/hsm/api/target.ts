@@ -89,6 +89,6 @@ export function formatTarget(target: Target): string {
 }
 
 /** Writes `5 HSMs` or `2 clusters`, so that a verdict claims no more than its logins have reached. */
-export function countTargets(ids: readonly string[]): string {
+export function formatTargetCount(ids: readonly string[]): string {
   return pluralize(ids.length, ids.some(isHsmId) ? 'HSM' : 'cluster')
 }

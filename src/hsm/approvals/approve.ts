@@ -12,7 +12,12 @@ import { sha256 } from '../../core/sha256.js'
 import { parseJson } from '../../core/text/json.js'
 import * as cli from '../cloudhsm-cli/tokens.js'
 import * as cmu from '../cmu/tokens.js'
-import { pathsOf, readUntrusted, requestSchema, type SigningRequest } from './folder.js'
+import {
+  readUntrustedFile,
+  requestPathsOf,
+  type SigningRequest,
+  signingRequestSchema,
+} from './request-files.js'
 import { readPrivateKey, signDigest } from './rsa.js'
 
 /** CloudHSM CLI's token for a change to users. Older releases don't name the service. */
@@ -42,7 +47,7 @@ export async function approveRequests(
   const keys = new Map<string, Promise<KeyObject>>()
   const written: string[] = []
   for (const request of await readRequests(folder, approver.name)) {
-    const paths = pathsOf(folder, approver.name, request)
+    const paths = requestPathsOf(folder, approver.name, request)
     const digests = digestsOf(request)
     if (digests === null) {
       throw new LockstepError(
@@ -73,8 +78,8 @@ async function readRequests(folder: string, name: string) {
   })
   const requests = []
   for (const file of files.filter((one) => one.startsWith(`${name.toLowerCase()}-`))) {
-    const text = await readUntrusted(join(folder, file))
-    const { data } = requestSchema.safeParse(parseJson(text ?? ''))
+    const text = await readUntrustedFile(join(folder, file))
+    const { data } = signingRequestSchema.safeParse(parseJson(text ?? ''))
     if (data && Date.parse(data.expiresAt) > Date.now()) requests.push(data)
   }
   if (requests.length > 0) return requests
@@ -112,5 +117,5 @@ function digestsOf({ kind, token }: SigningRequest): readonly Uint8Array[] | nul
 function mayBeUserRecords(records: Buffer): boolean {
   if (records.length < 4 || !records.includes(0)) return false
   if (records.readUInt16BE(0) !== 1) return true
-  return Object.values<number>(cmu.SERVICE).includes(records.readUInt16BE(2))
+  return Object.values<number>(cmu.QUORUM_SERVICES).includes(records.readUInt16BE(2))
 }

@@ -14,8 +14,19 @@ import type { runShell } from '../../core/os/shell.js'
 import { formatMinute } from '../../core/text/format.js'
 import { formatJson } from '../../core/text/printable.js'
 import type { UnsignedToken } from '../api/hsm-client.js'
-import { codeOf, pathsOf, readUntrusted, type SigningRequest } from './folder.js'
-import { areSignatures, readPrivateKey, readPublicKey, SIGNATURE_BYTES, signDigest } from './rsa.js'
+import {
+  readUntrustedFile,
+  requestCodeOf,
+  requestPathsOf,
+  type SigningRequest,
+} from './request-files.js'
+import {
+  readPrivateKey,
+  readPublicKey,
+  SIGNATURE_BYTES,
+  signDigest,
+  verifySignatures,
+} from './rsa.js'
 import { formatSigners, type RequiredSigners, type Signer, type Signers } from './signers.js'
 
 const POLL_MS = 500
@@ -92,7 +103,7 @@ export class SignatureCollector {
 
     this.#notifyPeople(required, request)
     const answers = required.signers.map(async (signer) => {
-      const what = `${signer.name} to sign ${codeOf(request)}`
+      const what = `${signer.name} to sign ${requestCodeOf(request)}`
       io.report({ type: 'wait-started', what, until: request.expiresAt })
       const answer = await catchExpected(
         this.open(signer).then((sign) => sign({ request, digests, signal })),
@@ -125,7 +136,7 @@ export class SignatureCollector {
     this.io.report({
       type: 'signatures-needed',
       message: new Message(
-        `${formatSigners(required)} must sign ${codeOf(request)} by ${formatMinute(request.expiresAt)}`,
+        `${formatSigners(required)} must sign ${requestCodeOf(request)} by ${formatMinute(request.expiresAt)}`,
         request.purpose,
       ),
       commands: people.map(
@@ -148,7 +159,7 @@ export class SignatureCollector {
       const isRaw = output.length === SIGNATURE_BYTES
       signatures.push(isRaw ? output : Buffer.from(output.toString(), 'base64'))
     }
-    if (areSignatures(signatures, digests, publicKey)) return signatures
+    if (verifySignatures(signatures, digests, publicKey)) return signatures
     throw new LockstepError(
       'APPROVAL_NEEDED',
       "the command's signature doesn't match the public-key",
@@ -164,15 +175,15 @@ export class SignatureCollector {
     publicKey: string,
     { request, digests, signal }: SignInput,
   ): Promise<Buffer[]> {
-    const paths = pathsOf(value, name, request)
+    const paths = requestPathsOf(value, name, request)
     await writeFileAtomically(paths.request, formatJson({ ...request, publicKey }))
     try {
       let hasWarned = false
       while (!signal.aborted) {
-        const answer = await readUntrusted(paths.answer)
+        const answer = await readUntrustedFile(paths.answer)
         const lines = answer?.split('\n', digests.length) ?? []
         const signatures = lines.map((line) => Buffer.from(line, 'base64'))
-        if (areSignatures(signatures, digests, publicKey)) return signatures
+        if (verifySignatures(signatures, digests, publicKey)) return signatures
         if (answer !== null && !hasWarned) {
           this.io.report({
             type: 'warning',

@@ -25,7 +25,7 @@ export function signDigest(privateKey: KeyObject, digest: Uint8Array): Buffer {
 }
 
 /** Tells whether each digest has a valid signature by this key, at the same index. */
-export function areSignatures(
+export function verifySignatures(
   signatures: readonly Buffer[],
   digests: readonly Uint8Array[],
   publicKey: string,

@@ -37,7 +37,7 @@ export function withApprovals(
   return {
     utility: client.utility,
     responseTimeoutMs: client.responseTimeoutMs,
-    version: () => client.version(),
+    readVersion: () => client.readVersion(),
     requirePasswordPrompt: async (target, signal) => client.requirePasswordPrompt?.(target, signal),
     open: async (targets, signal) =>
       new ApprovingSession(await client.open(targets, signal), collector),
@@ -90,8 +90,8 @@ class ApprovingSession implements HsmSession {
     return this.session.ping(target)
   }
 
-  quorum(target: Target) {
-    return getOrCreate(this.#quorums, target.id, () => this.session.quorum(target))
+  readQuorum(target: Target) {
+    return getOrCreate(this.#quorums, target.id, () => this.session.readQuorum(target))
   }
 
   /**
@@ -120,10 +120,10 @@ class ApprovingSession implements HsmSession {
   }
 
   async prepareWrites(target: Target) {
-    const required = await this.#requiredSignersFor(target, (await this.quorum(target)).change)
+    const required = await this.#requiredSignersFor(target, (await this.readQuorum(target)).change)
     if (required === null) return
     for (const signer of required.signers) await this.collector.open(signer)
-    await this.session.requireRoomForToken?.(target, this.#adminOf(target))
+    await this.session.requireNoBlockingToken?.(target, this.#adminOf(target))
   }
 
   setPassword(target: Target, user: HsmUserRef, password: Secret, options: WriteOptions) {
@@ -149,7 +149,7 @@ class ApprovingSession implements HsmSession {
    * guards `syncUser`, and this way neither is bypassed.
    */
   async replicate(from: Target, target: Target, user: HsmUser, options: WriteOptions) {
-    const { replicate } = await this.quorum(target)
+    const { replicate } = await this.readQuorum(target)
     return this.#write(replicate > 1 ? 'replicate' : 'change', {
       target,
       action: `sync ${formatUser(user)}`,
@@ -184,7 +184,7 @@ class ApprovingSession implements HsmSession {
 
   async #write(service: keyof Quorum, write: Write): Promise<UtilityResult> {
     const { target } = write
-    const quorum = await this.quorum(target)
+    const quorum = await this.readQuorum(target)
     const required = await this.#requiredSignersFor(
       target,
       Math.max(quorum.change, quorum[service]),

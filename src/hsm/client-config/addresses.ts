@@ -16,7 +16,7 @@ interface AddressOptions {
    */
   readonly hostnames?: readonly string[]
   /** All clusters that AWS has listed, to detect an IPv4 address that two HSMs share. */
-  readonly listed?: readonly Pick<Cluster, 'hsms'>[]
+  readonly listedClusters?: readonly Pick<Cluster, 'hsms'>[]
   readonly connect?: typeof tryConnection
 }
 
@@ -32,9 +32,9 @@ const CONNECT_MS = 3_000
  */
 export async function findReachableAddress(
   hsm: HsmEndpoint,
-  { port, hostnames = [], listed = [], connect = tryConnection }: AddressOptions,
+  { port, hostnames = [], listedClusters = [], connect = tryConnection }: AddressOptions,
 ): Promise<{ readonly address: EniIp; readonly failures: readonly string[] }> {
-  const addresses = addressesByPreference(hsm, hostnames, listed)
+  const addresses = addressesByPreference(hsm, hostnames, listedClusters)
   const ended = new AbortController()
   const attempts = addresses.map((address) => ({
     address,
@@ -55,13 +55,13 @@ export async function findReachableAddress(
 function addressesByPreference(
   hsm: HsmEndpoint,
   hostnames: readonly string[],
-  listed: readonly Pick<Cluster, 'hsms'>[],
+  listedClusters: readonly Pick<Cluster, 'hsms'>[],
 ): readonly [EniIp, ...EniIp[]] {
   const { eniIp, eniIpV6 } = hsm
   if (eniIpV6 === undefined) return [eniIp]
   // If networks overlap, two HSMs can share an IPv4 address, and a utility doesn't say which
   // cluster it has reached. So prefer IPv6, unless the client config lists the IPv4 address.
-  const isShared = listed.some(({ hsms }) =>
+  const isShared = listedClusters.some(({ hsms }) =>
     hsms.some((other) => other.eniIp === eniIp && other.eniIpV6 !== eniIpV6),
   )
   if (isShared && !hostnames.includes(eniIp)) return [eniIpV6, eniIp]

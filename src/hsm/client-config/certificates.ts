@@ -25,7 +25,11 @@ export interface Certificates {
 export type LocateFile = (path: string) => string
 
 /** Returns the absolute path in each setting whose name matches `keys`, by that name. */
-export function filesIn(settings: object, keys: RegExp, locate: LocateFile): Certificates['files'] {
+export function filePathsIn(
+  settings: object,
+  keys: RegExp,
+  locate: LocateFile,
+): Certificates['files'] {
   const files: Record<string, string> = {}
   for (const [key, path] of Object.entries(settings)) {
     if (keys.test(key) && typeof path === 'string' && path !== '') files[key] = locate(path)
@@ -62,7 +66,7 @@ export function findCertificateFault(
   if (checkIssuer(caFile, cluster) === false) {
     return wrongCa(`${caFile} didn't issue the certificate of ${cluster?.clusterId}`)
   }
-  const expiry = readExpiry(caFile, cluster)
+  const expiry = readCaExpiry(caFile, cluster)
   if (expiry === null) return wrongCa(`${caFile} has no PEM certificate`)
   return Date.parse(expiry) <= now ? wrongCa(`${caFile} expired on ${formatDay(expiry)}`) : null
 }
@@ -72,7 +76,7 @@ export function findCertificateFault(
  * certificate. The file may also contain other clusters' CAs, which are ignored, and a renewed CA,
  * in which case the latest expiry counts.
  */
-export function readExpiry(path: string, cluster: Cluster | undefined): string | null {
+export function readCaExpiry(path: string, cluster: Cluster | undefined): string | null {
   const times = readChain(path)
     .filter((ca) => cluster?.certificate === undefined || hasIssued([ca], cluster.certificate))
     .map(({ validTo }) => Date.parse(validTo))

@@ -3,9 +3,9 @@
 import * as z from 'zod'
 import { type HsmEndpoint, hasAddress, normalizeAddress } from '../../core/model/cluster.js'
 import { hostnameOf, isHostname } from './addresses.js'
-import { DEFAULT_CA_FILE, filesIn, type LocateFile } from './certificates.js'
+import { DEFAULT_CA_FILE, filePathsIn, type LocateFile } from './certificates.js'
 import type { ConfigEntry, KnownClusters, RoutedCluster } from './entries.js'
-import { PORTS } from './installation.js'
+import { HSM_PORTS } from './installation.js'
 
 /** A server without `enable` is enabled. */
 const serverSchema = z.looseObject({ hostname: z.string(), enable: z.boolean().optional() })
@@ -23,10 +23,10 @@ const elementSchema = z.looseObject({
 type CliElement = z.infer<typeof elementSchema>
 
 /** The parts of `cloudhsm-cli.cfg` that lockstep reads. Other keys are allowed. */
-export const cliSchema = z.looseObject({ clusters: z.array(elementSchema) })
+export const cliConfigSchema = z.looseObject({ clusters: z.array(elementSchema) })
 
 /** The content of `cloudhsm-cli.cfg`, with one element of `clusters` for each cluster. */
-export type CliDocument = z.infer<typeof cliSchema>
+export type CliDocument = z.infer<typeof cliConfigSchema>
 
 /**
  * The settings that AWS's configure tool writes on Linux. Users report that the type is `hsm1` for
@@ -60,7 +60,7 @@ export function cliEntries({ clusters }: CliDocument, locate: LocateFile): Confi
       type,
       hostnames: enabled.map(({ hostname }) => hostname).filter(isHostname),
       caFile: locate(caFile || DEFAULT_CA_FILE),
-      files: filesIn(settings, FILE_KEYS, locate),
+      files: filePathsIn(settings, FILE_KEYS, locate),
       settings,
     }
   })
@@ -150,5 +150,5 @@ function updatedElement(element: CliElement, { clusterId, hsms }: RoutedCluster)
 }
 
 function newServer(hsm: HsmEndpoint): CliServer {
-  return { hostname: hostnameOf(hsm), port: PORTS['cloudhsm-cli'], enable: true }
+  return { hostname: hostnameOf(hsm), port: HSM_PORTS['cloudhsm-cli'], enable: true }
 }

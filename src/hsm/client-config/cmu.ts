@@ -2,9 +2,9 @@
 import * as z from 'zod'
 import { hasAddress, normalizeAddress } from '../../core/model/cluster.js'
 import { hostnameOf, isHostname } from './addresses.js'
-import { checkIssuer, DEFAULT_CA_FILE, filesIn, type LocateFile } from './certificates.js'
+import { checkIssuer, DEFAULT_CA_FILE, filePathsIn, type LocateFile } from './certificates.js'
 import type { ConfigEntry, KnownClusters, RoutedCluster } from './entries.js'
-import { PORTS } from './installation.js'
+import { HSM_PORTS } from './installation.js'
 
 const serverSchema = z.looseObject({
   hostname: z.string(),
@@ -15,17 +15,17 @@ const serverSchema = z.looseObject({
 type CmuServer = z.infer<typeof serverSchema>
 
 /** The parts of `cloudhsm_mgmt_util.cfg` that lockstep reads. Other keys are allowed. */
-export const cmuSchema = z.looseObject({ servers: z.array(serverSchema) })
+export const cmuConfigSchema = z.looseObject({ servers: z.array(serverSchema) })
 
 /** The content of `cloudhsm_mgmt_util.cfg`. A server's index in `servers` is its server ID. */
-export type CmuDocument = z.infer<typeof cmuSchema>
+export type CmuDocument = z.infer<typeof cmuConfigSchema>
 
 /**
  * The settings that AWS's configure tool writes on Linux, taken from files that it wrote.
  * Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
 const DEFAULTS = {
-  scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: PORTS.cmu },
+  scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: HSM_PORTS.cmu },
   server: {
     CAfile: '',
     CApath: '/opt/cloudhsm/etc/certs',
@@ -50,7 +50,7 @@ export function cmuEntries({ servers }: CmuDocument, locate: LocateFile): Config
       position,
       hostnames: [hostname].filter(isHostname),
       caFile: locate(e2e_encryption?.owner_cert_path || DEFAULT_CA_FILE),
-      files: filesIn(settings, FILE_KEYS, locate),
+      files: filePathsIn(settings, FILE_KEYS, locate),
       settings,
     }
   })
@@ -88,7 +88,9 @@ export function mergedCmuConfig(
   const positions: (CmuServer | undefined)[] = []
   for (const entry of entries) {
     const old = existing?.servers[entry.position ?? -1]
-    const hsm = hsms.find((listed) => entry.hostnames.some((name) => hasAddress(listed, name)))
+    const hsm = hsms.find((candidate) =>
+      entry.hostnames.some((name) => hasAddress(candidate, name)),
+    )
     const server = hsm && unplaced.get(hostnameOf(hsm))
     if (server === undefined) {
       positions.push(isUnrelated(entry, members, known) ? old : undefined)
@@ -110,7 +112,7 @@ function serversOf({ hsms, entry }: RoutedCluster): CmuServer[] {
   return hsms.map(hostnameOf).map((hostname) => ({
     name: hostname,
     hostname,
-    port: PORTS.cmu,
+    port: HSM_PORTS.cmu,
     enable: 'yes',
     ...(entry.from === 'defaults' ? DEFAULTS.server : entry.settings),
     ...entry.files,
@@ -126,11 +128,11 @@ function serversOf({ hsms, entry }: RoutedCluster): CmuServer[] {
 function isUnrelated(
   { hostnames: [hostname], caFile }: ConfigEntry,
   members: readonly RoutedCluster[],
-  { family, listed }: KnownClusters,
+  { family, listedClusters }: KnownClusters,
 ): boolean {
   if (hostname === undefined) return false
-  const member = listed.find(({ clusterId }) => family.includes(clusterId))
-  const owners = listed.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
+  const member = listedClusters.find(({ clusterId }) => family.includes(clusterId))
+  const owners = listedClusters.filter(({ hsms }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
   if (owners.length > 0) {
     return owners.every(
       ({ clusterId, certificateFingerprint }) =>

@@ -33,7 +33,7 @@ export interface KnownClusters {
   /** All of the family's clusters, source first, including the skipped, cold and lost ones. */
   readonly family: readonly ClusterId[]
   /** All clusters that AWS has listed, including those of other families. */
-  readonly listed: readonly Cluster[]
+  readonly listedClusters: readonly Cluster[]
 }
 
 /**
@@ -52,19 +52,22 @@ export interface RoutedCluster {
  * mutual TLS. Then comes an entry that matches no known cluster, and last the defaults. The private
  * key and options of an unrelated cluster are never used.
  */
-export function findEntry(
+export function findConfigEntry(
   entries: readonly ConfigEntry[],
   member: Cluster | Omit<RoutedCluster, 'entry'>,
-  { family, listed }: KnownClusters,
+  { family, listedClusters }: KnownClusters,
 ): InheritedEntry {
   // Prefer an entry with a cluster ID to one with only addresses, because an address is ambiguous
   // if networks overlap.
   const owned = entries
     .toSorted((a, b) => Number(a.clusterId === undefined) - Number(b.clusterId === undefined))
-    .map((entry) => ({ entry, owner: entry.clusterId ?? ownerOf(entry, [member, ...listed]) }))
-  const cluster = listed.find(({ clusterId }) => clusterId === member.clusterId)
+    .map((entry) => ({
+      entry,
+      owner: entry.clusterId ?? ownerOf(entry, [member, ...listedClusters]),
+    }))
+  const cluster = listedClusters.find(({ clusterId }) => clusterId === member.clusterId)
 
-  for (const id of [member.clusterId, ...family, ...cloneIds(cluster, listed)]) {
+  for (const id of [member.clusterId, ...family, ...cloneIds(cluster, listedClusters)]) {
     const found = owned.filter(({ owner }) => owner === id).map(({ entry }) => entry)
     const [first] = found
     if (first === undefined) continue
@@ -99,9 +102,9 @@ function ownerOf(
   return owner?.clusterId
 }
 
-function cloneIds(cluster: Cluster | undefined, listed: readonly Cluster[]): ClusterId[] {
+function cloneIds(cluster: Cluster | undefined, listedClusters: readonly Cluster[]): ClusterId[] {
   if (!cluster?.certificateFingerprint) return []
-  return listed
+  return listedClusters
     .filter((other) => other.certificateFingerprint === cluster.certificateFingerprint)
     .map(({ clusterId }) => clusterId)
 }

@@ -6,12 +6,15 @@ import { type HsmEndpoint, hasAddress } from '../../core/model/cluster.js'
 import type { UtilityName } from '../../core/model/utility.js'
 import { readText } from '../../core/os/files.js'
 import { parseJson } from '../../core/text/json.js'
-import { cliEntries, cliSchema } from './cloudhsm-cli.js'
-import { cmuEntries, cmuSchema, numberedServers } from './cmu.js'
+import { cliConfigSchema, cliEntries } from './cloudhsm-cli.js'
+import { cmuConfigSchema, cmuEntries, numberedServers } from './cmu.js'
 import type { ConfigEntry } from './entries.js'
-import { configPath, type Installation, LOCATIONS } from './installation.js'
+import { configPath, type Installation, UTILITY_LOCATIONS } from './installation.js'
 
-const SCHEMAS = { cmu: cmuSchema, 'cloudhsm-cli': cliSchema } satisfies Record<UtilityName, unknown>
+const SCHEMAS = { cmu: cmuConfigSchema, 'cloudhsm-cli': cliConfigSchema } satisfies Record<
+  UtilityName,
+  unknown
+>
 
 /** The parsed JSON of a client config, and the utility whose format it has. */
 export type ClientConfig = {
@@ -43,7 +46,7 @@ export async function readHostConfig(
   { clientConfig }: Installation = {},
 ): Promise<HostConfig> {
   const path = configPath(utility, clientConfig)
-  if (path === LOCATIONS[utility].config && !existsSync(path)) {
+  if (path === UTILITY_LOCATIONS[utility].config && !existsSync(path)) {
     return { path, entries: [], servers: [], content: null }
   }
   const config = parseHostConfig(path, await readText(path))

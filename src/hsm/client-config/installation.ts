@@ -11,7 +11,7 @@ export interface Installation {
 }
 
 /** The HSM port that each utility uses. Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
-export const PORTS: Record<UtilityName, number> = { 'cloudhsm-cli': 2223, cmu: 2225 }
+export const HSM_PORTS: Record<UtilityName, number> = { 'cloudhsm-cli': 2223, cmu: 2225 }
 
 /** The utility that works with every type of HSM, and can list keys. */
 export const UNIVERSAL_UTILITY: UtilityName = 'cloudhsm-cli'
@@ -22,7 +22,7 @@ export const UNIVERSAL_UTILITY: UtilityName = 'cloudhsm-cli'
  * sets them, and a rehearsal must never start the real utility.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`, `activate-cluster`.
  */
-export const LOCATIONS = {
+export const UTILITY_LOCATIONS = {
   'cloudhsm-cli': {
     program: '/opt/cloudhsm/bin/cloudhsm-cli',
     programVariable: 'LOCKSTEP_CLOUDHSM_CLI',
@@ -39,13 +39,13 @@ export const LOCATIONS = {
 
 /** Returns where a utility is. `setting` is the `utility-path` of lockstep.yaml. */
 export function programPath(utility: UtilityName, setting?: string): string {
-  const { programVariable, program } = LOCATIONS[utility]
+  const { programVariable, program } = UTILITY_LOCATIONS[utility]
   return process.env[programVariable] || setting || program
 }
 
 /** Returns where the host's client config is. `setting` is the `client-config` of lockstep.yaml. */
 export function configPath(utility: UtilityName, setting?: string): string {
-  const { configVariable, config } = LOCATIONS[utility]
+  const { configVariable, config } = UTILITY_LOCATIONS[utility]
   return process.env[configVariable] || setting || config
 }
 
@@ -75,7 +75,7 @@ export function chooseUtility(
   if (utility !== undefined) return utility
   // If LOCKSTEP_CMU is set, CMU counts as installed even if that file is missing. The mistake is
   // then reported, instead of being hidden by a switch to CloudHSM CLI.
-  const hasCmu = programPath('cmu') !== LOCATIONS.cmu.program || isUtilityInstalled('cmu')
+  const hasCmu = programPath('cmu') !== UTILITY_LOCATIONS.cmu.program || isUtilityInstalled('cmu')
   const hasOnlyCli = !hasCmu && isUtilityInstalled('cloudhsm-cli')
   return newer || hasOnlyCli ? 'cloudhsm-cli' : 'cmu'
 }

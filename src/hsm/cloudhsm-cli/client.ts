@@ -16,10 +16,10 @@ import { explainFailedStart, type RoutedTarget, routeTargets } from '../driver/r
 import { SessionFolder } from '../driver/session-folder.js'
 import { requireOneWord } from '../pty/safe-input.js'
 import { type CliDialog, findCliPrompt } from './commands.js'
-import { requireFixedConfig } from './fixed-config.js'
-import { connectFailure, HsmCheck } from './hsm-check.js'
-import { errorLine } from './json-answer.js'
-import { loggedErrors, sessionLogging, withoutLog } from './log.js'
+import { ConnectedHsms, explainConnectFailure } from './connected-hsms.js'
+import { requireMatchingHostConfig } from './host-config-fallback.js'
+import { extractErrorMessage } from './json-answer.js'
+import { readLoggedErrors, sessionLogging, withoutLog } from './log.js'
 import { type CliProgram, inspectCli, rejectsConfig } from './program.js'
 import { CliSession } from './session.js'
 
@@ -35,7 +35,7 @@ const OWN_ERROR = /^[ \t]*error:|"error_code"|panicked at/im
 /**
  * The positions on the command line at which `--config` is tried, in order. AWS's help no longer
  * lists that option, but it may still work. If neither position works, the program reads the host's
- * client config instead (see `requireFixedConfig`).
+ * client config instead (see `requireMatchingHostConfig`).
  */
 const CONFIG_POSITIONS = ['after-interactive', 'before-interactive'] as const
 
@@ -75,7 +75,7 @@ export class CliClient implements HsmClient {
     this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
   }
 
-  async version(): Promise<string | null> {
+  async readVersion(): Promise<string | null> {
     return (await this.#inspect()).version
   }
 
@@ -89,7 +89,7 @@ export class CliClient implements HsmClient {
     for (const { clusterId } of targets) requireOneWord(clusterId)
     const program = await this.#inspect()
     const [position] = this.#positions
-    if (position === undefined) requireFixedConfig(this.host, targets)
+    if (position === undefined) requireMatchingHostConfig(this.host, targets)
     const start = {
       program,
       position,
@@ -129,7 +129,7 @@ export class CliClient implements HsmClient {
       await dialog.begin(start.targets).catch(async (error) => {
         throw (await this.#explainStart(start, dialog)) ?? error
       })
-      const check = new HsmCheck(dialog)
+      const check = new ConnectedHsms(dialog)
       for (const target of start.targets) await check.connect(target)
       if (start.position !== undefined) {
         // The first session tests whether `--config` is ignored, and the others share the result.
@@ -154,11 +154,12 @@ export class CliClient implements HsmClient {
     dialog: CliDialog,
   ): Promise<Error | null> {
     const { driver } = dialog
-    if (driver.isAsking) return notStartedError(program, driver)
+    if (driver.isWrapperAsking) return notStartedError(program, driver)
     if (signal.aborted || !driver.hasEnded) return null
     if (position !== undefined && rejectsConfig(driver)) this.#positions.delete(position)
     const output = driver.lastOutput()
-    if (OWN_ERROR.test(output)) return connectFailure(dialog, errorLine(output), targets)
+    if (OWN_ERROR.test(output))
+      return explainConnectFailure(dialog, extractErrorMessage(output), targets)
     // Unknown words may also be the program's own, about HSMs that it can't reach.
     return (await dialog.findUnreachable(targets)) ?? notStartedError(program, driver)
   }
@@ -178,7 +179,8 @@ export class CliClient implements HsmClient {
     )
     try {
       await dialog.begin(start.targets)
-      for (const target of start.targets.slice(0, 1)) await new HsmCheck(dialog).connect(target)
+      for (const target of start.targets.slice(0, 1))
+        await new ConnectedHsms(dialog).connect(target)
       return true
     } catch (error) {
       if (start.signal.aborted || !(error instanceof HsmFailure) || error.kind === 'busy')
@@ -215,7 +217,7 @@ export class CliClient implements HsmClient {
       folder,
       signal,
       mainPrompt: 'command',
-      logLines: () => loggedErrors(folder.path),
+      logLines: () => readLoggedErrors(folder.path),
     })
   }
 }

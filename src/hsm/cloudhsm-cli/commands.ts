@@ -42,7 +42,7 @@ const LOST = /disconnect|connection|communication|lost/i
 const NEEDS_LOGIN = /\blog(?:ged)?.?in\b|authenticat/i
 
 /** Runs a command that asks no questions. */
-export async function runOn(
+export async function runQuery(
   dialog: CliDialog,
   { clusterId }: Target,
   command: string,
@@ -60,7 +60,7 @@ export async function runOn(
  * @throws {HsmFailure}
  */
 export async function requireEveryHsmAnswers(dialog: CliDialog, target: Target): Promise<unknown> {
-  const answer = await requireAnswer(dialog, target, QUORUMS)
+  const answer = await queryUnlessBusyOrLost(dialog, target, QUORUMS)
   if (answer.succeeded) return answer.data
   const { text } = answer
   if (NEEDS_LOGIN.test(text)) throw dialog.failure('not-understood', text, [target])
@@ -79,7 +79,7 @@ export async function queryData(
   command: string,
   orElse?: null,
 ): Promise<unknown> {
-  const answer = await requireAnswer(dialog, target, command)
+  const answer = await queryUnlessBusyOrLost(dialog, target, command)
   if (answer.succeeded) return answer.data
   await requireEveryHsmAnswers(dialog, target)
   if (orElse !== undefined) return orElse
@@ -87,15 +87,15 @@ export async function queryData(
 }
 
 /**
- * Works like `runOn`, but a failure's text names the command.
+ * Works like `runQuery`, but a failure's text names the command.
  * @throws {HsmFailure} if the answer says that an HSM is busy or was lost
  */
-async function requireAnswer(
+async function queryUnlessBusyOrLost(
   dialog: CliDialog,
   target: Target,
   command: string,
 ): Promise<CliAnswer> {
-  const answer = await runOn(dialog, target, command)
+  const answer = await runQuery(dialog, target, command)
   if (answer.succeeded) return answer
   const text = `"${command}" failed: ${answer.text}`
   if (isBusy(answer.text)) throw dialog.failure('busy', text, [target])

@@ -7,14 +7,14 @@ const digits = z.union([z.number(), z.string().regex(/^\d+$/).transform(Number)]
 export const count = z.union([digits, z.object({ value: digits }).transform(({ value }) => value)])
 
 /** Returns a schema for a list that keeps the entries that match `form`, and drops the others. */
-export function entriesLike<T>(form: z.ZodType<T>) {
+export function lenientArray<T>(form: z.ZodType<T>) {
   return z
     .array(form.nullable().catch(null))
     .transform((entries) => entries.filter((entry) => entry !== null))
 }
 
 /** Any value as text, for fields that are only compared or shown. A missing value becomes ''. */
-export const anyText = z
+export const anyTextSchema = z
   .unknown()
   .optional()
   .transform((value) => {

@@ -2,7 +2,7 @@ import { visit } from 'jsonc-parser'
 import * as z from 'zod'
 import { parseJson } from '../../core/text/json.js'
 import { plainText } from '../../core/text/printable.js'
-import { parseOutput, UnexpectedOutput } from '../api/hsm-client.js'
+import { parseOutput, UnexpectedOutputError } from '../api/hsm-client.js'
 import { matchLines } from '../pty/output.js'
 
 /** What one command of CloudHSM CLI printed. */
@@ -21,22 +21,22 @@ const MAX_DEPTH = 64
 /**
  * Parses one command's output. The JSON begins at the first `{` that begins a line.
  * @param verbatim the output with its control characters
- * @throws {UnexpectedOutput} if the JSON is incomplete, has an unknown form, a duplicate key or a
+ * @throws {UnexpectedOutputError} if the JSON is incomplete, has an unknown form, a duplicate key or a
  *   control character, or is followed by another document or an error
  */
 export function parseAnswer(verbatim: string): CliAnswer {
   const escaped = withControlsEscaped(verbatim)
   const printed = plainText(escaped)
   const start = printed.search(/^\{/m)
-  if (start < 0) return { succeeded: false, text: errorLine(printed) }
+  if (start < 0) return { succeeded: false, text: extractErrorMessage(printed) }
   const end = start + documentLength(printed.slice(start))
   const text = printed.slice(start, end)
   if (!escaped.startsWith(text, startIn(escaped, printed.slice(0, start))))
-    throw new UnexpectedOutput('the JSON answer has control characters')
+    throw new UnexpectedOutputError('the JSON answer has control characters')
   const document = parseJson(text)
-  if (document === null) throw new UnexpectedOutput("the answer isn't valid JSON")
+  if (document === null) throw new UnexpectedOutputError("the answer isn't valid JSON")
   if (MORE.test(printed.slice(end)))
-    throw new UnexpectedOutput('there is extra output after the JSON answer')
+    throw new UnexpectedOutputError('there is extra output after the JSON answer')
   const { error_code, data } = parseOutput(
     ANSWER,
     document,
@@ -47,7 +47,7 @@ export function parseAnswer(verbatim: string): CliAnswer {
 }
 
 /** Returns the line of an uncaught error without its quotes, or else all of the output. */
-export function errorLine(printed: string): string {
+export function extractErrorMessage(printed: string): string {
   const line = matchLines(printed, /^error:(.*)/i)[0]?.[1]?.trim()
   return oneLine(line === undefined || line === '' ? printed : line.replace(/^"(.*)"$/, '$1'))
 }
@@ -76,7 +76,7 @@ function startIn(verbatim: string, before: string): number {
 
 /**
  * Returns the length of the object that `text` begins with, which may still be invalid JSON.
- * @throws {UnexpectedOutput} for a repeated key, of which `JSON.parse` would take the last value
+ * @throws {UnexpectedOutputError} for a repeated key, of which `JSON.parse` would take the last value
  */
 function documentLength(text: string): number {
   const keysByLevel: Set<string>[] = []
@@ -85,7 +85,7 @@ function documentLength(text: string): number {
   function enter(): void {
     keysByLevel.push(new Set())
     if (keysByLevel.length > MAX_DEPTH)
-      throw new UnexpectedOutput('the answer is nested too deeply')
+      throw new UnexpectedOutputError('the answer is nested too deeply')
   }
   function leave(offset: number): void {
     keysByLevel.pop()
@@ -98,7 +98,7 @@ function documentLength(text: string): number {
     onArrayEnd: leave,
     onObjectProperty(key) {
       const keys = keysByLevel.at(-1)
-      if (keys?.has(key)) throw new UnexpectedOutput('the JSON answer has a duplicate key')
+      if (keys?.has(key)) throw new UnexpectedOutputError('the JSON answer has a duplicate key')
       keys?.add(key)
     },
   })

@@ -1,8 +1,8 @@
 import * as z from 'zod'
-import { parseOutput, type TokenKey, UnexpectedOutput } from '../api/hsm-client.js'
+import { parseOutput, type TokenKey, UnexpectedOutputError } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { type CliDialog, queryData } from './commands.js'
-import { anyText, count, entriesLike } from './fields.js'
+import { anyTextSchema, count, lenientArray } from './fields.js'
 
 /**
  * The command for one page of keys. `--max-items` is 10 by default. It can't be raised without
@@ -11,12 +11,12 @@ import { anyText, count, entriesLike } from './fields.js'
  */
 const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
 
-const coverage = anyText.transform((text) => text || 'full')
+const coverage = anyTextSchema.transform((text) => text || 'full')
 
 /**
  * A key's owners or shared users. Names are restricted to safe characters, since screens show them.
  */
-const keyUsers = entriesLike(
+const keyUsers = lenientArray(
   z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': coverage }),
 ).catch([])
 
@@ -24,7 +24,7 @@ const keyUsers = entriesLike(
  * Bytes in hexadecimal, without `0x`. An empty value is `""` in AWS's examples, but `"0x"` on real
  * HSMs.
  */
-const bytes = anyText.transform((text) => text.toLowerCase().replace(/^0x/, ''))
+const bytes = anyTextSchema.transform((text) => text.toLowerCase().replace(/^0x/, ''))
 
 /**
  * One key in the answer of `key list`.
@@ -42,10 +42,10 @@ const KEY = z.object({
     })
     .catch({ 'key-owners': [], 'shared-users': [], 'cluster-coverage': 'full' }),
   attributes: z.looseObject({
-    label: anyText,
+    label: anyTextSchema,
     class: z.string().regex(/^[\w-]+$/),
-    token: anyText,
-    'key-type': anyText,
+    token: anyTextSchema,
+    'key-type': anyTextSchema,
     'check-value': bytes,
     id: bytes,
   }),
@@ -56,7 +56,7 @@ const PAGE = z.object({
   matched_keys: z.array(KEY),
   total_key_count: count,
   returned_key_count: count,
-  next_token: anyText,
+  next_token: anyTextSchema,
 })
 
 /**
@@ -66,7 +66,7 @@ const PAGE = z.object({
  * `--starting-token` is an offset, so deleting a key between two pages would make the listing skip
  * another key. To detect that, each page starts with the last key of the previous page.
  * @throws {HsmFailure} `busy` if that key has moved, which makes `Dialog.read` start again
- * @throws {UnexpectedOutput}
+ * @throws {UnexpectedOutputError}
  */
 export async function listKeys(
   dialog: CliDialog,
@@ -96,7 +96,7 @@ export async function listKeys(
       counted === keys.length && page.returned_key_count === page.matched_keys.length
     if (isConsistent && counted === page.total_key_count && !page.next_token) break
     if (!isConsistent || counted >= page.total_key_count || page.matched_keys.length < 2) {
-      throw new UnexpectedOutput(
+      throw new UnexpectedOutputError(
         `the output of "key list" is inconsistent: it showed ${counted} of ${page.total_key_count} keys`,
       )
     }

@@ -7,15 +7,15 @@ import {
   type HsmUserType,
   UNREADABLE,
 } from '../../core/model/hsm-user.js'
-import { parseOutput, UnexpectedOutput } from '../api/hsm-client.js'
+import { parseOutput, UnexpectedOutputError } from '../api/hsm-client.js'
 import { requireOneWord } from '../pty/safe-input.js'
-import { entriesLike } from './fields.js'
+import { lenientArray } from './fields.js'
 
 /** The roles that commands accept. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
 type CliRole = 'admin' | 'crypto-user'
 
 /** A user as it's typed in a command: the values of `--username` and `--role`. */
-export interface TypedUser {
+export interface CliUser {
   readonly name: string
   readonly role: CliRole
 }
@@ -36,7 +36,7 @@ export function sameRole(printed: string, typed: CliRole): boolean {
  * Returns the `--username` and `--role` for a user.
  * @throws {LockstepError} `USAGE` for a name or a type that commands don't accept
  */
-export function typedUser(user: HsmUserRef): TypedUser {
+export function toCliUser(user: HsmUserRef): CliUser {
   const name = requireOneWord(user.name)
   if (user.type === 'CU') return { name, role: 'crypto-user' }
   if (user.type === 'CO' || user.type === 'PCO') return { name, role: 'admin' }
@@ -65,7 +65,7 @@ const strategies = z
  * One row of `user list`. `quorum` is missing before version 5.8. An unknown value becomes null
  * instead of an error, so that one odd row doesn't block work on the other users.
  */
-export const LISTED_USER = z.looseObject({
+export const listedUserSchema = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
   role: z
@@ -78,11 +78,11 @@ export const LISTED_USER = z.looseObject({
   quorum: strategies.or(z.null()).catch(null),
   'cluster-coverage': z.enum(['full', 'inconsistent']).nullable().catch(null),
 })
-type ListedUser = z.infer<typeof LISTED_USER>
+type ListedUser = z.infer<typeof listedUserSchema>
 
 const ATTRIBUTES = ['role', 'locked', 'mfa', 'quorum', 'cluster-coverage'] as const
 
-const LISTING = z.looseObject({ users: entriesLike(LISTED_USER) })
+const LISTING = z.looseObject({ users: lenientArray(listedUserSchema) })
 
 /**
  * The types under which a user with an inconsistent or unknown role is listed. The same name may be
@@ -96,7 +96,7 @@ const EITHER: readonly HsmUserType[] = ['CO', 'CU']
  * locked on some HSMs counts as locked.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
  * `troubleshoot-sdk5-inconsistent-value`.
- * @throws {UnexpectedOutput}
+ * @throws {UnexpectedOutputError}
  */
 export function parseUserList(data: unknown): readonly HsmUser[] {
   const users = parseOutput(LISTING, data, '"user list" printed an unknown format').users.flatMap(
@@ -104,7 +104,7 @@ export function parseUserList(data: unknown): readonly HsmUser[] {
   )
   // Every cluster has an admin, so an empty list means that the rows weren't understood.
   if (users.length === 0)
-    throw new UnexpectedOutput('"user list" shows no users that lockstep can read')
+    throw new UnexpectedOutputError('"user list" shows no users that lockstep can read')
   return users
 }
 

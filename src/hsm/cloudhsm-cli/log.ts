@@ -60,7 +60,7 @@ export function sessionLogging(folder: string): Record<string, string> {
  * Returns the last errors in the program's log file. They may name a certificate or a route that
  * the program's answer doesn't mention.
  */
-export function loggedErrors(folder: string): readonly string[] {
+export function readLoggedErrors(folder: string): readonly string[] {
   try {
     // The program may add a date to the name.
     const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))

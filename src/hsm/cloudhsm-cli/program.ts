@@ -46,7 +46,7 @@ export async function inspectCli(options: ClientOptions, timeoutMs: number): Pro
   const version = [...printed.matchAll(VERSION)].at(-1)?.[1] ?? null
   if (version === null) await runToEnd(found, '--help', timeoutMs, /\binteractive\b|--config\b/)
   const program = { ...found, version }
-  const tooOld = tooOldFor(program, '--cluster-id')
+  const tooOld = findVersionError(program, '--cluster-id')
   if (tooOld !== null) throw tooOld
   return program
 }
@@ -101,7 +101,7 @@ export function rejectsConfig<Name extends string>(driver: TerminalDriver<Name>)
 }
 
 /** Returns an error if the program is known to lack a feature, otherwise null. */
-export function tooOldFor(
+export function findVersionError(
   { path, version }: Pick<CliProgram, 'path' | 'version'>,
   feature: keyof typeof SINCE,
 ): LockstepError | null {

@@ -5,12 +5,12 @@ import {
   indicatesBadPassword,
   parseOutput,
   type RefusalReason,
-  UnexpectedOutput,
+  UnexpectedOutputError,
   type UtilityResult,
 } from '../api/hsm-client.js'
 import { isBusy } from '../driver/busy.js'
 import type { CliAnswer } from './json-answer.js'
-import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-users.js'
+import { type CliUser, inconsistentKeys, listedUserSchema, sameRole } from './list-users.js'
 
 /**
  * The message that counts the HSMs on which a command failed. It may have worked on the others.
@@ -37,15 +37,15 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
 const UNANSWERED = /connect|communication|lost|time.?out|timed out/i
 
 const ECHO = z.looseObject({ username: z.string(), role: z.string() })
-const REPLICATED = z.looseObject({ user: LISTED_USER })
+const REPLICATED = z.looseObject({ user: listedUserSchema })
 
 /**
  * Returns the result of `login`. After a refusal, the caller must check that every HSM still
  * answers, because a lost HSM may cause the same message as a wrong password.
  * @param asked whether the password was typed
- * @throws {UnexpectedOutput} if it succeeded for another user
+ * @throws {UnexpectedOutputError} if it succeeded for another user
  */
-export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean): UtilityResult {
+export function toLoginResult(answer: CliAnswer, user: CliUser, asked: boolean): UtilityResult {
   if (answer.succeeded) return echoed('login', answer.data, user)
   const { text } = answer
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
@@ -56,17 +56,17 @@ export function loginResult(answer: CliAnswer, user: TypedUser, asked: boolean):
 
 /**
  * Returns the result of `user change-password` or `user create`.
- * @throws {UnexpectedOutput} if it succeeded for another user
+ * @throws {UnexpectedOutputError} if it succeeded for another user
  */
-export function changeResult(answer: CliAnswer, user: TypedUser): UtilityResult {
+export function toChangeResult(answer: CliAnswer, user: CliUser): UtilityResult {
   return answer.succeeded ? echoed('the change', answer.data, user) : writeFailure(answer.text)
 }
 
 /**
  * Returns the result of `user replicate`.
- * @throws {UnexpectedOutput} if it succeeded for another user
+ * @throws {UnexpectedOutputError} if it succeeded for another user
  */
-export function replicateResult(answer: CliAnswer, user: TypedUser): UtilityResult {
+export function toReplicateResult(answer: CliAnswer, user: CliUser): UtilityResult {
   if (!answer.succeeded) return writeFailure(answer.text)
   const { user: row } = parseOutput(
     REPLICATED,
@@ -83,7 +83,7 @@ export function replicateResult(answer: CliAnswer, user: TypedUser): UtilityResu
 }
 
 /** Returns the result of `key replicate` or `key share`. */
-export function keyResult(answer: CliAnswer): UtilityResult {
+export function toKeyResult(answer: CliAnswer): UtilityResult {
   return answer.succeeded ? { kind: 'done' } : writeFailure(answer.text)
 }
 
@@ -95,10 +95,10 @@ function writeFailure(text: string): UtilityResult {
 }
 
 /** Returns `done` if a successful answer names the expected user, and throws otherwise. */
-function echoed(command: string, data: unknown, { name, role }: TypedUser): UtilityResult {
+function echoed(command: string, data: unknown, { name, role }: CliUser): UtilityResult {
   const echo = parseOutput(ECHO, data, `"${command}" succeeded without naming the user`)
   if (!sameName(echo.username, name) || !sameRole(echo.role, role)) {
-    throw new UnexpectedOutput(
+    throw new UnexpectedOutputError(
       `"${command}" for ${name} (${role}) reported success for a different user`,
     )
   }

@@ -9,9 +9,9 @@ import {
   type LoginOptions,
   type Quorum,
   type SendOptions,
-  TOKEN_SECONDS,
+  TOKEN_LIFETIME_SECONDS,
   type TokenKey,
-  UnexpectedOutput,
+  UnexpectedOutputError,
   type UtilityResult,
   type UtilitySession,
   type WriteOptions,
@@ -20,12 +20,12 @@ import { hasSeveralHsms, type Target, type TargetId } from '../api/target.js'
 import type { DialogCommand, Question } from '../driver/dialog.js'
 import type { SessionFolder } from '../driver/session-folder.js'
 import { type CliDialog, type CliPrompt, queryData, requireEveryHsmAnswers } from './commands.js'
-import type { HsmCheck } from './hsm-check.js'
+import type { ConnectedHsms } from './connected-hsms.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { listKeys } from './list-keys.js'
-import { parseUserList, typedUser } from './list-users.js'
-import { type CliProgram, tooOldFor } from './program.js'
-import { changeResult, keyResult, loginResult, replicateResult } from './results.js'
+import { parseUserList, toCliUser } from './list-users.js'
+import { type CliProgram, findVersionError } from './program.js'
+import { toChangeResult, toKeyResult, toLoginResult, toReplicateResult } from './results.js'
 import {
   type ListedToken,
   parseQuorumValues,
@@ -33,7 +33,7 @@ import {
   readCliMfaToken,
   readCliQuorumToken,
   signedCliMfaToken,
-  signedQuorumToken,
+  signedCliQuorumToken,
 } from './tokens.js'
 
 /** A login or a write. Both options are true by default. */
@@ -63,7 +63,7 @@ export class CliSession implements UtilitySession {
 
   constructor(
     readonly dialog: CliDialog,
-    private readonly check: HsmCheck,
+    private readonly check: ConnectedHsms,
     private readonly program: CliProgram,
   ) {
     this.#folder = dialog.options.folder
@@ -79,14 +79,14 @@ export class CliSession implements UtilitySession {
   }
 
   async ping(target: Target): Promise<void> {
-    await this.quorum(target)
+    await this.readQuorum(target)
   }
 
   /**
    * Reads the quorum for changes to users. `replicate` is always 0, because AWS documents no quorum
    * for `user replicate`, and the command takes no approval.
    */
-  async quorum(target: Target): Promise<Quorum> {
+  async readQuorum(target: Target): Promise<Quorum> {
     const data = await this.dialog.read([target], () => requireEveryHsmAnswers(this.dialog, target))
     return { change: parseQuorumValues(data), replicate: 0 }
   }
@@ -98,7 +98,7 @@ export class CliSession implements UtilitySession {
     options: LoginOptions,
   ): Promise<UtilityResult> {
     const { signMfa, beforeSend } = options
-    const typed = typedUser(user)
+    const typed = toCliUser(user)
     const token = this.#folder.newTokenName()
     const withMfa = signMfa ? ` mfa-token-sign --token ${token}` : ''
     const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
@@ -114,7 +114,7 @@ export class CliSession implements UtilitySession {
     const answer = await this.#send(
       [target],
       { line, questions, beforeSend, mayRepeat },
-      (printed, answered) => loginResult(printed, typed, answered > 0),
+      (printed, answered) => toLoginResult(printed, typed, answered > 0),
     )
     if (answer.kind === 'done') this.#loggedIn.set(target.id, target)
     return answer
@@ -153,13 +153,13 @@ export class CliSession implements UtilitySession {
     user: HsmUser,
     { beforeSend }: WriteOptions,
   ): Promise<UtilityResult> {
-    const tooOld = tooOldFor(this.program, 'user replicate')
+    const tooOld = findVersionError(this.program, 'user replicate')
     if (tooOld !== null) throw tooOld
     const line = `user replicate ${userFlags(user)} ${copyFlags(from, to)}`
     return this.#send(
       [to, from],
       { line, questions: [], beforeSend: () => beforeSend('user replicate') },
-      (printed) => replicateResult(printed, typedUser(user)),
+      (printed) => toReplicateResult(printed, toCliUser(user)),
     )
   }
 
@@ -194,7 +194,11 @@ export class CliSession implements UtilitySession {
       }
       const token = readCliQuorumToken(this.#folder.read(id))
       const listed = (await this.#listTokens(target))?.find(isOwn)
-      return { ...token, id, leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_SECONDS) * 1000 }
+      return {
+        ...token,
+        id,
+        leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_LIFETIME_SECONDS) * 1000,
+      }
     })
     if (result instanceof LockstepError) throw result
     return result
@@ -205,7 +209,7 @@ export class CliSession implements UtilitySession {
    * AWS's pages disagree on whether several admins can have tokens at once, so trying is the only
    * way to know.
    */
-  async requireRoomForToken(target: Target, admin: HsmUserRef): Promise<void> {
+  async requireNoBlockingToken(target: Target, admin: HsmUserRef): Promise<void> {
     const tokens = await this.dialog.read([target], () => this.#listTokens(target))
     if (tokens?.every(({ username }) => sameName(username, admin.name))) return
     await this.requestApproval(target, 'change', admin)
@@ -221,7 +225,7 @@ export class CliSession implements UtilitySession {
     { id, file }: ApprovalToken,
     signatures: readonly ApproverSignature[],
   ): Promise<UtilityResult> {
-    this.#folder.write(id, signedQuorumToken(file, signatures))
+    this.#folder.write(id, signedCliQuorumToken(file, signatures))
     return { kind: 'done' }
   }
 
@@ -246,7 +250,7 @@ export class CliSession implements UtilitySession {
     line: string,
     { beforeSend }: SendOptions,
   ): Promise<UtilityResult> {
-    return this.#send(targets, { line, questions: [], beforeSend, countsHsms: false }, keyResult)
+    return this.#send(targets, { line, questions: [], beforeSend, countsHsms: false }, toKeyResult)
   }
 
   /**
@@ -254,7 +258,7 @@ export class CliSession implements UtilitySession {
    * them, since a rotation also works without the list.
    */
   async #listTokens(target: Target): Promise<readonly ListedToken[] | null> {
-    if (tooOldFor(this.program, 'quorum token-sign list') !== null) return null
+    if (findVersionError(this.program, 'quorum token-sign list') !== null) return null
     return parseTokenList(await queryData(this.dialog, target, 'quorum token-sign list', null))
   }
 
@@ -280,7 +284,7 @@ export class CliSession implements UtilitySession {
       { prompts: ['confirmation'], answer: password },
     ]
     const sent = { line, questions, beforeSend: () => beforeSend(command) }
-    return this.#send([target], sent, (printed) => changeResult(printed, typedUser(user)))
+    return this.#send([target], sent, (printed) => toChangeResult(printed, toCliUser(user)))
   }
 
   /** Sends a login or a write, and checks that every HSM was still there afterward. */
@@ -293,7 +297,7 @@ export class CliSession implements UtilitySession {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
       const answer = interpret(parseAnswer(reply.verbatim), answered)
       if (answer.kind === 'done' && answered < command.questions.length) {
-        throw new UnexpectedOutput(
+        throw new UnexpectedOutputError(
           'the command reported success before lockstep had answered all its prompts',
         )
       }
@@ -312,7 +316,7 @@ export class CliSession implements UtilitySession {
 }
 
 function userFlags(user: HsmUserRef): string {
-  const { name, role } = typedUser(user)
+  const { name, role } = toCliUser(user)
   return `--username ${name} --role ${role}`
 }
 

@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { isUserName } from '../../core/model/hsm-user.js'
 import type { ApproverSignature, UnsignedToken } from '../api/hsm-client.js'
 import { digest, fromBase64, parseTokenFile, toBase64 } from '../driver/token-file.js'
-import { count, entriesLike } from './fields.js'
+import { count, lenientArray } from './fields.js'
 
 /**
  * A quorum token file, with one digest for all HSMs.
@@ -17,14 +17,14 @@ const QUORUM = z.looseObject({ token: digest })
  */
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
-/** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
+/** Reads the digests to sign from a token file. It throws `UnexpectedOutputError`. */
 export function readCliQuorumToken(file: Uint8Array): UnsignedToken {
   const document = parseTokenFile(file, QUORUM)
   return { file, digests: [fromBase64(document.token)] }
 }
 
 /** Returns a token file with the approvers' signatures. */
-export function signedQuorumToken(
+export function signedCliQuorumToken(
   file: Uint8Array,
   signatures: readonly ApproverSignature[],
 ): string {
@@ -36,7 +36,7 @@ export function signedQuorumToken(
   return JSON.stringify({ ...parseTokenFile(file, QUORUM), signatures: signed }, null, 2)
 }
 
-/** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
+/** Reads the digests to sign from a token file. It throws `UnexpectedOutputError`. */
 export function readCliMfaToken(file: Uint8Array): UnsignedToken {
   const document = parseTokenFile(file, MFA)
   return {
@@ -61,7 +61,7 @@ const USER_TOKEN = z.object({
   service: z.enum(['user', 'user-management']),
   'token-timeout-seconds': count.nullable().catch(null),
 })
-const LIST = z.object({ tokens: entriesLike(USER_TOKEN) })
+const LIST = z.object({ tokens: lenientArray(USER_TOKEN) })
 
 /** An admin's open token for a change to users, as `quorum token-sign list` shows it. */
 export type ListedToken = z.infer<typeof USER_TOKEN>

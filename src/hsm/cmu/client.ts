@@ -3,14 +3,14 @@ import { activeHsms } from '../../core/model/cluster.js'
 import type { ClientOptions, HsmClient, UtilitySession } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { cmuSessionConfig, mergedCmuConfig, numberedServers } from '../client-config/cmu.js'
-import { findEntry } from '../client-config/entries.js'
+import { findConfigEntry } from '../client-config/entries.js'
 import { type HostConfig, serverIdOf } from '../client-config/host-config.js'
 import { Dialog } from '../driver/dialog.js'
 import { findProgram, notStartedError, startProgram } from '../driver/program.js'
 import { explainFailedStart, routeTargets } from '../driver/routes.js'
 import { SessionFolder } from '../driver/session-folder.js'
 import { findCmuPrompt } from './screens.js'
-import { type CmuDialog, Servers } from './servers.js'
+import { type CmuDialog, CmuServers } from './servers.js'
 import { CmuSession } from './session.js'
 
 /**
@@ -37,7 +37,7 @@ export class CmuClient implements HsmClient {
     this.responseTimeoutMs = options.responseTimeoutMs ?? RESPONSE_MS
   }
 
-  async version(): Promise<null> {
+  async readVersion(): Promise<null> {
     await findProgram(this.options)
     return null
   }
@@ -77,13 +77,16 @@ export class CmuClient implements HsmClient {
 
   /** Returns the server ID that `config generate` would give an HSM of the family. */
   #generatedServerId(target: Target): number | null {
-    const known = { family: this.options.family ?? [], listed: this.options.listed() }
+    const known = {
+      family: this.options.family ?? [],
+      listedClusters: this.options.listedClusters(),
+    }
     const members = known.family
-      .flatMap((id) => known.listed.find(({ clusterId }) => clusterId === id) ?? [])
+      .flatMap((id) => known.listedClusters.find(({ clusterId }) => clusterId === id) ?? [])
       .map((cluster) => ({
         clusterId: cluster.clusterId,
         hsms: activeHsms(cluster),
-        entry: findEntry(this.host.entries, cluster, known),
+        entry: findConfigEntry(this.host.entries, cluster, known),
       }))
     const merged = mergedCmuConfig(members, known, this.host.entries)
     return serverIdOf({ servers: numberedServers(merged) }, target)
@@ -92,7 +95,7 @@ export class CmuClient implements HsmClient {
   async #connect(
     targets: readonly Target[],
     signal: AbortSignal,
-  ): Promise<{ dialog: CmuDialog; servers: Servers }> {
+  ): Promise<{ dialog: CmuDialog; servers: CmuServers }> {
     const { options } = this
     const program = await findProgram(options)
     const routed = await routeTargets(targets, this.host, options)
@@ -117,7 +120,7 @@ export class CmuClient implements HsmClient {
       signal,
       mainPrompt: 'global',
     })
-    const servers = new Servers(dialog, routed)
+    const servers = new CmuServers(dialog, routed)
     try {
       await servers.connect()
       return { dialog, servers }

@@ -1,6 +1,6 @@
 import { formatUser, type HsmUser, type HsmUserType } from '../../core/model/hsm-user.js'
 import { plainText } from '../../core/text/printable.js'
-import { UnexpectedOutput } from '../api/hsm-client.js'
+import { UnexpectedOutputError } from '../api/hsm-client.js'
 import { matchLines } from '../pty/output.js'
 import type { ServerName } from './results.js'
 
@@ -19,7 +19,7 @@ const ROW = new RegExp(
  * look alike remain two users.
  * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
  * @returns null if the reply shows nothing for that server
- * @throws {UnexpectedOutput} if a row is malformed, missing or duplicated
+ * @throws {UnexpectedOutputError} if a row is malformed, missing or duplicated
  */
 export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] | null {
   const lines = sectionOf(verbatim, server)
@@ -27,14 +27,14 @@ export function parseListUsers(verbatim: string, server: ServerName): HsmUser[] 
   const users = lines.filter(isUserRow).map(parseRow)
   const announced = matchLines(plainText(lines.join('\n')), COUNT).map(([, count]) => Number(count))
   if (announced.length !== 1 || announced[0] !== users.length) {
-    throw new UnexpectedOutput(
+    throw new UnexpectedOutputError(
       `listUsers shows ${users.length} users, but its total is different or missing`,
     )
   }
   const ids = new Set(users.map(({ userId }) => userId))
   const keys = new Set(users.map((user) => formatUser(user).toLowerCase()))
   if (ids.size < users.length || keys.size < users.length) {
-    throw new UnexpectedOutput('listUsers shows a user or an ID twice')
+    throw new UnexpectedOutputError('listUsers shows a user or an ID twice')
   }
   return users
 }
@@ -61,7 +61,7 @@ function sectionOf(verbatim: string, { serverId, label }: ServerName): string[] 
 function parseRow(line: string): HsmUser {
   const [, id, type, name, mofnPubKey, failures, mfa] = ROW.exec(line) ?? []
   if (name === undefined)
-    throw new UnexpectedOutput("a row of listUsers doesn't have the six known columns")
+    throw new UnexpectedOutputError("a row of listUsers doesn't have the six known columns")
   return {
     userId: Number(id),
     type: type as HsmUserType,

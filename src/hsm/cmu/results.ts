@@ -1,7 +1,7 @@
 // Turns CMU's replies to logins and writes into a `UtilityResult`.
 
 import { linesOf } from '../../core/text/format.js'
-import { type RefusalReason, UnexpectedOutput, type UtilityResult } from '../api/hsm-client.js'
+import { type RefusalReason, UnexpectedOutputError, type UtilityResult } from '../api/hsm-client.js'
 import { isBusy, isBusyResult } from '../driver/busy.js'
 import { matchLines } from '../pty/output.js'
 
@@ -32,7 +32,7 @@ const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \
 const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
 /** Returns the refusal in `text`, if its message is known. */
-export function refusalIn(text: string): (UtilityResult & { kind: 'refused' }) | null {
+export function parseRefusal(text: string): (UtilityResult & { kind: 'refused' }) | null {
   const lines = linesOf(text)
   for (const [pattern, reason] of REASONS) {
     const line = lines.find((candidate) => pattern.test(candidate))
@@ -43,7 +43,7 @@ export function refusalIn(text: string): (UtilityResult & { kind: 'refused' }) |
 }
 
 /** Returns the line that reports a lost connection, if any. */
-export function lostIn(text: string): string | undefined {
+export function findLostConnection(text: string): string | undefined {
   return FAILURE.test(text) ? withoutAnnouncement(text).find((line) => LOST.test(line)) : undefined
 }
 
@@ -55,7 +55,7 @@ export function lostIn(text: string): string | undefined {
  * `loginHSM`.
  * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide have
  *   no success line. An otherwise empty reply then counts as success too.
- * @throws {UnexpectedOutput} if the reply names another server
+ * @throws {UnexpectedOutputError} if the reply names another server
  */
 export function parseResult(
   reply: string,
@@ -66,7 +66,7 @@ export function parseResult(
   const text = withoutAnnouncement(reply).join('\n')
   for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^()]*)\)/g)) {
     if (Number(serverId) === server.serverId && label === server.label) continue
-    throw new UnexpectedOutput(`${command} answered for another server: ${serverId}(${label})`)
+    throw new UnexpectedOutputError(`${command} answered for another server: ${serverId}(${label})`)
   }
   const named = String.raw`on server \d+\([^)]*\)`
   const success = new RegExp(`^${command} (?:success(?: ${named})?|${named} success)$`, 'i')
@@ -77,7 +77,7 @@ export function parseResult(
  * Returns the result of `loginHSM`. After a refusal, the caller must check that the HSM still
  * answers, because a lost connection may cause the same message as a wrong password.
  * @param asked whether the password was typed
- * @throws {UnexpectedOutput} if the reply names another server
+ * @throws {UnexpectedOutputError} if the reply names another server
  */
 export function parseLogin(reply: string, server: ServerName, asked: boolean): UtilityResult {
   const answer = parseResult(reply, 'loginHSM', server)
@@ -99,7 +99,7 @@ export function parseSyncUser(text: string): UtilityResult {
 }
 
 function resultOf(text: string, looksDone: boolean): UtilityResult {
-  const refusal = refusalIn(text)
+  const refusal = parseRefusal(text)
   if (looksDone && refusal === null && !FAILURE.test(text)) return { kind: 'done' }
   const message = linesOf(text).join(' | ')
   if (LOST.test(text)) return { kind: 'unknown', text: message }

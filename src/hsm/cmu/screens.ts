@@ -1,6 +1,6 @@
 // Recognizes CMU's prompts, and parses its startup banner and the reply of `info server`.
 import type { HsmId } from '../../core/ids.js'
-import { UnexpectedOutput } from '../api/hsm-client.js'
+import { UnexpectedOutputError } from '../api/hsm-client.js'
 import { matchLines } from '../pty/output.js'
 
 /**
@@ -32,7 +32,7 @@ export function findCmuPrompt(line: string): CmuPrompt | null {
 }
 
 /** Returns the server ID in a prompt such as `server0>`, or null in global mode. */
-export function serverOfPrompt(line: string): number | null {
+export function serverIdOfPrompt(line: string): number | null {
   const serverId = PROMPTS.server.exec(line)?.[1]
   return serverId === undefined ? null : Number(serverId)
 }
@@ -82,10 +82,11 @@ const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
  * Reads the reply of `info server N`. Its first column isn't used, because a documented sample
  * shows 0 for server 1.
  * Source: AWS CloudHSM User Guide, `info`.
- * @throws {UnexpectedOutput} if no row has an HSM ID
+ * @throws {UnexpectedOutputError} if no row has an HSM ID
  */
 export function parseInfoServer(text: string): ServerInfo {
   const [row] = matchLines(text, ROW)
-  if (row === undefined) throw new UnexpectedOutput(`"info server" didn't show which HSM answers`)
+  if (row === undefined)
+    throw new UnexpectedOutputError(`"info server" didn't show which HSM answers`)
   return { hostname: row[2] ?? '', state: row[3] ?? '', hsmId: (row[4] ?? '') as HsmId }
 }

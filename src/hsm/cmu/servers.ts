@@ -1,12 +1,12 @@
 import type { HsmUser } from '../../core/model/hsm-user.js'
-import { UnexpectedOutput } from '../api/hsm-client.js'
+import { UnexpectedOutputError } from '../api/hsm-client.js'
 import type { Target } from '../api/target.js'
 import { hostnameOf } from '../client-config/addresses.js'
 import type { Dialog, WaitingFor } from '../driver/dialog.js'
 import type { Reply } from '../pty/output.js'
 import { isUserRow, parseListUsers } from './list-users.js'
-import { lostIn, refusalIn, type ServerName } from './results.js'
-import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
+import { findLostConnection, parseRefusal, type ServerName } from './results.js'
+import { type CmuPrompt, parseBanner, parseInfoServer, serverIdOfPrompt } from './screens.js'
 
 export type CmuDialog = Dialog<CmuPrompt>
 
@@ -15,7 +15,7 @@ export type CmuDialog = Dialog<CmuPrompt>
  * servers, and in server mode only to the selected one. A target's index in `targets` is its server
  * ID.
  */
-export class Servers {
+export class CmuServers {
   /** The ID of the selected server, or null in global mode. */
   #current: number | null = null
 
@@ -35,7 +35,7 @@ export class Servers {
     await dialog.run(targets, async () => {
       const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
       if (banner.limited)
-        throw new UnexpectedOutput(
+        throw new UnexpectedOutputError(
           'CMU runs in limited commands mode. Check owner_cert_path in its client config.',
         )
       if (missing !== undefined)
@@ -61,7 +61,7 @@ export class Servers {
     await this.selectAll()
     const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
     if (
-      serverOfPrompt(reply.promptLine) !== serverId ||
+      serverIdOfPrompt(reply.promptLine) !== serverId ||
       !/Server is in '[^']*' mode/.test(reply.text)
     ) {
       throw await this.dialog.explainFailure(
@@ -82,8 +82,8 @@ export class Servers {
 
   /** Returns a reply's text, after checking that its prompt still shows the selected server. */
   textOf({ promptLine, text }: Reply<CmuPrompt>): string {
-    if (serverOfPrompt(promptLine) !== this.#current)
-      throw new UnexpectedOutput("CMU's prompt shows a different server than the selected one")
+    if (serverIdOfPrompt(promptLine) !== this.#current)
+      throw new UnexpectedOutputError("CMU's prompt shows a different server than the selected one")
     return text
   }
 
@@ -124,9 +124,9 @@ export class Servers {
 
   /** Throws an `HsmFailure` if `text` says that an HSM is busy or was lost. */
   async #requireAnswers(text: string): Promise<void> {
-    const refusal = refusalIn(text)
+    const refusal = parseRefusal(text)
     if (refusal?.reason === 'busy') throw this.dialog.failure('busy', refusal.text)
-    const line = lostIn(text)
+    const line = findLostConnection(text)
     if (line === undefined) return
     const named = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))
     throw await this.dialog.explainFailure(

@@ -5,8 +5,8 @@ import {
   type ApproverSignature,
   type LoginOptions,
   type Quorum,
-  TOKEN_SECONDS,
-  UnexpectedOutput,
+  TOKEN_LIFETIME_SECONDS,
+  UnexpectedOutputError,
   type UtilityResult,
   type UtilitySession,
   type WriteOptions,
@@ -17,15 +17,15 @@ import type { SessionFolder } from '../driver/session-folder.js'
 import { requireOneWord } from '../pty/safe-input.js'
 import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
-import type { CmuDialog, Servers } from './servers.js'
+import type { CmuDialog, CmuServers } from './servers.js'
 import {
-  approvalFile,
+  formatApprovalFile,
   parseMValue,
+  parseTokenValidity,
+  QUORUM_SERVICES,
   readCmuMfaToken,
   readCmuQuorumToken,
-  SERVICE,
   signedCmuMfaToken,
-  validityOf,
 } from './tokens.js'
 
 /** The flag of `delToken` that deletes all tokens of a user. */
@@ -39,7 +39,7 @@ export class CmuSession implements UtilitySession {
 
   constructor(
     private readonly dialog: CmuDialog,
-    readonly servers: Servers,
+    readonly servers: CmuServers,
     private readonly shownServerId: (target: Target) => number | null,
     private readonly beforeLogin: (target: Target) => Promise<void>,
   ) {
@@ -54,10 +54,10 @@ export class CmuSession implements UtilitySession {
     await this.listUsers(target)
   }
 
-  quorum(target: Target): Promise<Quorum> {
+  readQuorum(target: Target): Promise<Quorum> {
     return this.dialog.read([target], async () => ({
-      change: await this.#readQuorum(target, SERVICE.change),
-      replicate: await this.#readQuorum(target, SERVICE.replicate),
+      change: await this.#readMValue(target, QUORUM_SERVICES.change),
+      replicate: await this.#readMValue(target, QUORUM_SERVICES.replicate),
     }))
   }
 
@@ -65,7 +65,7 @@ export class CmuSession implements UtilitySession {
    * Reads how many approvals a service needs. It asks in global mode, because the reply in server
    * mode isn't documented.
    */
-  async #readQuorum(target: Target, service: number): Promise<number> {
+  async #readMValue(target: Target, service: number): Promise<number> {
     const values = parseMValue(await this.servers.query(`getMValue ${service}`), service)
     const value = values.get(this.servers.nameOf(target).serverId)
     // A missing value means either no quorum or a lost HSM. `listUsers` throws if the HSM is lost.
@@ -137,9 +137,9 @@ export class CmuSession implements UtilitySession {
     admin: HsmUserRef,
   ): Promise<ApprovalToken> {
     const name = requireOneWord(admin.name)
-    const service = SERVICE[operation]
+    const service = QUORUM_SERVICES[operation]
     const validity = async () =>
-      validityOf(await this.servers.query('listTokens', target), name, service)
+      parseTokenValidity(await this.servers.query('listTokens', target), name, service)
     return this.dialog.read([target], async () => {
       // If another run of the same admin is using the earlier token, deleting it pauses that run.
       if ((await validity()) !== null)
@@ -149,13 +149,14 @@ export class CmuSession implements UtilitySession {
       const answer = this.#result(text, 'getToken', target)
       if (answer.kind !== 'done') {
         await this.servers.listUsers(target)
-        throw new UnexpectedOutput(`getToken failed: ${answer.text}`)
+        throw new UnexpectedOutputError(`getToken failed: ${answer.text}`)
       }
       const token = readCmuQuorumToken(this.#folder.read(id))
       return {
         ...token,
         id,
-        leftMs: Math.min(TOKEN_SECONDS, (await validity()) ?? TOKEN_SECONDS) * 1000,
+        leftMs:
+          Math.min(TOKEN_LIFETIME_SECONDS, (await validity()) ?? TOKEN_LIFETIME_SECONDS) * 1000,
       }
     })
   }
@@ -170,7 +171,7 @@ export class CmuSession implements UtilitySession {
       this.#folder.write(file, signature)
       return { name, file }
     })
-    this.#folder.write(`${id}.txt`, approvalFile(id, approvals))
+    this.#folder.write(`${id}.txt`, formatApprovalFile(id, approvals))
     const command = {
       line: `approveToken ${id}.txt`,
       questions: [],
@@ -231,7 +232,7 @@ export class CmuSession implements UtilitySession {
       const answer = interpret(text, answered)
       if (answer.kind !== 'done' || (answered === command.questions.length && !aborted))
         return answer
-      throw new UnexpectedOutput('the command ended early without an error')
+      throw new UnexpectedOutputError('the command ended early without an error')
     }
     return this.dialog.execute(targets, work, (target) => this.servers.listUsers(target))
   }

@@ -22,7 +22,7 @@ export function readCmuQuorumToken(file: Uint8Array): UnsignedToken {
  * Returns the content of the file that `approveToken` reads.
  * Source: AWS CloudHSM User Guide, quorum authentication.
  */
-export function approvalFile(
+export function formatApprovalFile(
   token: string,
   signatures: readonly (Pick<ApproverSignature, 'name'> & { readonly file: string })[],
 ): string {
@@ -44,7 +44,7 @@ const MFA = z.looseObject({
   Data: z.array(z.looseObject({ HsmId: z.string(), Digest: digest })).min(1),
 })
 
-/** Reads the digests to sign from a token file. It throws `UnexpectedOutput`. */
+/** Reads the digests to sign from a token file. It throws `UnexpectedOutputError`. */
 export function readCmuMfaToken(file: Uint8Array): UnsignedToken {
   return {
     file,
@@ -67,7 +67,7 @@ export function signedCmuMfaToken(file: Uint8Array, signatures: readonly Uint8Ar
  * valid. Returns the shortest time if there are several tokens, and null if there is none.
  * Source: AWS CloudHSM User Guide, `listTokens`.
  */
-export function validityOf(text: string, admin: string, service: number): number | null {
+export function parseTokenValidity(text: string, admin: string, service: number): number | null {
   const times = text.split(/\bService:/).flatMap((token) => {
     const user = /\bUser:(.*)/.exec(token)?.[1]?.trim() ?? ''
     const seconds = /Token Validity: (\d+) sec/.exec(token)?.[1]
@@ -82,7 +82,7 @@ export function validityOf(text: string, admin: string, service: number): number
  * changing users. AWS doesn't document service 2, but the vendor's published source calls it
  * cloning, so it may apply to `syncUser`.
  */
-export const SERVICE = { change: 3, replicate: 2 } as const
+export const QUORUM_SERVICES = { change: 3, replicate: 2 } as const
 
 const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
 

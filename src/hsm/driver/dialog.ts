@@ -6,7 +6,7 @@ import {
   type ClientOptions,
   HsmFailure,
   type HsmFailureKind,
-  UnexpectedOutput,
+  UnexpectedOutputError,
   type UtilityResult,
 } from '../api/hsm-client.js'
 import {
@@ -16,10 +16,10 @@ import {
   locationOf,
   type Target,
 } from '../api/target.js'
-import { PORTS } from '../client-config/installation.js'
-import type { Input, Reply } from '../pty/output.js'
+import { HSM_PORTS } from '../client-config/installation.js'
+import type { Reply, TerminalInput } from '../pty/output.js'
 import { requireOneLine } from '../pty/safe-input.js'
-import { NoPrompt, type TerminalDriver } from '../pty/terminal-driver.js'
+import { NoPromptError, type TerminalDriver } from '../pty/terminal-driver.js'
 import { announceWait, isBusyResult, retryWhileBusy } from './busy.js'
 import { findUnreachable } from './routes.js'
 import type { SessionFolder } from './session-folder.js'
@@ -154,7 +154,7 @@ export class Dialog<Name extends string> {
         return await work()
       } catch (thrown) {
         const error =
-          thrown instanceof UnexpectedOutput
+          thrown instanceof UnexpectedOutputError
             ? this.failure('not-understood', thrown.message)
             : thrown
         if (error instanceof HsmFailure) this.#failure ??= error
@@ -177,7 +177,7 @@ export class Dialog<Name extends string> {
   }
 
   /** Types a line, and waits for one of these prompts. */
-  async enter(input: Input, prompts: readonly Name[]): Promise<Reply<Name>> {
+  async enter(input: TerminalInput, prompts: readonly Name[]): Promise<Reply<Name>> {
     this.#requireOpen()
     this.driver.send(input)
     return this.#listen(prompts, this.options.responseMs)
@@ -194,7 +194,7 @@ export class Dialog<Name extends string> {
     // Check passwords first. The driver checks them too, but by then the command is half typed.
     for (const { answer } of questions)
       if (answer instanceof Secret) requireOneLine(answer.reveal())
-    let input: Input = { line: command.line }
+    let input: TerminalInput = { line: command.line }
     for (const [answered, { prompts, answer }] of questions.entries()) {
       const reply = await this.enter(input, [...prompts, ...ends])
       if (ends.includes(reply.prompt)) return { reply, answered }
@@ -226,8 +226,8 @@ export class Dialog<Name extends string> {
 
   /** Returns an `unreachable` failure if an HSM of these targets doesn't accept connections. */
   findUnreachable(targets: readonly Target[]): Promise<HsmFailure | null> {
-    const { utility, listed } = this.options.client
-    return findUnreachable(targets, PORTS[utility], listed())
+    const { utility, listedClusters } = this.options.client
+    return findUnreachable(targets, HSM_PORTS[utility], listedClusters())
   }
 
   /** Like `failure`, but returns an `unreachable` failure if a suspect accepts no connections. */
@@ -275,7 +275,7 @@ export class Dialog<Name extends string> {
         .expect(prompts, { silenceMs, replyMs, notice })
         .finally(() => endSilence())
     } catch (error) {
-      if (!(error instanceof NoPrompt)) throw error
+      if (!(error instanceof NoPromptError)) throw error
       if (error.kind === 'not-understood') throw this.failure(error.kind, error.message)
       throw await this.explainFailure(error.kind, error.message, suspects())
     }

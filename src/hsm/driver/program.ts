@@ -4,7 +4,7 @@ import { LockstepError, Message } from '../../core/errors/errors.js'
 import { fileError } from '../../core/os/files.js'
 import type { ClientOptions } from '../api/hsm-client.js'
 import type { Transcript } from '../api/transcript.js'
-import { LOCATIONS, programPath } from '../client-config/installation.js'
+import { programPath, UTILITY_LOCATIONS } from '../client-config/installation.js'
 import type { OutputSyntax } from '../pty/output.js'
 import { startInTerminal, type TerminalOptions } from '../pty/terminal.js'
 import { TerminalDriver } from '../pty/terminal-driver.js'
@@ -27,7 +27,7 @@ export async function findProgram({
   // The path must be absolute, because each session runs in its own folder.
   const path = resolve(programPath(utility, utilityPath))
   await access(path, constants.X_OK).catch((error) => {
-    const { program, programVariable } = LOCATIONS[utility]
+    const { program, programVariable } = UTILITY_LOCATIONS[utility]
     throw new LockstepError(
       'UTILITY_FAILED',
       fileError(error, 'run', path).text,
@@ -61,7 +61,7 @@ export function notStartedError<Name extends string>(
 ): LockstepError {
   let ending = `ended with exit code ${driver.exitCode}`
   if (!driver.hasEnded)
-    ending = driver.isAsking ? 'stopped to ask for input' : "didn't answer in time"
+    ending = driver.isWrapperAsking ? 'stopped to ask for input' : "didn't answer in time"
   const message = new Message(
     `${basename(path)} didn't start`,
     `${path} ${ending}.`,

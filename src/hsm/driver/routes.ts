@@ -8,9 +8,9 @@ import { type ClientOptions, HsmFailure, type HsmFailureKind } from '../api/hsm-
 import { locationOf, type Target } from '../api/target.js'
 import { chooseAddresses, findReachableAddress, hostnameOf } from '../client-config/addresses.js'
 import { checkIssuer, findCertificateFault } from '../client-config/certificates.js'
-import { findEntry, type RoutedCluster } from '../client-config/entries.js'
+import { findConfigEntry, type RoutedCluster } from '../client-config/entries.js'
 import type { HostConfig } from '../client-config/host-config.js'
-import { PORTS } from '../client-config/installation.js'
+import { HSM_PORTS } from '../client-config/installation.js'
 
 /** A target, with the addresses and certificates that this host uses to reach it. */
 export type RoutedTarget = Target & RoutedCluster
@@ -25,12 +25,16 @@ export function routeTargets(
   options: ClientOptions,
 ): Promise<RoutedTarget[]> {
   const { utility, family = [] } = options
-  const listed = options.listed()
+  const listedClusters = options.listedClusters()
   return Promise.all(
     targets.map(async (target) => {
-      const entry = findEntry(host.entries, target, { family, listed })
+      const entry = findConfigEntry(host.entries, target, { family, listedClusters })
       const { hostnames } = entry
-      const hsms = await chooseAddresses(target.hsms, { port: PORTS[utility], hostnames, listed })
+      const hsms = await chooseAddresses(target.hsms, {
+        port: HSM_PORTS[utility],
+        hostnames,
+        listedClusters,
+      })
       const routed = { ...target, hsms, entry }
       requireOwnAddresses(routed, options)
       return routed
@@ -45,7 +49,7 @@ export function routeTargets(
 export async function findUnreachable(
   targets: readonly Target[],
   port: number,
-  listed: readonly Cluster[],
+  listedClusters: readonly Cluster[],
 ): Promise<HsmFailure | null> {
   const connections = await Promise.all(
     targets.flatMap((target) =>
@@ -63,7 +67,7 @@ export async function findUnreachable(
   const hasRoute = connections.some(
     ({ target, failures }) => target.clusterId === first.clusterId && failures.length === 0,
   )
-  const cluster = listed.find(({ clusterId }) => clusterId === first.clusterId)
+  const cluster = listedClusters.find(({ clusterId }) => clusterId === first.clusterId)
   return new HsmFailure(
     'unreachable',
     own.map(({ hsm, failures }) => `${hsm.hsmId} at ${failures.join(', and at ')}.`),
@@ -102,7 +106,7 @@ export function explainFailedStart(
 ): unknown {
   if (!(error instanceof HsmFailure) || !UNEXPLAINED.includes(error.kind)) return error
   for (const { clusterId, entry } of targets) {
-    const cluster = options.listed().find((listed) => listed.clusterId === clusterId)
+    const cluster = options.listedClusters().find((candidate) => candidate.clusterId === clusterId)
     const fault = findCertificateFault(entry, cluster, Date.now())
     if (fault === null) continue
     const message = fault.text.withDetails(...error.text.details)
@@ -116,18 +120,21 @@ export function explainFailedStart(
  * can overlap, and a utility doesn't say which cluster it has reached. An address is trusted if the
  * host's client config lists it for this cluster.
  */
-function requireOwnAddresses(target: RoutedTarget, { utility, listed }: ClientOptions): void {
+function requireOwnAddresses(
+  target: RoutedTarget,
+  { utility, listedClusters }: ClientOptions,
+): void {
   const { clusterId, hostnames, caFile } = target.entry
   // An entry without a cluster ID may belong to the other cluster. It's accepted anyway if the
   // utility's client config has no field for a cluster ID, as with CMU.
   const isOwnEntry = clusterId === target.clusterId || !capabilitiesOf(utility).configHasClusterIds
   // A file with only the root of a chain doesn't show which clusters the utility would accept.
-  const own = listed().find((cluster) => cluster.clusterId === target.clusterId)
+  const own = listedClusters().find((cluster) => cluster.clusterId === target.clusterId)
   const mayBeRoot = checkIssuer(caFile, own) === false
   for (const address of target.hsms.map(hostnameOf)) {
     if (isOwnEntry && hostnames.includes(address)) continue
     // A cluster from another CA is no risk, because the utility refuses to connect to it.
-    const other = otherClustersAt(address, target.clusterId, listed()).find(
+    const other = otherClustersAt(address, target.clusterId, listedClusters()).find(
       (cluster) => mayBeRoot || checkIssuer(caFile, cluster) !== false,
     )
     if (other === undefined) continue

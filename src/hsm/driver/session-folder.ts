@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { tryOrNull } from '../../core/errors/errors.js'
 import { fileError } from '../../core/os/files.js'
-import { UnexpectedOutput } from '../api/hsm-client.js'
+import { UnexpectedOutputError } from '../api/hsm-client.js'
 
 /**
  * The private temporary folder in which one session's utility runs. It holds the client config, the
@@ -19,10 +19,11 @@ export class SessionFolder {
     return `token-${this.#tokens}`
   }
 
-  /** Reads a file that the utility wrote. It throws `UnexpectedOutput` if the file is missing. */
+  /** Reads a file that the utility wrote. It throws `UnexpectedOutputError` if the file is missing. */
   read(name: string): Uint8Array {
     const content = tryOrNull(() => readFileSync(join(this.path, name)))
-    if (content === null) throw new UnexpectedOutput(`the utility didn't write ${name} for signing`)
+    if (content === null)
+      throw new UnexpectedOutputError(`the utility didn't write ${name} for signing`)
     return content
   }
 

@@ -7,7 +7,7 @@ export const digest = z
   .string()
   .regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
-/** @throws {UnexpectedOutput} */
+/** @throws {UnexpectedOutputError} */
 export function parseTokenFile<T>(file: Uint8Array, form: z.ZodType<T>): T {
   return parseOutput(
     form,

@@ -18,7 +18,7 @@ export interface OutputSyntax<Name extends string> {
 }
 
 /** One line to type. `hidden` marks a password. */
-export interface Input {
+export interface TerminalInput {
   readonly line: string
   readonly hidden?: boolean
 }
@@ -50,7 +50,7 @@ const MAX_PROMPT = 4 * 1024
 const MAX_TRANSCRIPT = 64 * 1024
 
 /** Collects what a utility prints after one input. */
-export class Output<Name extends string> {
+export class OutputBuffer<Name extends string> {
   /** The finished lines, in chunks, without log entries. */
   readonly #pieces: string[] = []
   #piecesLength = 0
@@ -67,7 +67,7 @@ export class Output<Name extends string> {
   /** @param input null for the output that a program prints when it starts */
   constructor(
     private readonly syntax: OutputSyntax<Name>,
-    private readonly input: Input | null,
+    private readonly input: TerminalInput | null,
   ) {}
 
   /** The number of characters without log entries, so a program that only logs counts as silent. */
@@ -114,7 +114,7 @@ export class Output<Name extends string> {
     const answer = (text: string) => withoutEcho(text, this.input?.line).replace(/\n$/, '')
     return {
       prompt,
-      promptLine: lastPainted(line),
+      promptLine: lastRedraw(line),
       text: answer(plainText(printed)),
       verbatim: answer(withPlainLineEnds(printed)),
     }
@@ -133,7 +133,7 @@ export class Output<Name extends string> {
       .slice(-MAX_TRANSCRIPT)
       .split('\n')
       .map((line, at, { length }) =>
-        at === 0 || at === length - 1 ? lastPainted(line) : plainText(line),
+        at === 0 || at === length - 1 ? lastRedraw(line) : plainText(line),
       )
       .join('\n')
     if (printed.length > MAX_TRANSCRIPT) return text.slice(text.indexOf('\n') + 1)
@@ -168,7 +168,7 @@ export class Output<Name extends string> {
   }
 
   #findPrompt(line: string, isOwnLine: boolean): Name | null {
-    return line.length > MAX_PROMPT ? null : this.syntax.findPrompt(lastPainted(line), isOwnLine)
+    return line.length > MAX_PROMPT ? null : this.syntax.findPrompt(lastRedraw(line), isOwnLine)
   }
 
   #withoutLog(text: string): string | null {
@@ -189,7 +189,7 @@ function withoutEcho(text: string, typed: string | undefined): string {
 const LINE_START = new RegExp(String.raw`\r|${ESCAPE}\[(?:[01]?G|\d*(?:;1?)?H)`)
 
 /** Returns the last version of a line that a line editor may have redrawn several times. */
-function lastPainted(line: string): string {
+function lastRedraw(line: string): string {
   return (
     line
       .split(LINE_START)

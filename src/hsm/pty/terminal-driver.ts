@@ -1,12 +1,12 @@
 import { Quotation } from '../../core/errors/errors.js'
 import { Redactor } from '../../core/text/redactor.js'
-import { type Input, Output, type OutputSyntax, type Reply } from './output.js'
+import { OutputBuffer, type OutputSyntax, type Reply, type TerminalInput } from './output.js'
 import { requireOneLine } from './safe-input.js'
 import type { Terminal } from './terminal.js'
 
 /** Thrown by `TerminalDriver.expect` if none of the expected prompts appears. */
-export class NoPrompt extends Error {
-  override readonly name = 'NoPrompt'
+export class NoPromptError extends Error {
+  override readonly name = 'NoPromptError'
 
   constructor(
     readonly kind: 'not-responding' | 'disconnected' | 'not-understood',
@@ -59,7 +59,7 @@ export class TerminalDriver<Name extends string> {
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
   readonly #earlier: Turn[] = []
-  #output: Output<Name>
+  #output: OutputBuffer<Name>
   #exitCode: number | null = null
   #interruption: Error | null = null
   #wake: (() => void) | null = null
@@ -68,7 +68,7 @@ export class TerminalDriver<Name extends string> {
     private readonly terminal: Terminal,
     private readonly syntax: OutputSyntax<Name>,
   ) {
-    this.#output = new Output(syntax, null)
+    this.#output = new OutputBuffer(syntax, null)
     terminal.onOutput((piece) => {
       this.#output.add(piece)
       this.#wake?.()
@@ -92,7 +92,7 @@ export class TerminalDriver<Name extends string> {
   }
 
   /** Tells whether a wrapper waits for an answer before it starts the program. */
-  get isAsking(): boolean {
+  get isWrapperAsking(): boolean {
     return this.#earlier.length === 0 && WRAPPER_QUESTION.test(this.#output.lastLine)
   }
 
@@ -133,7 +133,7 @@ export class TerminalDriver<Name extends string> {
   }
 
   /** Types one line. It throws if the line has a control character. */
-  send(input: Input): void {
+  send(input: TerminalInput): void {
     requireOneLine(input.line)
     const turn = { printed: this.lastOutput(), typed: input.hidden ? HIDDEN_INPUT : input.line }
     if (input.hidden) {
@@ -143,12 +143,12 @@ export class TerminalDriver<Name extends string> {
       this.#redactor.add(JSON.stringify(input.line).slice(1, -1), shown)
     }
     this.#earlier.push(turn)
-    this.#output = new Output(this.syntax, input)
+    this.#output = new OutputBuffer(this.syntax, input)
     // Programs in raw mode read Enter as a carriage return.
     if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
   }
 
-  /** Waits for one of these prompts. It throws `NoPrompt`, or the error of `interrupt`. */
+  /** Waits for one of these prompts. It throws `NoPromptError`, or the error of `interrupt`. */
   async expect(
     prompts: readonly Name[],
     { silenceMs, replyMs, notice }: Limits,
@@ -160,12 +160,12 @@ export class TerminalDriver<Name extends string> {
       const reply = this.#replyAt(prompts)
       if (reply !== null) return reply
       if (silentMs >= silenceMs)
-        throw new NoPrompt(
+        throw new NoPromptError(
           'not-responding',
           `The utility printed nothing for ${silenceMs / 1000} s.`,
         )
       if (waitedMs >= replyMs)
-        throw new NoPrompt(
+        throw new NoPromptError(
           'not-understood',
           `The utility didn't finish within ${replyMs / 1000} s.`,
         )
@@ -202,14 +202,17 @@ export class TerminalDriver<Name extends string> {
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
     if (this.#output.isTooLong)
-      throw new NoPrompt('not-understood', 'The utility printed too much output.')
+      throw new NoPromptError('not-understood', 'The utility printed too much output.')
     const reply = this.#output.reply()
     if (reply === null && this.hasEnded)
-      throw new NoPrompt('disconnected', `The utility ended with exit code ${this.#exitCode}.`)
-    if (this.isAsking)
-      throw new NoPrompt('not-understood', 'The utility asked for input before its first prompt.')
+      throw new NoPromptError('disconnected', `The utility ended with exit code ${this.#exitCode}.`)
+    if (this.isWrapperAsking)
+      throw new NoPromptError(
+        'not-understood',
+        'The utility asked for input before its first prompt.',
+      )
     if (reply === null || prompts.includes(reply.prompt)) return reply
-    throw new NoPrompt(
+    throw new NoPromptError(
       'not-understood',
       `The utility asked for something unexpected (${reply.prompt}).`,
     )

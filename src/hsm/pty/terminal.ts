@@ -43,7 +43,7 @@ export function startInTerminal(
   path: string,
   { args, cwd, ignoredSignals }: TerminalOptions,
 ): Terminal {
-  const mark = new EndMark(randomBytes(8).toString('hex'))
+  const mark = new ExitMarker(randomBytes(8).toString('hex'))
   // The shell stays alive after the program, because a terminal can lose its last output when its
   // last process ends. The shell prints the program's exit code in a mark, and is then killed.
   const script = [
@@ -55,7 +55,7 @@ export function startInTerminal(
   const pty = spawnShell(script, [path, ...args], cwd)
   // The package's types omit `fd`.
   terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
-  const answerTo = cursorAnswers()
+  const answerTo = createCursorResponder()
   let markedCode: number | null = null
   return {
     type: (text) => pty.write(text),
@@ -93,7 +93,7 @@ const CURSOR_AT_START = '\u001b[1;1R'
  * the cursor's position in it. Some line editors send that query even on a dumb terminal, and show
  * no prompt until they get an answer.
  */
-export function cursorAnswers(): (piece: string) => string {
+export function createCursorResponder(): (piece: string) => string {
   let end = ''
   return (piece) => {
     const text = end.slice(1 - CURSOR_QUESTION.length) + piece
@@ -153,14 +153,14 @@ function killGroup(pid: number): void {
   if (!wasKilled) tryOrNull(() => process.kill(pid, 'SIGKILL'))
 }
 
-/** The character that begins and ends an `EndMark`. Neither utility prints it. */
+/** The character that begins and ends an `ExitMarker`. Neither utility prints it. */
 const EDGE = '\x1e'
 
 /**
  * A marker that the shell prints after the program has ended, with the program's exit code. It
  * contains a random number, so that the program's own output can't be mistaken for the marker.
  */
-export class EndMark {
+export class ExitMarker {
   /** The shell command that prints the mark. */
   readonly command: string
   readonly #begin: string

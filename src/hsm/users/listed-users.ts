@@ -34,16 +34,16 @@ const FIXED_BY_A_WRITE = ['cluster-coverage', 'locked']
  * Clusters from before February 2018 allow 20 failed logins. There, a change may take a working
  * Region for a broken one, and stop it first or without a warning.
  */
-export const LOCKING_FAILURES = 5
+export const LOCKOUT_THRESHOLD = 5
 
 /** Tells whether a user is locked on any of the HSMs that its row stands for. */
 export function isLocked(row: HsmUser | undefined): boolean {
-  return row?.locked ?? (row?.loginFailureCount ?? 0) >= LOCKING_FAILURES
+  return row?.locked ?? (row?.loginFailureCount ?? 0) >= LOCKOUT_THRESHOLD
 }
 
 /** Tells whether one more failed login may lock a user. Only CMU shows the count. */
 export function mayLockAtNextFailure(row: HsmUser | undefined): boolean {
-  return (row?.loginFailureCount ?? 0) >= LOCKING_FAILURES - 1
+  return (row?.loginFailureCount ?? 0) >= LOCKOUT_THRESHOLD - 1
 }
 
 /** Tells whether a listing has a user on each of its HSMs, and locked on none. */
@@ -148,7 +148,7 @@ export function requireRotatable({ target, users }: UserListing, user: HsmUserRe
 }
 
 /** @throws {LockstepError} `USER_NOT_FOUND` if no target has the user, which suggests a typo */
-export function requireListed(
+export function requireUserListed(
   listings: readonly UserListing[],
   user: HsmUserRef,
   namedIn = '"users" in lockstep.yaml',
@@ -158,7 +158,7 @@ export function requireListed(
   throw new LockstepError(
     'USER_NOT_FOUND',
     `no cluster has the user ${formatUser(user)}`,
-    [...similarUsers(user, first.users), `Check ${namedIn}.`].join(' '),
+    [...suggestSimilarUsers(user, first.users), `Check ${namedIn}.`].join(' '),
   )
 }
 
@@ -189,7 +189,7 @@ export function lacksUser(users: readonly HsmUser[], user: HsmUserRef): boolean 
 }
 
 /** Returns a remedy with the listed users whose names are similar, if there are any. */
-export function similarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
+export function suggestSimilarUsers(user: HsmUserRef, users: readonly HsmUser[]): string[] {
   const similar = closestMatches(formatUser(user), users.map(formatUser))
   return similar.length === 0 ? [] : [`Did you mean ${formatList(similar, 'or')}?`]
 }

@@ -1,6 +1,6 @@
 // Stops and starts a stage's applications.
 
-import { describeOrigin } from '../../aws/errors.js'
+import { describeCredentialSource } from '../../aws/errors.js'
 import {
   catchExpected,
   LockstepError,
@@ -59,7 +59,7 @@ export async function renewCredentials(
         'AWS_SIGN_IN_FAILED',
         new Message(
           `your AWS credentials end in ${formatDuration(leftMs)}, too soon to stop ${region.name}`,
-          describeOrigin(scope),
+          describeCredentialSource(scope),
         ),
         "lockstep can't renew them, so sign in to AWS again.",
       )

@@ -261,7 +261,7 @@ export class HsmWriter {
     const { session, target, credential } = write
     if (from.id === target.id) return 'not-sent'
     // AWS documents quorum approvals only for `changePswd`, not for `syncUser`.
-    const quorum = await session.quorum(target)
+    const quorum = await session.readQuorum(target)
     if (quorum.change > 1 || quorum.replicate > 1) return 'not-sent'
     const row = findUser(await session.listUsers(from), credential.user)
     if (row === undefined || !canSyncUser(row, await session.listUsers(target))) return 'not-sent'
@@ -420,7 +420,7 @@ export class HsmWriter {
    * can do this in parallel, so that `prepareWrites` needn't read it for one after another.
    */
   async #connect(cluster: ActiveClusterWithState): Promise<void> {
-    const quorum = this.#adminSession(cluster).then((admin) => admin.quorum(cluster.targets[0]))
+    const quorum = this.#adminSession(cluster).then((admin) => admin.readQuorum(cluster.targets[0]))
     await settleAll<unknown>([quorum, this.sessions.get('user', cluster.targets)])
   }
 

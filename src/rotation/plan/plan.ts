@@ -46,8 +46,8 @@ import type { RequiredSigners } from '../../hsm/approvals/signers.js'
 import {
   likelyAdmin,
   requireAdmin,
-  requireListed,
   requireRotatable,
+  requireUserListed,
 } from '../../hsm/users/listed-users.js'
 import type { ListedRegion } from '../model/change-context.js'
 import {
@@ -288,7 +288,7 @@ async function planCluster(
     cluster,
   )
   const session = await sessions.get('user', cluster.targets)
-  const quorum = await session.quorum(cluster.targets[0])
+  const quorum = await session.readQuorum(cluster.targets[0])
   const listings: TargetPlan[] = []
   for (const target of cluster.targets) {
     const listing = { target, users: await session.listUsers(target) }
@@ -334,7 +334,7 @@ function requireUsersExist(plan: Plan): void {
   const history = storedHistory(plan)
   const listings = plan.regions.flatMap((planned) => planned.listings)
   for (const user of usersInUse(plan, plan.placeholders.current)) {
-    if (!hasUser(history, user)) requireListed(listings, user)
+    if (!hasUser(history, user)) requireUserListed(listings, user)
   }
 }
 

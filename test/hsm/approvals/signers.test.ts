@@ -9,7 +9,11 @@ import { runShell } from '../../../src/core/os/shell.js'
 import { sha256 } from '../../../src/core/sha256.js'
 import { approveRequests } from '../../../src/hsm/approvals/approve.js'
 import { SignatureCollector } from '../../../src/hsm/approvals/collector.js'
-import { codeOf, pathsOf, type SigningRequest } from '../../../src/hsm/approvals/folder.js'
+import {
+  requestCodeOf,
+  requestPathsOf,
+  type SigningRequest,
+} from '../../../src/hsm/approvals/request-files.js'
 import { withApprovals } from '../../../src/hsm/approvals/session.js'
 import type { Signer } from '../../../src/hsm/approvals/signers.js'
 import { errorOf } from '../../assertions/errors.js'
@@ -49,7 +53,9 @@ test.each([
   const users = ['alice', 'bob'].map((name) => ({ type: 'CO', name, ...keys }))
   const { client, b, changed } = await startFleet(utility, { users, cluster: { quorum: 2 } })
   const codes: string[] = []
-  const collector = collectorOf(() => approve(async (request) => codes.push(codeOf(request)) > 0))
+  const collector = collectorOf(() =>
+    approve(async (request) => codes.push(requestCodeOf(request)) > 0),
+  )
   const session = await withApprovals(client, collector).open([b], io.signal)
   try {
     await session.login(b, { type: 'CO', name: 'alice' }, OLD, SEND)
@@ -97,7 +103,7 @@ test.each<[string, (path: string) => unknown]>([
     },
   ],
 ])('%s in the folder gets a warning, and the person can still sign', async (_, plant) => {
-  const { answer } = pathsOf(folder, 'alice', REQUEST)
+  const { answer } = requestPathsOf(folder, 'alice', REQUEST)
   await plant(answer)
   const collector = collectorOf(() => unlink(answer).then(() => approve()))
   expect(await collect(alice('dir', folder), collector)).toEqual([SIGNATURE])
@@ -111,7 +117,7 @@ describe('approve', () => {
     await screen.until(/Sign it\?/)
     screen.type('y\r')
     expect(await screen.ended).toBe(0)
-    const answer = await readFile(pathsOf(folder, 'alice', REQUEST).answer, 'utf8')
+    const answer = await readFile(requestPathsOf(folder, 'alice', REQUEST).answer, 'utf8')
     expect(Buffer.from(answer, 'base64')).toEqual(SIGNATURE)
   })
 
@@ -147,7 +153,7 @@ describe('approve', () => {
     await plantRequest({})
     await plantRequest({ purpose: 'another' }, 'alice_b')
     await mkdir(join(folder, 'alice-folder.json'))
-    expect(await approve()).toEqual([pathsOf(folder, 'alice', REQUEST).answer])
+    expect(await approve()).toEqual([requestPathsOf(folder, 'alice', REQUEST).answer])
   })
 })
 
@@ -181,7 +187,7 @@ function approve(confirm = async (_: SigningRequest) => true): Promise<string[]>
 
 function plantRequest(change: object, name = 'alice'): Promise<void> {
   const request = { ...REQUEST, publicKey, ...change }
-  return writeFile(pathsOf(folder, name, request).request, JSON.stringify(request))
+  return writeFile(requestPathsOf(folder, name, request).request, JSON.stringify(request))
 }
 
 function jsonToken(document: object): string {

@@ -54,9 +54,9 @@ test.each([
   [[V6], V6],
   [[V4], V4],
 ])('if another HSM has its IPv4 address, and the config has %j, an HSM is used at %s', async (hostnames, address) => {
-  const listed = [{ hsms: [{ eniIp: V4, eniIpV6: null } as Hsm] }]
+  const listedClusters = [{ hsms: [{ eniIp: V4, eniIpV6: null } as Hsm] }]
   expect(
-    await findReachableAddress(hsm, { ...network('open', 'slow'), hostnames, listed }),
+    await findReachableAddress(hsm, { ...network('open', 'slow'), hostnames, listedClusters }),
   ).toMatchObject({
     address,
   })

@@ -4,7 +4,7 @@ import { rootCertificates } from 'node:tls'
 import { expect, test } from '@jest/globals'
 import type { ClusterId, Sha256 } from '../../../src/core/ids.js'
 import { activeHsms } from '../../../src/core/model/cluster.js'
-import { findEntry } from '../../../src/hsm/client-config/entries.js'
+import { findConfigEntry } from '../../../src/hsm/client-config/entries.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 import { clusterOf, hsmOf, twoClones } from './clusters.js'
 
@@ -36,10 +36,10 @@ const ENTRIES = {
 }
 
 function ofClone(entries: readonly ReturnType<typeof entry>[]) {
-  return findEntry(
+  return findConfigEntry(
     entries,
     { ...b, hsms: activeHsms(b) },
-    { family: [LOST, b.clusterId], listed: [d, a, { ...b, certificate }] },
+    { family: [LOST, b.clusterId], listedClusters: [d, a, { ...b, certificate }] },
   )
 }
 

@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
+import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/connected-hsms.js'
 import { parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import {
-  changeResult,
-  loginResult,
-  replicateResult,
+  toChangeResult,
+  toLoginResult,
+  toReplicateResult,
 } from '../../../src/hsm/cloudhsm-cli/results.js'
 import {
   parseQuorumValues,
@@ -80,12 +80,12 @@ test.each<[string, (any: Noise) => unknown, unknown]>([
       }),
     [{ reference: '0x1' }, { reference: '0x2' }],
   ],
-  ['login', (any) => loginResult(answer(ROW, any), APP, true), DONE],
-  ['user change-password', (any) => changeResult(answer(ROW, any), APP), DONE],
+  ['login', (any) => toLoginResult(answer(ROW, any), APP, true), DONE],
+  ['user change-password', (any) => toChangeResult(answer(ROW, any), APP), DONE],
   [
     'user replicate',
     (any) =>
-      replicateResult(answer({ user: { ...ROW, ...any('mfa') }, ...any('message') }, any), APP),
+      toReplicateResult(answer({ user: { ...ROW, ...any('mfa') }, ...any('message') }, any), APP),
     DONE,
   ],
   [

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
+import { UnexpectedOutputError } from '../../../src/hsm/api/hsm-client.js'
 import type { Target } from '../../../src/hsm/api/target.js'
 import type { CliDialog } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { listKeys } from '../../../src/hsm/cloudhsm-cli/list-keys.js'
@@ -63,7 +63,7 @@ describe('with pages of three', () => {
     ['one key twice', { matched_keys: [keyOf(1), keyOf(1), keyOf(2)], total_key_count: 3 }],
     ['only labels', { matched_keys: [keyOf(1, { attributes: { label: 'a' } })] }],
   ])("listKeys doesn't accept a list with %s", async (_, changes) => {
-    await expect(read([SIX], changes)).rejects.toThrow(UnexpectedOutput)
+    await expect(read([SIX], changes)).rejects.toThrow(UnexpectedOutputError)
   })
 
   test("a key's identity has its class, type, check value, label and ID, but not its reference", async () => {

@@ -2,14 +2,14 @@
 // None is a recording. A name in parentheses is a page of the AWS CloudHSM User Guide, or a public
 // repository.
 import { describe, expect, test } from '@jest/globals'
-import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
+import { UnexpectedOutputError } from '../../../src/hsm/api/hsm-client.js'
 import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
-import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
+import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/connected-hsms.js'
 import { parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
-import { changeResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
+import { toChangeResult, toReplicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues, parseTokenList } from '../../../src/hsm/cloudhsm-cli/tokens.js'
-import { cursorAnswers } from '../../../src/hsm/pty/terminal.js'
+import { createCursorResponder } from '../../../src/hsm/pty/terminal.js'
 import { pageOf, printed, readKeys } from './printed.js'
 
 const A = 'cluster-aaaaaaaaaaa'
@@ -52,7 +52,7 @@ describe('whole answers', () => {
   test('a short key list is an answer, but no list to compare (cloudhsm-101)', async () => {
     const data = pageOf({ 'key-reference': REFERENCE, attributes: { label: 'invoices' } })
     expect(parseAnswer(printed(data))).toMatchObject({ succeeded: true, data })
-    await expect(readKeys(data)).rejects.toThrow(UnexpectedOutput)
+    await expect(readKeys(data)).rejects.toThrow(UnexpectedOutputError)
   })
 
   test('an answer may have only a message (cloudhsm-101)', () => {
@@ -65,7 +65,7 @@ describe('whole answers', () => {
       trust_anchor: { certificate: 'AAAA\nBBBB', 'cluster-coverage': 'full' },
     })
     expect(parseAnswer(text)).toMatchObject({ succeeded: true })
-    expect(() => parseAnswer(text.replace('\\n', '\n'))).toThrow(UnexpectedOutput)
+    expect(() => parseAnswer(text.replace('\\n', '\n'))).toThrow(UnexpectedOutputError)
   })
 
   test.each([
@@ -133,17 +133,17 @@ describe('fields and options', () => {
 describe('what could stop a first run', () => {
   test('user replicate counts the failed connections (troubleshoot-sdk5-user-replicate-failures)', () => {
     expect(
-      replicateResult(failed('User replicate failed on 2 of 5 connections'), BILLING).kind,
+      toReplicateResult(failed('User replicate failed on 2 of 5 connections'), BILLING).kind,
     ).toBe('failed')
   })
 
   test('a throttled HSM shows the code 187, without a count (troubleshoot-hsm-throttling)', () => {
-    expect(changeResult(failed('Response Code: 187'), BILLING)).toMatchObject({ reason: 'busy' })
+    expect(toChangeResult(failed('Response Code: 187'), BILLING)).toMatchObject({ reason: 'busy' })
   })
 
   test("CMU's words for a logged-in user are a hint here too (aws-cloudhsm-user-guide, issue 40)", () => {
     expect(
-      changeResult(failed('Changing password of a logged in User is denied'), BILLING),
+      toChangeResult(failed('Changing password of a logged in User is denied'), BILLING),
     ).toMatchObject({ reason: 'user-logged-in' })
   })
 
@@ -151,11 +151,11 @@ describe('what could stop a first run', () => {
     const output = 'a\u001b[6n\u001b[6m[6n\u001b[6n'
     const halves = [...output].map((_, at) => [output.slice(0, at), output.slice(at)])
     for (const pieces of [[...output], ...halves])
-      expect(pieces.map(cursorAnswers()).join('')).toBe('\u001b[1;1R'.repeat(2))
+      expect(pieces.map(createCursorResponder()).join('')).toBe('\u001b[1;1R'.repeat(2))
   })
 
   test("a question for the cursor gets no answer at a password's prompt", () => {
     const pieces = ['\u001b[6nEnter password:', '\u001b[6n', '\n\u001b[6n']
-    expect(pieces.map(cursorAnswers())).toEqual(['', '', '\u001b[1;1R'])
+    expect(pieces.map(createCursorResponder())).toEqual(['', '', '\u001b[1;1R'])
   })
 })

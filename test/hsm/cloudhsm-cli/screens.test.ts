@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals'
-import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
+import { UnexpectedOutputError } from '../../../src/hsm/api/hsm-client.js'
 import { findCliPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { type CliAnswer, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import {
-  changeResult,
-  loginResult,
-  replicateResult,
+  toChangeResult,
+  toLoginResult,
+  toReplicateResult,
 } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { printed } from './printed.js'
@@ -39,7 +39,7 @@ test('an answer is the JSON from the first brace that begins a line, whatever it
 test("an answer that is cut anywhere isn't understood", () => {
   const text = printed({ a: ['}{'] })
   for (let end = 1; end < text.length; end += 1)
-    expect(() => parseAnswer(text.slice(0, end))).toThrow(UnexpectedOutput)
+    expect(() => parseAnswer(text.slice(0, end))).toThrow(UnexpectedOutputError)
 })
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
   ['a terminal sequence in a name', '{"error_code":0,"data":"a\u001b[0mpp"}'],
   ['endless nesting', `{"error_code":1,"data":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
 ])("an answer with %s isn't understood", (_, text) => {
-  expect(() => parseAnswer(text)).toThrow(UnexpectedOutput)
+  expect(() => parseAnswer(text)).toThrow(UnexpectedOutputError)
 })
 
 test("a terminal's control characters are dropped, but those in a name stay", () => {
@@ -99,7 +99,7 @@ test.each<object>([
   { username: 7 },
   { username: 'a\u001b[2J' },
 ])("a list whose only user has %j isn't understood", (more) => {
-  expect(() => parseUserList({ users: [{ ...ROW, ...more }] })).toThrow(UnexpectedOutput)
+  expect(() => parseUserList({ users: [{ ...ROW, ...more }] })).toThrow(UnexpectedOutputError)
 })
 
 test.each<unknown>([
@@ -108,9 +108,9 @@ test.each<unknown>([
   'Success',
   null,
 ])("a success with %j doesn't name the user and isn't understood", (data) => {
-  expect(() => loginResult(done(data), APP, true)).toThrow(UnexpectedOutput)
-  expect(() => changeResult(done(data), APP)).toThrow(UnexpectedOutput)
-  expect(() => replicateResult(done({ user: data }), APP)).toThrow(UnexpectedOutput)
+  expect(() => toLoginResult(done(data), APP, true)).toThrow(UnexpectedOutputError)
+  expect(() => toChangeResult(done(data), APP)).toThrow(UnexpectedOutputError)
+  expect(() => toReplicateResult(done({ user: data }), APP)).toThrow(UnexpectedOutputError)
 })
 
 test.each([
@@ -121,12 +121,12 @@ test.each([
   'Login failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
   'Communication with the device was lost during the execution of the function. Response Code: 187',
 ])('"%s" refuses a login only after the password was typed', (text) => {
-  expect(loginResult(failed(text), APP, true)).toEqual({
+  expect(toLoginResult(failed(text), APP, true)).toEqual({
     kind: 'refused',
     reason: 'login-refused',
     text,
   })
-  expect(loginResult(failed(text), APP, false).kind).toBe('failed')
+  expect(toLoginResult(failed(text), APP, false).kind).toBe('failed')
 })
 
 test.each([
@@ -135,7 +135,7 @@ test.each([
   'Received error response code from Server. Response Code: 187',
 ])('"%s" refuses a login or a change as busy', (text) => {
   const busy = { kind: 'refused', reason: 'busy', text }
-  expect([loginResult(parseAnswer(text), APP, true), changeResult(failed(text), APP)]).toEqual([
+  expect([toLoginResult(parseAnswer(text), APP, true), toChangeResult(failed(text), APP)]).toEqual([
     busy,
     busy,
   ])
@@ -148,20 +148,20 @@ test.each([
   ['An Admin must be logged in to perform this operation', { kind: 'failed' }],
   ['Failed on 1 of 2 connections: timed out', { kind: 'unknown' }],
 ])('a change with "%s" is %j', (text, expected) => {
-  expect(changeResult(failed(text), APP)).toEqual({ ...expected, text })
-  expect(changeResult(parseAnswer(text), APP)).toEqual({ ...expected, text })
+  expect(toChangeResult(failed(text), APP)).toEqual({ ...expected, text })
+  expect(toChangeResult(parseAnswer(text), APP)).toEqual({ ...expected, text })
 })
 
 test("a change with an unknown error code isn't done", () => {
-  expect(changeResult(parseAnswer(printed(ROW, 2)), APP).kind).toBe('failed')
+  expect(toChangeResult(parseAnswer(printed(ROW, 2)), APP).kind).toBe('failed')
 })
 
 test('a replication is done only if the user is on all HSMs', () => {
   const kindOf = (count: string) =>
-    replicateResult(failed(`User replicate failed on ${count} connections`), APP).kind
+    toReplicateResult(failed(`User replicate failed on ${count} connections`), APP).kind
   expect(['3 of 3', '1 of 3', '2 of 2'].map(kindOf)).toEqual(['failed', 'failed', 'failed'])
   expect(
-    replicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP).kind,
+    toReplicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP).kind,
   ).toBe('failed')
 })
 

@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals'
-import { UnexpectedOutput } from '../../../src/hsm/api/hsm-client.js'
+import { UnexpectedOutputError } from '../../../src/hsm/api/hsm-client.js'
 import { parseListUsers } from '../../../src/hsm/cmu/list-users.js'
-import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
+import { parseRefusal, parseResult, parseSyncUser } from '../../../src/hsm/cmu/results.js'
 import {
   findCmuPrompt,
   parseBanner,
   parseInfoServer,
-  serverOfPrompt,
+  serverIdOfPrompt,
 } from '../../../src/hsm/cmu/screens.js'
 import { parseMValue } from '../../../src/hsm/cmu/tokens.js'
 
@@ -59,7 +59,7 @@ test.each([
   ['a server twice', listing([]) + listing([])],
   ['a seventh column', listing([row(1, 'a b')])],
 ])("a listing with %s isn't understood", (_, text) => {
-  expect(() => read(text)).toThrow(UnexpectedOutput)
+  expect(() => read(text)).toThrow(UnexpectedOutputError)
 })
 
 test('the banner names connected, failed and pending servers by address', () => {
@@ -88,7 +88,7 @@ test('"info server" is understood only with an HSM ID', () => {
     state: 'Connected',
     hsmId: 'hsm-udw2tkfg3ab',
   })
-  expect(() => parseInfoServer(heading)).toThrow(UnexpectedOutput)
+  expect(() => parseInfoServer(heading)).toThrow(UnexpectedOutputError)
 })
 
 test.each([
@@ -110,7 +110,7 @@ test.each([
   '0(10.0.3.11)',
 ])("a result for the other server %s isn't understood", (server) => {
   expect(() => parseResult(`loginHSM success on server ${server}`, 'loginHSM', SERVER)).toThrow(
-    UnexpectedOutput,
+    UnexpectedOutputError,
   )
 })
 
@@ -130,7 +130,7 @@ test.each([
   ],
   ['InsertMaskedObject: 0xbb !', 'busy'],
 ])('"%s" is refused as %s', (text, reason) => {
-  expect(refusalIn(text)).toEqual({ kind: 'refused', reason, text })
+  expect(parseRefusal(text)).toEqual({ kind: 'refused', reason, text })
 })
 
 test.each([
@@ -157,5 +157,5 @@ test('a prompt is a whole line, and may name a server', () => {
     'server',
     null,
   ])
-  expect(['server 12> ', 'aws-cloudhsm>'].map(serverOfPrompt)).toEqual([12, null])
+  expect(['server 12> ', 'aws-cloudhsm>'].map(serverIdOfPrompt)).toEqual([12, null])
 })

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
 import { expect, test } from '@jest/globals'
-import { EndMark, startInTerminal } from '../../../src/hsm/pty/terminal.js'
+import { ExitMarker, startInTerminal } from '../../../src/hsm/pty/terminal.js'
 
 function run(command: string) {
   return new Promise<{ output: string; exitCode: number }>((resolve) => {
@@ -42,7 +42,7 @@ test('the end mark is found wherever the output is cut, and similar text stays o
   const text = 'a \x1e b \x1e00f c \x1e00fe 1\x1e.'
   const output = `${text}\x1e00ff 12\x1equit`
   for (let cut = 0; cut <= output.length; cut += 1) {
-    const mark = new EndMark('00ff')
+    const mark = new ExitMarker('00ff')
     const [first, second] = [mark.take(output.slice(0, cut)), mark.take(output.slice(cut))]
     expect([first.text + second.text, second.exitCode]).toEqual([text, 12])
   }

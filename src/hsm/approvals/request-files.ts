@@ -13,7 +13,7 @@ const MAX_FILE_BYTES = 65_536
  * The content of a request file. `token` is the utility's own token file in base64, and `publicKey`
  * is the signer's key.
  */
-export const requestSchema = z.object({
+export const signingRequestSchema = z.object({
   kind: z.enum(['quorum', 'mfa']),
   purpose: z.string(),
   expiresAt: z.iso.datetime(),
@@ -22,19 +22,19 @@ export const requestSchema = z.object({
 })
 
 /** What all signers of one token are asked. `purpose` is a sentence. */
-export type SigningRequest = Omit<z.output<typeof requestSchema>, 'publicKey'>
+export type SigningRequest = Omit<z.output<typeof signingRequestSchema>, 'publicKey'>
 
 /**
  * Returns a short hash of a request. A signer compares this code with the one that the run shows,
  * to tell the real request from one that was planted in the folder.
  */
-export function codeOf({ kind, purpose, expiresAt, token }: SigningRequest): string {
+export function requestCodeOf({ kind, purpose, expiresAt, token }: SigningRequest): string {
   return sha256Hex(JSON.stringify([kind, purpose, expiresAt, token])).slice(0, 16)
 }
 
 /** Returns the paths of a person's request file and signature file. */
-export function pathsOf(folder: string, name: string, request: SigningRequest) {
-  const stem = join(folder, `${name.toLowerCase()}-${codeOf(request)}`)
+export function requestPathsOf(folder: string, name: string, request: SigningRequest) {
+  const stem = join(folder, `${name.toLowerCase()}-${requestCodeOf(request)}`)
   return { request: `${stem}.json`, answer: `${stem}.sig` }
 }
 
@@ -43,7 +43,7 @@ export function pathsOf(folder: string, name: string, request: SigningRequest) {
  * symbolic link, and doesn't block on a named pipe.
  * @returns null if the file is missing, and '' if it can't be read
  */
-export async function readUntrusted(path: string): Promise<string | null> {
+export async function readUntrustedFile(path: string): Promise<string | null> {
   try {
     const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
     const { buffer, bytesRead } = await file

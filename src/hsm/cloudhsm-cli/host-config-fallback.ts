@@ -13,7 +13,7 @@ import type { HostConfig } from '../client-config/host-config.js'
  * already have `disable_key_availability_check`.
  * @throws {LockstepError} `CLIENT_CONFIG_UNUSABLE`
  */
-export function requireFixedConfig(
+export function requireMatchingHostConfig(
   { path, entries }: HostConfig,
   targets: readonly Target[],
 ): void {

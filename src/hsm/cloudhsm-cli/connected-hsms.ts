@@ -4,8 +4,8 @@ import { systemClock } from '../../core/io/clock.js'
 import { type HsmFailure, parseOutput } from '../api/hsm-client.js'
 import type { Target, TargetId } from '../api/target.js'
 import { isBusy } from '../driver/busy.js'
-import { type CliDialog, queryData, runOn } from './commands.js'
-import { anyText } from './fields.js'
+import { type CliDialog, queryData, runQuery } from './commands.js'
+import { anyTextSchema } from './fields.js'
 
 const HSM_INFO = 'cluster hsm-info'
 
@@ -37,7 +37,7 @@ const WEAK_CA = /CA certificate key too weak/i
  * isn't connected, and it shows no HSM IDs. So this class counts the HSMs when the session
  * connects, and later checks that their serial numbers are still the same.
  */
-export class HsmCheck {
+export class ConnectedHsms {
   readonly #serials = new Map<TargetId, readonly string[]>()
 
   constructor(private readonly dialog: CliDialog) {}
@@ -55,8 +55,8 @@ export class HsmCheck {
   }
 
   async #connect(target: Target, pausesMs = JOIN_PAUSES_MS): Promise<void> {
-    const answer = await runOn(this.dialog, target, HSM_INFO)
-    if (!answer.succeeded) throw await connectFailure(this.dialog, answer.text, [target])
+    const answer = await runQuery(this.dialog, target, HSM_INFO)
+    if (!answer.succeeded) throw await explainConnectFailure(this.dialog, answer.text, [target])
     const serials = parseHsmInfo(answer.data)
     const { hsms, ignored } = target
     // If a required HSM may be missing, test each one's port. The count can be right all the same,
@@ -106,7 +106,7 @@ export class HsmCheck {
 }
 
 /** Returns the failure of a start or a first command. `text` is the program's own message. */
-export async function connectFailure(
+export async function explainConnectFailure(
   dialog: CliDialog,
   text: string,
   targets: readonly Target[],
@@ -121,13 +121,13 @@ export async function connectFailure(
   return dialog.explainFailure('not-responding', message, targets)
 }
 
-const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyText })) })
+const INFO = z.object({ hsms: z.array(z.object({ 'serial-number': anyTextSchema })) })
 
 /**
  * Returns the sorted serial numbers of the HSMs that the program is connected to. The program shows
  * no other identifier. Serial numbers may repeat, or may all be empty.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
- * @throws {UnexpectedOutput}
+ * @throws {UnexpectedOutputError}
  */
 export function parseHsmInfo(data: unknown): readonly string[] {
   const { hsms } = parseOutput(INFO, data, `"${HSM_INFO}" printed an unknown format`)
