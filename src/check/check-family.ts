@@ -58,7 +58,7 @@ import {
   observationsOfChecks,
   type RegionCheckOptions,
   type RegionHealth,
-  regionsOf,
+  readableRegionsByName,
 } from './region-health.js'
 import { checkSecrets } from './secrets.js'
 
@@ -238,7 +238,7 @@ async function runChecks(
   )
   throwIfInterrupted(io.signal)
 
-  const regions = regionsOf(checked)
+  const regions = readableRegionsByName(checked)
   const allRegions = new Map<RegionName, Region | LockstepError>(regions)
   // The next step depends on what a lost Region has, if that answers again.
   for (const one of all.filter((answer) => !answers.includes(answer))) {

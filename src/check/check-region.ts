@@ -56,7 +56,7 @@ export async function checkRegion(
 
   for (const message of listed.flatMap((cluster) => describeSingleHsm(cluster) ?? []))
     findings.note('ONE_HSM', message)
-  noteCost(family.settings, listed, findings)
+  noteColdClusterCost(family.settings, listed, findings)
 
   // Read the state before the secrets. A rotation may begin in between, so that the HSMs refuse the
   // password that was just read. But that rotation has also written a newer state, so this check's
@@ -85,7 +85,7 @@ export async function checkRegion(
 }
 
 /** Adds a note for each cluster that is meant to be cold, and has HSMs. */
-export function noteCost(
+export function noteColdClusterCost(
   settings: FamilySettings,
   clusters: readonly Cluster[],
   findings: Findings,

@@ -69,6 +69,6 @@ export function observationsOfChecks(checked: readonly RegionHealth[]): Observat
 }
 
 /** Returns the Regions whose clusters, state and secrets could be read. */
-export function regionsOf(checked: readonly RegionHealth[]): Map<RegionName, Region> {
+export function readableRegionsByName(checked: readonly RegionHealth[]): Map<RegionName, Region> {
   return new Map(checked.flatMap(({ region }) => (region ? [[region.name, region]] : [])))
 }

@@ -9,7 +9,7 @@ import { readText, writeFileAtomically } from '../core/os/files.js'
 import { formatJson } from '../core/text/printable.js'
 import {
   asUnfinished,
-  type Caller,
+  type CallerIdentities,
   closedFamilies,
   identifyCaller,
   recordRun,
@@ -54,7 +54,7 @@ export class Recorder {
   #isSaveDue = false
   #hasEnded = false
   #families: readonly string[] = []
-  #callers: Promise<FamilyOutcome<Caller>[]> = Promise.resolve([])
+  #callers: Promise<FamilyOutcome<CallerIdentities>[]> = Promise.resolve([])
 
   /**
    * Checks the file of `--out`, so that a mistake shows before anything changes.

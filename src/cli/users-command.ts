@@ -9,7 +9,7 @@ import {
   parsePasswordSource,
 } from '../family/settings/password-source.js'
 import type { UserPlan, UserResult } from '../users/change-user.js'
-import { type OpenClones, openClones } from '../users/clones.js'
+import { type ClonesContext, openClones } from '../users/clones.js'
 import { type ClusterFlags, ClustersCommand } from './clusters-command.js'
 import { adminPasswordFlag, dryRunFlag, verboseFlag, yesFlag } from './flags.js'
 import type { Block } from './render/blocks.js'
@@ -74,7 +74,7 @@ export abstract class UsersCommand extends ClustersCommand {
     name: string | undefined,
     flags: ClusterFlags & { readonly 'admin-password'?: readonly AdminPasswordFlag[] | undefined },
     { changesUser } = { changesUser: false },
-  ): Promise<OpenClones> {
+  ): Promise<ClonesContext> {
     const from = await this.openClusters(name, flags, { adminPasswords: flags['admin-password'] })
     const others = this.openOtherFamilies(from, flags.file)
     const otherFamilies = await (changesUser ? others : others.catch(() => []))
@@ -92,7 +92,7 @@ export abstract class UsersCommand extends ClustersCommand {
    * write sends a notification.
    */
   protected async changeUser(
-    { family, clusters }: OpenClones,
+    { family, clusters }: ClonesContext,
     views: ChangeViews,
     change: (confirm: (plan: UserPlan) => Promise<boolean>) => Promise<UserResult>,
   ): Promise<UserResult> {

@@ -13,7 +13,7 @@ import { renderSteps } from '../cli/views/step.js'
 import { EXIT } from '../core/errors/errors.js'
 import { formatCluster } from '../core/model/cluster.js'
 import { openFamily } from '../family/context/family.js'
-import { addFamily, stepForUsers } from '../init/add-family.js'
+import { addFamily, fillInUsersStep } from '../init/add-family.js'
 import { requireKnownUsers, requireOwnStates } from '../init/check-new-family.js'
 import { prepareSecrets } from '../init/prepare-secrets.js'
 
@@ -87,7 +87,7 @@ Then it lists the family's missing secrets, and creates them empty if you agree.
     const written = added && { ...added, clusters: added.clusters.map(formatCluster) }
     if (added) this.print(...renderAddedFamily(added), '')
     if (added && users.length === 0) {
-      const next = stepForUsers(added)
+      const next = fillInUsersStep(added)
       this.print(...renderSteps(next))
       return { added: written, next }
     }

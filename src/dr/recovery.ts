@@ -6,7 +6,7 @@ import type { ChangingKind } from '../family/state/document.js'
 import type { ChangeResult } from '../rotation/model/change.js'
 
 /** How a failover or a failback has ended. It's `partial` if a Region doesn't work or isn't ready. */
-export interface Recovery extends CommandResult {
+export interface RecoveryResult extends CommandResult {
   /** The Regions that the family has failed over from. Empty if it has lost none. */
   readonly lost: readonly RegionName[]
   /** The kind of change that the command has found unfinished, if any. */
@@ -41,7 +41,7 @@ export interface RecoveredRegion {
 }
 
 /** Without a secret, a login shows only that lockstep's own copy of the password works. */
-export function noteUnseenCopy({ secret }: FamilySettings, notes: Findings): void {
+export function noteUncheckedAppPassword({ secret }: FamilySettings, notes: Findings): void {
   const message = "lockstep tried its own copy of the password, and not your applications' copy"
   if (secret === undefined) notes.note('NOT_CHECKED', message)
 }

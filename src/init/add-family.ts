@@ -91,7 +91,7 @@ export async function addFamily(
 }
 
 /** Returns the next step for a family that was written without users. */
-export function stepForUsers({ path, clusters }: AddedFamily): Step {
+export function fillInUsersStep({ path, clusters }: AddedFamily): Step {
   return {
     instruction: `Fill in "users" in ${path}, with names from this list:`,
     command: new LockstepCommand('users list', flagsForClones(clusters)),

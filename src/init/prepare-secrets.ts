@@ -10,7 +10,7 @@ import type { FamilyContext } from '../family/context/family.js'
 import { requireOwnAccount } from '../family/regions/region.js'
 import { adminSecretsOf } from '../family/secrets/admin-secret.js'
 import { secretsOf } from '../family/secrets/published-secret.js'
-import { type AdminOffer, storeAdminPasswords } from './store-admin-password.js'
+import { type AdminPasswordOffer, storeAdminPasswords } from './store-admin-password.js'
 
 /** One of a family's secrets in one Region. */
 export interface ListedSecret {
@@ -36,7 +36,7 @@ interface Questions {
   /** Shows the missing secrets, and returns whether to create them. */
   confirm(missing: readonly ListedSecret[]): Promise<boolean>
   /** Says what the admin's password is for, and returns whether a person can be asked for it. */
-  offer(offer: AdminOffer): boolean
+  offer(offer: AdminPasswordOffer): boolean
 }
 
 interface FoundSecret {

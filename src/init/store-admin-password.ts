@@ -25,7 +25,7 @@ import { readListings } from '../hsm/api/hsm-client.js'
 import { requireAdmin } from '../hsm/users/listed-users.js'
 
 /** What would happen to an admin's password that a person types. */
-export interface AdminOffer {
+export interface AdminPasswordOffer {
   /** The name of the secret that would get it, in each of `regions`. */
   readonly name: string
   readonly regions: readonly RegionName[]
@@ -45,7 +45,7 @@ export interface AdminOffer {
 export async function storeAdminPasswords(
   family: FamilyContext,
   empty: readonly AwsSecret[],
-  offer: (offer: AdminOffer) => boolean,
+  offer: (offer: AdminPasswordOffer) => boolean,
   filled: AwsSecret[],
 ): Promise<void> {
   const { settings } = family

@@ -35,7 +35,7 @@ export interface ClusterWithCredentials extends ActiveClusterWithState {
 }
 
 /** The running clusters of a sync, and the means to log in there. */
-export interface OpenClusters {
+export interface KeySyncContext {
   readonly clusters: readonly ClusterWithCredentials[]
   /** False with CMU. */
   readonly hasKeyCommands: boolean
@@ -53,11 +53,11 @@ export interface OpenClusters {
  * Reads the family, and runs `work` on the running clusters of these Regions.
  * @throws {LockstepError} before any login, if one of the Regions is changing, in use or can't be read
  */
-export async function withClusters<T>(
+export async function withKeySyncContext<T>(
   family: FamilyContext,
   names: readonly RegionName[],
   skip: Skip,
-  work: (open: OpenClusters) => Promise<T>,
+  work: (open: KeySyncContext) => Promise<T>,
 ): Promise<T> {
   const allRegions = await readRegions(family, skip)
   const regions = names.map((name) => requireUsable(family, allRegions, name, skip))

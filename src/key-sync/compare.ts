@@ -15,7 +15,7 @@ import { Findings } from '../family/results/findings.js'
 import { credentialFor, identitiesWithoutPassword } from '../family/secrets/credentials.js'
 import type { FamilySettings } from '../family/settings/settings.js'
 import type { TokenKey } from '../hsm/api/hsm-client.js'
-import type { ClusterWithCredentials, OpenClusters } from './clusters.js'
+import type { ClusterWithCredentials, KeySyncContext } from './clusters.js'
 
 /** The Regions to copy from, and those to copy to. */
 export interface KeySyncScope {
@@ -28,7 +28,7 @@ export interface KeySyncScope {
 }
 
 /** What listing the keys has shown. Its Regions are those that had a cluster to compare. */
-export interface Comparison extends KeySyncScope {
+export interface KeyComparison extends KeySyncScope {
   readonly listings: readonly KeyListing[]
   /** All gaps between those Regions, in whichever direction. */
   readonly gaps: readonly KeyGap[]
@@ -43,9 +43,9 @@ export interface Comparison extends KeySyncScope {
 /** @throws {LockstepError} `LOGIN_REFUSED` if a cluster refuses its applications' user */
 export async function compareInScope(
   { settings }: FamilyContext,
-  open: OpenClusters,
+  open: KeySyncContext,
   { from, to, yes, except }: KeySyncScope,
-): Promise<Comparison> {
+): Promise<KeyComparison> {
   const unlisted = new Findings(null)
   const nothing = { from: [], to: [], listings: [], gaps: [], missing: [], unshared: [], unlisted }
   if (!open.hasKeyCommands) {
@@ -107,7 +107,7 @@ export function isExcepted(
 
 /** Throws if a value of `--except` names no key, since a typo would bring a deleted key back. */
 export function requireExceptedExist(
-  comparisons: readonly Comparison[],
+  comparisons: readonly KeyComparison[],
   except: readonly string[] = [],
 ): void {
   const keys = comparisons.flatMap(({ listings }) => listings).flatMap((listing) => listing.keys)
@@ -119,18 +119,18 @@ export function requireExceptedExist(
 }
 
 /** Leaves out the keys that a confirmed comparison didn't have, since no person has seen those. */
-export function narrowTo(confirmed: Comparison, latest: Comparison): Comparison {
-  const copies = new Map(confirmed.missing.map((one) => [subjectOf(one), one]))
-  const shares = new Set(confirmed.unshared.map(subjectOf))
+export function narrowToConfirmed(confirmed: KeyComparison, latest: KeyComparison): KeyComparison {
+  const copies = new Map(confirmed.missing.map((one) => [gapIdOf(one), one]))
+  const shares = new Set(confirmed.unshared.map(gapIdOf))
   return {
     ...latest,
     missing: latest.missing.flatMap((one) => {
-      const planned = copies.get(subjectOf(one))
+      const planned = copies.get(gapIdOf(one))
       if (planned === undefined) return []
       const gap = { ...one, blocker: one.blocker ?? planned.blocker }
       return planned.repeatsLabel ? gap : holdBackNamesake(gap)
     }),
-    unshared: latest.unshared.filter((one) => shares.has(subjectOf(one))),
+    unshared: latest.unshared.filter((one) => shares.has(gapIdOf(one))),
   }
 }
 
@@ -141,7 +141,7 @@ function holdBackNamesake(gap: MissingKey): MissingKey {
 }
 
 /** Returns a text that identifies a key on a cluster, from one comparison to the next. */
-export function subjectOf({ key, to }: Pick<MissingKey, 'key' | 'to'>): string {
+export function gapIdOf({ key, to }: Pick<MissingKey, 'key' | 'to'>): string {
   return `${to.clusterId} ${key.reference} ${key.identity}`
 }
 
@@ -151,7 +151,7 @@ export function subjectOf({ key, to }: Pick<MissingKey, 'key' | 'to'>): string {
  */
 async function listKeys(
   settings: FamilySettings,
-  open: OpenClusters,
+  open: KeySyncContext,
   cluster: ClusterWithCredentials,
   unlisted: Findings,
 ): Promise<KeyListing[]> {

@@ -16,7 +16,7 @@ import { shareOwnKeys } from '../family/keys/share-keys.js'
 import type { ClusterLogin } from '../family/logins/login-guard.js'
 import type { ClusterSettings } from '../family/settings/settings.js'
 import type { KeyCommands, TokenKey, UtilityResult } from '../hsm/api/hsm-client.js'
-import type { OpenClusters } from './clusters.js'
+import type { KeySyncContext } from './clusters.js'
 
 /** What has become of a key whose command was sent. */
 export interface KeyOutcome {
@@ -40,7 +40,7 @@ export class KeyCopier {
 
   constructor(
     private readonly family: FamilyContext,
-    private readonly open: OpenClusters,
+    private readonly open: KeySyncContext,
   ) {}
 
   /** Copies to all clusters at once. Neither a key nor a cluster that fails stops the others. */

@@ -34,14 +34,14 @@ import type { CommandResult, Outcome } from '../family/results/command-result.js
 import { FailedResult, toCommandResult, unchangedResult } from '../family/results/command-result.js'
 import { Findings, uncuredByChange, withNextStep } from '../family/results/findings.js'
 import { includedRegions } from '../family/settings/skip.js'
-import { type OpenClusters, withClusters } from './clusters.js'
+import { type KeySyncContext, withKeySyncContext } from './clusters.js'
 import {
-  type Comparison,
   compareInScope,
+  gapIdOf,
+  type KeyComparison,
   type KeySyncScope,
-  narrowTo,
+  narrowToConfirmed,
   requireExceptedExist,
-  subjectOf,
 } from './compare.js'
 import { KeyCopier, type KeyOutcome } from './copy-keys.js'
 
@@ -56,14 +56,14 @@ export interface KeySyncRequest extends KeySyncScope {
    * Shows the plans of all families, and returns whether to copy. It isn't called if there is
    * nothing to copy, and its answer is ignored in a dry run.
    */
-  confirm(plans: readonly KeySync[]): Promise<boolean>
+  confirm(plans: readonly KeySyncResult[]): Promise<boolean>
 }
 
 /**
  * A family's plan or result. It's `done` if `check` would find no gap between these Regions now. The
  * findings say what couldn't be compared, copied or shared, and which gaps are left.
  */
-export interface KeySync extends CommandResult {
+export interface KeySyncResult extends CommandResult {
   readonly simulated: boolean
   /** The Regions whose keys were compared. Both are empty if the family has none to copy from or to. */
   readonly from: readonly RegionName[]
@@ -105,11 +105,11 @@ interface SyncScope {
   /** The skipped or lost Regions and HSMs that would otherwise have got keys. */
   readonly skipped: readonly string[]
   /** Runs `work` while the clusters are open. */
-  withOpen<T>(work: (open: OpenClusters) => Promise<T>): Promise<T>
+  withOpen<T>(work: (open: KeySyncContext) => Promise<T>): Promise<T>
 }
 
 /** A family's keys to copy and to share. */
-export interface KeySyncPlan extends SyncScope, Comparison {
+export interface KeySyncPlan extends SyncScope, KeyComparison {
   readonly simulated: boolean
   readonly allRegions: RegionsByName
 }
@@ -124,7 +124,7 @@ export interface KeySyncPlan extends SyncScope, Comparison {
 export async function syncKeys(
   families: Families,
   request: KeySyncRequest,
-): Promise<(KeySync | FailedResult)[]> {
+): Promise<(KeySyncResult | FailedResult)[]> {
   families.requireIncluded([...request.from, ...request.to])
   const planned = await families.readEach((family, skip) => planForRequest(family, skip, request))
   throwIfInterrupted((families.opened[0] as FamilyContext).io.signal)
@@ -154,19 +154,19 @@ export async function syncKeys(
     })
   return planned
     .map(toCommandResult)
-    .map((plan) => (plan instanceof FailedResult ? plan : (results.get(plan) as KeySync)))
+    .map((plan) => (plan instanceof FailedResult ? plan : (results.get(plan) as KeySyncResult)))
 }
 
 /** Tells whether a listing has confirmed a copy or a share. */
-export function hasArrived({ result }: Pick<SyncedKey, 'result'>): boolean {
+export function isKeySynced({ result }: Pick<SyncedKey, 'result'>): boolean {
   return result === 'copied' || result === 'shared'
 }
 
 /** Asks about one family's plan, and carries it out. */
 export async function confirmAndSync(
   plan: KeySyncPlan,
-  confirm: (plan: KeySync) => Promise<boolean>,
-): Promise<KeySync> {
+  confirm: (plan: KeySyncResult) => Promise<boolean>,
+): Promise<KeySyncResult> {
   if (!hasWork(plan)) return conclude(plan, plan.gaps)
   return (await confirm(summarize(plan, 'planned'))) ? runStages(plan) : summarize(plan, 'declined')
 }
@@ -192,14 +192,14 @@ async function planForRequest(
   const to = included.filter((region) => request.to.length === 0 || request.to.includes(region))
   const names = from.length > 0 && to.length > 0 ? [...new Set([...from, ...to])] : []
   const skipped = [...(request.to.length === 0 ? skip.regions : []), ...skip.hsms]
-  return planSync(
-    { family, skip, skipped, withOpen: (work) => withClusters(family, names, skip, work) },
+  return planKeySync(
+    { family, skip, skipped, withOpen: (work) => withKeySyncContext(family, names, skip, work) },
     { ...request, from, to },
   )
 }
 
 /** Lists the keys of one family, and finds those to copy or to share. */
-export function planSync(scope: SyncScope, route: KeySyncScope): Promise<KeySyncPlan> {
+export function planKeySync(scope: SyncScope, route: KeySyncScope): Promise<KeySyncPlan> {
   return scope.withOpen(async (open) => {
     const comparison = await compareInScope(scope.family, open, route)
     const [first] = open.clusters
@@ -217,12 +217,16 @@ function copyable({ missing }: KeySyncPlan): MissingKey[] {
 }
 
 /** Compares again first, since passwords and keys may have changed while a person read the plan. */
-async function runStages(confirmed: KeySyncPlan): Promise<KeySync> {
+async function runStages(confirmed: KeySyncPlan): Promise<KeySyncResult> {
   const { family } = confirmed
   const result = await catchExpected(
     confirmed.withOpen(async (open) => {
       const latest = await compareInScope(family, open, confirmed)
-      const plan = { ...confirmed, ...narrowTo(confirmed, latest), allRegions: open.allRegions }
+      const plan = {
+        ...confirmed,
+        ...narrowToConfirmed(confirmed, latest),
+        allRegions: open.allRegions,
+      }
       const copier = new KeyCopier(family, open)
       await copier.copyAll(copyable(plan))
       await copier.shareAll(plan.unshared)
@@ -249,7 +253,7 @@ async function runStages(confirmed: KeySyncPlan): Promise<KeySync> {
  * Returns the result of a sync that has nothing more to try.
  * @param gaps those that are left
  */
-function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySync {
+function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier): KeySyncResult {
   const errors = copier?.errors ?? []
   const error = errors.find(({ code }) => code === 'IN_USE') ?? errors[0] ?? null
   const summary = summarize(plan, 'done', copier?.outcomes)
@@ -257,7 +261,7 @@ function conclude(plan: KeySyncPlan, gaps: readonly KeyGap[], copier?: KeyCopier
   const unfinished = reportUnfinished(left, [...copyable(plan), ...plan.unshared], copier?.outcomes)
   reportGaps(
     left,
-    gaps.filter((gap) => !('key' in gap && unfinished.has(subjectOf(gap)))),
+    gaps.filter((gap) => !('key' in gap && unfinished.has(gapIdOf(gap)))),
   )
   // The notes are left to `check`.
   const findings = [...left.all, ...summary.findings].filter(({ severity }) => severity !== 'note')
@@ -274,7 +278,7 @@ function reportUnfinished(
 ): Set<string> {
   const open = work
     .map((gap) => ({ gap, ...(outcomes?.get(gap) ?? UNSENT) }))
-    .filter((one) => !hasArrived(one))
+    .filter((one) => !isKeySynced(one))
   for (const alike of groupBy(
     open,
     (one) => `${groupOf(one.gap)} ${one.result} ${one.words}`,
@@ -291,10 +295,10 @@ function reportUnfinished(
     const { region } = gap.kind === 'missing' ? gap.from : gap.to
     findings.add('error', 'KEYS_MISSING', message, { needs: 'keys', from: region })
   }
-  return new Set(open.map(({ gap }) => subjectOf(gap)))
+  return new Set(open.map(({ gap }) => gapIdOf(gap)))
 }
 
-function outcomeOf(result: KeySync): Outcome {
+function outcomeOf(result: KeySyncResult): Outcome {
   const { error, findings } = result
   if (error !== null && (error.code === 'IN_USE' || !result.changed)) return 'failed'
   if (error?.code === 'INTERRUPTED') return 'paused'
@@ -303,7 +307,7 @@ function outcomeOf(result: KeySync): Outcome {
 
 function stepAfter(
   plan: KeySyncPlan,
-  { error, keys, findings }: KeySync,
+  { error, keys, findings }: KeySyncResult,
   needs: RequiredChange[],
 ): Step | null {
   const { family, allRegions, skip } = plan
@@ -332,7 +336,7 @@ function summarize(
   { family, simulated, from, to, missing, unshared, unlisted, skipped, listings }: KeySyncPlan,
   outcome: Outcome,
   outcomes?: KeyCopier['outcomes'],
-): KeySync {
+): KeySyncResult {
   const keys = [...missing, ...unshared].map((one): SyncedKey => {
     const { label, keyClass, reference, owner } = one.key
     const isCopy = one.kind === 'missing'

@@ -24,7 +24,7 @@ import type { HsmSession, UserListing } from '../hsm/api/hsm-client.js'
 import { formatTarget, type Target } from '../hsm/api/target.js'
 import { describeRequiredSigners, type RequiredSigners } from '../hsm/approvals/signers.js'
 import { requireAdmin } from '../hsm/users/listed-users.js'
-import type { OpenClones } from './clones.js'
+import type { ClonesContext } from './clones.js'
 
 /** The flags of the `users` commands that override the admin of lockstep.yaml, or the admin's password. */
 export interface AdminOptions {
@@ -46,7 +46,7 @@ export class ActingAdmins {
   readonly #states = new Map<RegionName, StoredState>()
 
   constructor(
-    private readonly clones: OpenClones,
+    private readonly clones: ClonesContext,
     private readonly options: AdminOptions,
   ) {
     const { family, io, aws } = clones
@@ -101,7 +101,7 @@ export class ActingAdmins {
    * @param quorumOf gives the number of admins who must approve on a target
    * @returns the plan's notes on who must sign
    */
-  async requireAble(
+  async requireCanChangeUsers(
     listings: readonly UserListing[],
     quorumOf: (target: Target) => Promise<number>,
   ): Promise<string[]> {
@@ -161,7 +161,7 @@ export class ActingAdmins {
     return readAdminPasswords(this.#scope, cluster, await readAdminState(this.#scope, cluster))
   }
 
-  /** Logs in on targets that `requireAble` has allowed, and stops at the first refusal. */
+  /** Logs in on targets that `requireCanChangeUsers` has allowed, and stops at the first refusal. */
   async logIn(session: HsmSession, allowed: readonly Target[]): Promise<void> {
     for (const targets of byCluster(allowed))
       await logInAdmin(this.#scope, session, this.clusterOf(targets[0]), targets)

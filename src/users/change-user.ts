@@ -26,8 +26,8 @@ import { SessionPool } from '../hsm/api/session-pool.js'
 import { formatTarget, locationOf, type Target, type TargetId } from '../hsm/api/target.js'
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { ActingAdmins, type AdminOptions } from './acting-admins.js'
-import type { OpenClones } from './clones.js'
-import { askBeforeLastLogins } from './last-login.js'
+import type { ClonesContext } from './clones.js'
+import { guardAgainstLockout } from './lockout-risk.js'
 
 /** What the operator is shown and asked to confirm. */
 export interface UserPlan {
@@ -110,7 +110,7 @@ export interface Write {
  * @throws {LockstepError} only if no HSM has changed
  */
 export async function changeUser(
-  clones: OpenClones,
+  clones: ClonesContext,
   request: UserRequest,
   planChange: (sessions: SessionPool, admins: ActingAdmins) => Promise<UserChange>,
 ): Promise<UserResult> {
@@ -137,7 +137,7 @@ export async function changeUser(
       // Plan again, because the confirmation and the password prompts may have taken hours.
       const now = await planChange(sessions, admins)
       requireSamePlan(clones, plan, now.plan)
-      askBeforeLastLogins(io, now.session)
+      guardAgainstLockout(io, now.session)
       await admins.logIn(now.session, targets)
       return now.session
     })
@@ -184,8 +184,8 @@ export function unconfirmedError(
 }
 
 /** Collects the facts of a plan that don't depend on the command. */
-export async function planContext(
-  { aws, host, targets, families }: OpenClones,
+export async function collectPlanFacts(
+  { aws, host, targets, families }: ClonesContext,
   scope: AwsScope,
 ): Promise<Omit<UserPlan, 'command' | 'user' | 'to' | 'notes'>> {
   return {
@@ -197,7 +197,7 @@ export async function planContext(
   }
 }
 
-function requireSamePlan({ io }: OpenClones, confirmed: UserPlan, now: UserPlan): void {
+function requireSamePlan({ io }: ClonesContext, confirmed: UserPlan, now: UserPlan): void {
   const [before, after] = [confirmed, now].map(({ user, from, to }) => [
     [formatUser(user), user.userId],
     from,
@@ -209,7 +209,7 @@ function requireSamePlan({ io }: OpenClones, confirmed: UserPlan, now: UserPlan)
 }
 
 function writeOptions(
-  { io }: OpenClones,
+  { io }: ClonesContext,
   user: HsmUserRef,
   target: Target,
   sent: Sent,

@@ -33,7 +33,7 @@ import { openClient } from '../hsm/open-client.js'
 const UTILITIES_AT_ONCE = 8
 
 /** The clusters that a `users` command works on, with the utility that reaches them. */
-export interface OpenClones extends CommandScope {
+export interface ClonesContext extends CommandScope {
   /**
    * All families of lockstep.yaml, plus the `admins` of each. Any of their states may hold a user's
    * password.
@@ -54,11 +54,11 @@ export interface OpenClones extends CommandScope {
    * Returns a function that gives a user's password for a target. A secret's name is looked up in that
    * target's Region, and any other source is read only once.
    */
-  passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordOf
+  passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordProvider
 }
 
 /** Gives the password to try or to set on a target. */
-export type PasswordOf = (target: Target) => Promise<Secret>
+export type PasswordProvider = (target: Target) => Promise<Secret>
 
 interface ClonesOptions {
   readonly skip?: Skip | undefined
@@ -74,7 +74,7 @@ interface ClonesOptions {
 export async function openClones(
   from: FamilyContext | NamedClusters,
   { skip = Skip.NOTHING, transcript, otherFamilies = [] }: ClonesOptions = {},
-): Promise<OpenClones> {
+): Promise<ClonesContext> {
   const { aws, io } = from
   const family = 'settings' in from ? from : null
   const { clusters, listed, omitted } = await chooseClusters(from, skip)
@@ -108,7 +108,7 @@ export async function openClones(
     return readPassword(source, { ...which, io, aws, scope })
   }
 
-  function passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordOf {
+  function passwordsFrom(source: PasswordSource, which: WhichPassword): PasswordProvider {
     const passwords = new Map<Cluster, Promise<Secret>>()
     return ({ clusterId }) => {
       const own = clusters.find((one) => one.clusterId === clusterId)
@@ -141,7 +141,7 @@ export async function openClones(
  * @throws {LockstepError} the first error, if no target answers
  */
 export async function listEachTarget(
-  clones: OpenClones,
+  clones: ClonesContext,
 ): Promise<{ listings: UserListing[]; errors: LockstepError[] }> {
   const { client, io, targets, clusters, skip } = clones
   const inactive = clusters.flatMap((cluster) =>
@@ -162,7 +162,7 @@ export async function listEachTarget(
  * @throws {LockstepError} `INTERRUPTED`
  */
 export async function forEachTarget<T>(
-  { io }: OpenClones,
+  { io }: ClonesContext,
   targets: readonly Target[],
   work: (target: Target) => Promise<T>,
 ): Promise<(T | LockstepError)[]> {

@@ -10,7 +10,7 @@ import type { UserListing } from '../hsm/api/hsm-client.js'
 import type { Target } from '../hsm/api/target.js'
 import { UTILITY_LOCATIONS } from '../hsm/client-config/installation.js'
 import { suggestSimilarUsers, targetIdsOf } from '../hsm/users/listed-users.js'
-import type { OpenClones } from './clones.js'
+import type { ClonesContext } from './clones.js'
 
 const FROM_REMEDY = '--from must name a place that has the user, and --to one that needs it.'
 
@@ -19,7 +19,7 @@ const FROM_REMEDY = '--from must name a place that has the user, and --to one th
  * With CMU, it can also be an HSM or a server ID.
  * @throws {LockstepError} `USAGE` if no target matches
  */
-export function findTargets(clones: OpenClones, name: string): Target[] {
+export function findTargets(clones: ClonesContext, name: string): Target[] {
   const { utility, targets } = clones
   const { target, hasServerIds } = capabilitiesOf(utility)
   if (hasServerIds && /^\d{1,4}$/.test(name)) return [findServer(clones, Number(name))]
@@ -43,7 +43,7 @@ export function findTargets(clones: OpenClones, name: string): Target[] {
  * Finds the HSM that has this server ID in the host's client config. lockstep never numbers the
  * HSMs itself.
  */
-function findServer({ utility, host, targets, command }: OpenClones, serverId: number): Target {
+function findServer({ utility, host, targets, command }: ClonesContext, serverId: number): Target {
   const hostname = host.servers[serverId]
   const [found, ...others] = targets.filter(({ hsms }) =>
     hsms.some((hsm) => hasAddress(hsm, hostname ?? '')),
@@ -75,7 +75,7 @@ export function requireUser(listings: readonly UserListing[], user: HsmUserRef):
  * Returns the first of these targets that has the user, with the user's row there.
  * @throws {LockstepError} `USER_NOT_FOUND`, `USER_NOT_ROTATABLE`
  */
-export function findOrigin(
+export function findSyncSource(
   listings: readonly UserListing[],
   user: HsmUserRef | number,
 ): { from: Target; row: HsmUser } {

@@ -6,8 +6,8 @@ import { formatUser, type HsmUser, isReserved } from '../core/model/hsm-user.js'
 import { type HsmLocation, locationOf } from '../hsm/api/target.js'
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { canLogIn, isLocked, rowsByUser } from '../hsm/users/listed-users.js'
-import { listEachTarget, type OpenClones } from './clones.js'
-import { nextSteps } from './managed-users.js'
+import { type ClonesContext, listEachTarget } from './clones.js'
+import { chooseUserSteps } from './managed-users.js'
 
 /** The users of cloned clusters. No listing shows passwords, so those aren't compared. */
 export interface UserReport {
@@ -32,7 +32,7 @@ export interface UserReport {
  * Lists and compares the users, without logging in.
  * @throws {LockstepError} the first error, if no target answers
  */
-export async function listUsers(clones: OpenClones): Promise<UserReport> {
+export async function listUsers(clones: ClonesContext): Promise<UserReport> {
   const { listings, errors } = await listEachTarget(clones)
   const differing = rowsByUser(listings)
     .filter((rows) => rows.length < listings.length || !areAlike(rows) || rows.some(isLocked))
@@ -42,7 +42,7 @@ export async function listUsers(clones: OpenClones): Promise<UserReport> {
   )
   const steps = []
   for (const user of unusable)
-    steps.push({ user: formatUser(user), steps: await nextSteps(clones, user, listings) })
+    steps.push({ user: formatUser(user), steps: await chooseUserSteps(clones, user, listings) })
   return {
     listings: listings.map(({ target, users }) => ({
       ...locationOf(target),

@@ -25,7 +25,7 @@ import { desiredGeneration, hasUser, isKnown } from '../family/state/history.js'
 import type { Target } from '../hsm/api/target.js'
 import type { SyncDestination } from '../hsm/users/copy-rules.js'
 import { canLogIn } from '../hsm/users/listed-users.js'
-import type { OpenClones } from './clones.js'
+import type { ClonesContext } from './clones.js'
 
 /**
  * Checks that a write wouldn't replace a password that a family manages. It could undo a rotation,
@@ -35,7 +35,7 @@ import type { OpenClones } from './clones.js'
  *   read
  */
 export async function requireUnmanaged(
-  { families, skip }: OpenClones,
+  { families, skip }: ClonesContext,
   user: HsmUserRef,
   to: readonly SyncDestination[],
   from?: Target,
@@ -56,8 +56,8 @@ export async function requireUnmanaged(
  * Returns the steps for what these targets have shown of a user: its family's, or else the fixed ones.
  * A family that lists the user, but whose state or secret can't be read, counts as managing it.
  */
-export async function nextSteps(
-  clones: OpenClones,
+export async function chooseUserSteps(
+  clones: ClonesContext,
   user: HsmUserRef,
   listings: readonly TriedListing[],
 ): Promise<Step[]> {

@@ -24,7 +24,7 @@ import { isLocked, lacksUser, requireRotatable, targetIdsOf } from '../hsm/users
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
-  planContext,
+  collectPlanFacts,
   type UserChange,
   type UserPlan,
   type UserRequest,
@@ -34,7 +34,7 @@ import {
   type Writer,
   writtenTargets,
 } from './change-user.js'
-import { listEachTarget, type OpenClones, type PasswordOf } from './clones.js'
+import { type ClonesContext, listEachTarget, type PasswordProvider } from './clones.js'
 import { findTargets, requireUser } from './find-targets.js'
 import { requireUnmanaged } from './managed-users.js'
 import { tryLogin } from './verify-user.js'
@@ -58,7 +58,7 @@ export interface SetPasswordRequest extends UserRequest {
  * @throws {LockstepError} only if no HSM has changed
  */
 export async function setPassword(
-  clones: OpenClones,
+  clones: ClonesContext,
   request: SetPasswordRequest,
 ): Promise<UserResult> {
   const to = request.to ?? (request.unlocks ? await findLocked(clones, request.user) : undefined)
@@ -78,7 +78,7 @@ export async function setPassword(
  * password can't replace one that works.
  * @throws {LockstepError} if a target doesn't answer, or none has locked the user
  */
-async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<string[]> {
+async function findLocked(clones: ClonesContext, user: HsmUserRef): Promise<string[]> {
   const { listings, errors } = await listEachTarget(clones)
   if (errors[0]) throw errors[0]
   const row = requireUser(listings, user)
@@ -90,9 +90,9 @@ async function findLocked(clones: OpenClones, user: HsmUserRef): Promise<string[
 
 /** Asks a person if a target that `--to` leaves out refuses the password, and throws unless they agree. */
 async function confirmSplit(
-  clones: OpenClones,
+  clones: ClonesContext,
   plan: UserPlan,
-  passwordOf: PasswordOf,
+  passwordOf: PasswordProvider,
 ): Promise<void> {
   const refusing = await tryOneLeftOut(clones, plan, passwordOf)
   if (refusing === null) return
@@ -117,9 +117,9 @@ async function confirmSplit(
  * An HSM of the same cluster comes first, since applications would meet both passwords.
  */
 async function tryOneLeftOut(
-  clones: OpenClones,
+  clones: ClonesContext,
   { user, to }: UserPlan,
-  passwordOf: PasswordOf,
+  passwordOf: PasswordProvider,
 ): Promise<Target | null> {
   const leftOut = clones.targets.filter((one) => !to.some(({ target }) => target === one))
   const siblings = leftOut.filter((one) =>
@@ -144,7 +144,7 @@ async function tryOneLeftOut(
 }
 
 async function planWrites(
-  clones: OpenClones,
+  clones: ClonesContext,
   request: SetPasswordRequest,
   places: readonly string[] | undefined,
   sessions: SessionPool,
@@ -175,7 +175,7 @@ async function planWrites(
   }
 
   for (const listing of having) requireRotatable(listing, user)
-  const signers = await admins.requireAble(
+  const signers = await admins.requireCanChangeUsers(
     having,
     async (target) => (await session.readQuorum(target)).change,
   )
@@ -185,14 +185,14 @@ async function planWrites(
       : `If ${user.name} is a family's admin, its admin-password must have the same password`
   const notes = [caution, ...describeOmitted(clones, request), ...signers]
   const command = capabilitiesOf(clones.utility).commands.setPassword
-  const context = await planContext(clones, admins.clusterOf(having[0].target))
+  const context = await collectPlanFacts(clones, admins.clusterOf(having[0].target))
   const plan = { command, user, to, notes, ...context }
   return { plan, session, prepare: () => prepareWrites(clones, request.password, plan, admins) }
 }
 
 /** Reads and checks the password, and returns the function that sets it on one target. */
 async function prepareWrites(
-  clones: OpenClones,
+  clones: ClonesContext,
   source: PasswordSource,
   plan: UserPlan,
   admins: ActingAdmins,
@@ -212,7 +212,7 @@ async function prepareWrites(
   return async (write) => setAndVerify(clones, write, await checkedCredential(write.target))
 }
 
-function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordRequest): string[] {
+function describeOmitted({ omitted, skip }: ClonesContext, { to }: SetPasswordRequest): string[] {
   const names = [...omitted, ...skip.hsms]
   if (to !== undefined || names.length === 0) return []
   return [`These are skipped or have no HSMs, and won't get the password: ${formatList(names)}.`]
@@ -224,7 +224,7 @@ function describeOmitted({ omitted, skip }: OpenClones, { to }: SetPasswordReque
  * a password that was never written would count toward a lock.
  */
 async function setAndVerify(
-  clones: OpenClones,
+  clones: ClonesContext,
   write: Write,
   credential: Credential,
 ): Promise<void> {
@@ -252,7 +252,7 @@ async function setAndVerify(
 }
 
 async function stepAfterWrites(
-  clones: OpenClones,
+  clones: ClonesContext,
   { admin, to, unlocks }: SetPasswordRequest,
   plan: UserPlan,
 ): Promise<Step | null> {

@@ -14,7 +14,7 @@ import { lacksUser } from '../hsm/users/listed-users.js'
 import type { ActingAdmins } from './acting-admins.js'
 import {
   changeUser,
-  planContext,
+  collectPlanFacts,
   type UserChange,
   type UserRequest,
   type UserResult,
@@ -22,15 +22,15 @@ import {
   type Write,
   writtenTargets,
 } from './change-user.js'
-import type { OpenClones } from './clones.js'
-import { findOrigin, findTargets } from './find-targets.js'
+import type { ClonesContext } from './clones.js'
+import { findSyncSource, findTargets } from './find-targets.js'
 import { requireUnmanaged } from './managed-users.js'
 
 /**
  * What `users sync` was asked to do. `from` and `to` name a Region or a cluster. With CMU, they can
  * also name an HSM or its server ID.
  */
-export interface SyncRequest extends UserRequest {
+export interface UserSyncRequest extends UserRequest {
   /** The user, or its numeric ID at `from`, which is the form that CMU's `syncUser` takes. */
   readonly user: HsmUserRef | number
   readonly from: string
@@ -46,9 +46,12 @@ export interface SyncRequest extends UserRequest {
  * copies nothing. If the HSM still refuses afterward, it needs `users set-password`.
  * @throws {LockstepError} only if no HSM has changed
  */
-export async function syncUser(clones: OpenClones, request: SyncRequest): Promise<UserResult> {
+export async function syncUser(
+  clones: ClonesContext,
+  request: UserSyncRequest,
+): Promise<UserResult> {
   const result = await changeUser(clones, request, (sessions, admins) =>
-    planSync(clones, request, sessions, admins),
+    planKeySync(clones, request, sessions, admins),
   )
   if (result.outcome !== 'done') return result
   return { ...result, next: verifyStep(clones, result.plan.user, 'Test the password') }
@@ -58,9 +61,9 @@ export async function syncUser(clones: OpenClones, request: SyncRequest): Promis
  * Builds the plan from the user listings and the states, without logging in. It throws at the first
  * blocker.
  */
-async function planSync(
-  clones: OpenClones,
-  request: SyncRequest,
+async function planKeySync(
+  clones: ClonesContext,
+  request: UserSyncRequest,
   sessions: SessionPool,
   admins: ActingAdmins,
 ): Promise<UserChange> {
@@ -72,7 +75,7 @@ async function planSync(
 
   const session = await sessions.get('admin', targets)
   const listings = await readListings(session, targets)
-  const { from, row } = findOrigin(
+  const { from, row } = findSyncSource(
     listings.filter(({ target }) => origins.includes(target)),
     request.user,
   )
@@ -84,12 +87,12 @@ async function planSync(
   requireSomethingToCopy(clones, request, row, to, listings)
 
   const used = [from, ...writtenTargets({ to })]
-  const notes = await admins.requireAble(
+  const notes = await admins.requireCanChangeUsers(
     listings.filter(({ target }) => used.includes(target)),
     async (target) => (target === from ? 0 : quorumOfSync(clones, session, target)),
   )
   const command = capabilitiesOf(clones.utility).commands.copyUser
-  const context = await planContext(clones, admins.clusterOf(from))
+  const context = await collectPlanFacts(clones, admins.clusterOf(from))
   const plan = { command, user: row, from, to, notes, ...context }
   return { plan, session, prepare: async () => (write) => replicate(row, from, write) }
 }
@@ -101,7 +104,7 @@ async function planSync(
  *   take an approval
  */
 async function quorumOfSync(
-  { utility }: OpenClones,
+  { utility }: ClonesContext,
   session: HsmSession,
   to: Target,
 ): Promise<number> {
@@ -121,8 +124,8 @@ async function quorumOfSync(
  * are passed over, as long as another cluster needs the user.
  */
 function requireSomethingToCopy(
-  clones: OpenClones,
-  request: SyncRequest,
+  clones: ClonesContext,
+  request: UserSyncRequest,
   user: HsmUserRef,
   to: readonly SyncDestination[],
   listings: readonly UserListing[],

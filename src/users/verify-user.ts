@@ -11,16 +11,16 @@ import { indicatesBadPassword, type UserListing } from '../hsm/api/hsm-client.js
 import { formatTarget, type Target } from '../hsm/api/target.js'
 import { serverIdOf } from '../hsm/client-config/host-config.js'
 import { canLogIn, lacksUser } from '../hsm/users/listed-users.js'
-import { forEachTarget, listEachTarget, type OpenClones } from './clones.js'
+import { type ClonesContext, forEachTarget, listEachTarget } from './clones.js'
 import { requireUser } from './find-targets.js'
-import { confirmLastLogin } from './last-login.js'
-import { nextSteps } from './managed-users.js'
+import { confirmLockoutRisk } from './lockout-risk.js'
+import { chooseUserSteps } from './managed-users.js'
 
 /** What became of a login. `no-answer` also covers one that failed without a word about the password. */
 export type LoginOutcome = TriedLogin['outcome'] | 'no-answer'
 
 /** The result of `users verify`. It contains no password. */
-export interface Verification {
+export interface UserVerification {
   /** Such as `CU:app_crypto`. */
   readonly user: string
   readonly logins: readonly {
@@ -49,9 +49,9 @@ interface TriedLogin extends Required<TriedListing> {
  * @throws {LockstepError} before any login, if no target answers or has the user
  */
 export async function verifyUser(
-  clones: OpenClones,
+  clones: ClonesContext,
   request: { readonly user: HsmUserRef; readonly password: PasswordSource },
-): Promise<Verification> {
+): Promise<UserVerification> {
   // List first, so that a mistyped name is found before the prompt.
   const { listings, errors: unlisted } = await listEachTarget(clones)
   // If no crypto user has this name, an admin may. The prompt then names that admin.
@@ -72,7 +72,7 @@ export async function verifyUser(
   )
   const answers = withoutErrors(results)
   const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
-  const [next = null] = await nextSteps(clones, user, answers)
+  const [next = null] = await chooseUserSteps(clones, user, answers)
   return {
     user: formatUser(user),
     logins: clones.targets.map((target) => {
@@ -98,7 +98,7 @@ function countFailures({ users, credential, outcome }: TriedLogin): number | nul
 }
 
 /** Tells whether a target has answered, and doesn't accept the login. */
-export function isWrong({ outcome }: { outcome: LoginOutcome }): boolean {
+export function isFailedLogin({ outcome }: { outcome: LoginOutcome }): boolean {
   return outcome !== 'accepted' && outcome !== 'no-answer'
 }
 
@@ -108,7 +108,7 @@ export function isWrong({ outcome }: { outcome: LoginOutcome }): boolean {
  * @throws {LockstepError} if the target gives no answer that tells whether the password is right
  */
 export async function tryLogin(
-  { client, io }: OpenClones,
+  { client, io }: ClonesContext,
   target: Target,
   credential: Credential,
 ): Promise<TriedLogin> {
@@ -118,7 +118,7 @@ export async function tryLogin(
     const listing = { target, credential, users: await session.listUsers(target) }
     if (!canLogIn(listing, user))
       return { ...listing, outcome: lacksUser(listing.users, user) ? 'missing' : 'locked' }
-    await confirmLastLogin(io, listing, user)
+    await confirmLockoutRisk(io, listing, user)
     const failure = await logIn(io, session, target, credential)
     if (failure === null) {
       await catchExpected(session.logout())

@@ -11,12 +11,12 @@ import { NO_GLOBAL_FLAGS } from '../../src/core/errors/global-flags.js'
 import { isoTime } from '../../src/core/io/clock.js'
 import { Secret } from '../../src/core/text/secret.js'
 import { VERSION } from '../../src/core/version.js'
-import type { Failback } from '../../src/dr/failback/failback.js'
-import type { Failover } from '../../src/dr/failover/failover-result.js'
+import type { FailbackResult } from '../../src/dr/failback/failback.js'
+import type { FailoverResult } from '../../src/dr/failover/failover-result.js'
 import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
 import { identifyCaller, recordRun, runsOf } from '../../src/dr/record/record.js'
 import { parseRecord, type RunRecord } from '../../src/dr/record/record-schema.js'
-import type { Recovery } from '../../src/dr/recovery.js'
+import type { RecoveryResult } from '../../src/dr/recovery.js'
 import { buildRunbook } from '../../src/dr/runbook.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
 import { errorOf } from '../assertions/errors.js'
@@ -56,7 +56,10 @@ const COLD: Layout = {
 }
 
 /** Loses the source's Region, and fails over. No call may go there. */
-async function loseSource(world: World, request: Partial<FailoverRequest> = {}): Promise<Failover> {
+async function loseSource(
+  world: World,
+  request: Partial<FailoverRequest> = {},
+): Promise<FailoverResult> {
   world.setLost(US)
   world.calls.all.length = 0
   const failover = await world.run((family) =>
@@ -67,7 +70,7 @@ async function loseSource(world: World, request: Partial<FailoverRequest> = {}):
 }
 
 /** Brings the source's Region back, and fails back to it. */
-function returnSource(world: World, takeOver = false): Promise<Failback> {
+function returnSource(world: World, takeOver = false): Promise<FailbackResult> {
   world.setLost(US, false)
   return world.run((family) => failBackOne(family, { takeOver, confirm: world.confirm }))
 }
@@ -80,11 +83,11 @@ async function killInStage(world: World, region: string): Promise<void> {
   world.hooks.length = 0
 }
 
-function screenOfFailover(result: Failover, verbose = false): Block[] {
+function screenOfFailover(result: FailoverResult, verbose = false): Block[] {
   return renderResults([result], failoverView(verbose))
 }
 
-function screenOfFailback(result: Failback): Block[] {
+function screenOfFailback(result: FailbackResult): Block[] {
   return renderResults([result], failbackView())
 }
 
@@ -92,7 +95,7 @@ function runbookOf(family: FamilyContext): Promise<string> {
   return buildRunbook([family], { isAll: false, repeated: NO_GLOBAL_FLAGS })
 }
 
-function works({ regions }: Failover): (boolean | null)[] {
+function works({ regions }: FailoverResult): (boolean | null)[] {
   return regions.map((region) => region.works)
 }
 
@@ -385,7 +388,10 @@ test("a drill's record has the time until a cold Region worked, and the backup t
   })
   const caller = await world.run((family) => identifyCaller(family, skipping(US)))
   let runs: RunRecord[] = []
-  async function record<T extends Recovery>(command: RunRecord['command'], work: () => Promise<T>) {
+  async function record<T extends RecoveryResult>(
+    command: RunRecord['command'],
+    work: () => Promise<T>,
+  ) {
     const startedAt = isoTime(world.time.now())
     const result = await work()
     const facts = { command, reason: 'DR-1 </script>', skipped: [], dryRun: false, host: 'bastion' }

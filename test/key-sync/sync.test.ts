@@ -5,7 +5,7 @@ import { KEYS_VIEW, renderKeyPlan } from '../../src/cli/views/keys.js'
 import type { Skip } from '../../src/core/model/skip.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { Finding } from '../../src/family/results/findings.js'
-import { type KeySync, type KeySyncRequest, syncKeys } from '../../src/key-sync/sync-keys.js'
+import { type KeySyncRequest, type KeySyncResult, syncKeys } from '../../src/key-sync/sync-keys.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
@@ -23,11 +23,11 @@ function startSync(
   const defaults = { from: [], to: [], dryRun: false, confirm: async () => true }
   return world.start(async (family) => {
     const [result] = await syncKeys(await alone(family, skip), { ...defaults, ...request })
-    return result as KeySync
+    return result as KeySyncResult
   })
 }
 
-function sync(...args: Parameters<typeof startSync>): Promise<KeySync> {
+function sync(...args: Parameters<typeof startSync>): Promise<KeySyncResult> {
   return startSync(...args).result()
 }
 
@@ -149,7 +149,7 @@ describe('keys sync', () => {
     world.hsms.makeKey(EU, 'aes', { seed: 'another value' })
     world.hsms.makeKey(AP, 'same reference', { seed: 'aes' })
     world.hsms.setAttributes({ 'check-value': '0x123456' }, AP)
-    let plans: readonly KeySync[] = []
+    let plans: readonly KeySyncResult[] = []
     const result = await sync(world, {
       async confirm(shown) {
         plans = shown

@@ -9,7 +9,7 @@ import type { FamilyContext } from '../../src/family/context/family.js'
 import type { UserPasswordFlag } from '../../src/family/context/given-passwords.js'
 import { FailedResult } from '../../src/family/results/command-result.js'
 import { PROMPT } from '../../src/family/settings/password-source.js'
-import { type KeySync, type SyncedKey, syncKeys } from '../../src/key-sync/sync-keys.js'
+import { type KeySyncResult, type SyncedKey, syncKeys } from '../../src/key-sync/sync-keys.js'
 import { rotateAdmins } from '../../src/rotation/kinds/admins.js'
 import type { ChangeResult, PlanSummary } from '../../src/rotation/model/change.js'
 import { rotateIfDue } from '../../src/rotation/schedule.js'
@@ -73,7 +73,7 @@ export interface Claims {
   readonly ready: readonly string[]
   /** The Regions of which it has said that an alternating user sees keys there. */
   readonly withKeys: readonly string[]
-  readonly sync?: KeySync
+  readonly sync?: KeySyncResult
   /** The keys that a failback has found missing. */
   readonly missingKeys?: readonly SyncedKey[]
   /** The step with which its screen ends. */
@@ -127,7 +127,7 @@ export async function runCommand(
       const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
       const families = await alone(family, skip)
       const endings = await syncKeys(families, { from, to, dryRun: false, confirm })
-      const [ending] = endings as [KeySync | FailedResult]
+      const [ending] = endings as [KeySyncResult | FailedResult]
       const { outcome: summary, error, next } = ending
       const sync = ending instanceof FailedResult ? {} : { sync: ending }
       return { ...claimsOf(null, null), summary, error, next, ...sync, shown: ending }

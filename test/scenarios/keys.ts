@@ -1,4 +1,4 @@
-import type { KeySync } from '../../src/key-sync/sync-keys.js'
+import type { KeySyncResult } from '../../src/key-sync/sync-keys.js'
 import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
@@ -98,7 +98,7 @@ export class Keys {
       for (const { reference } of keys) this.#requireKey(run, hsm, reference, alternate)
   }
 
-  #requireCopied(run: StartedCommand, { keys }: KeySync): void {
+  #requireCopied(run: StartedCommand, { keys }: KeySyncResult): void {
     for (const { to, reference } of keys.filter(({ result }) => result === 'copied')) {
       const hsms = [...(this.#visible.get(run)?.keys() ?? [])]
       for (const hsm of hsms.filter(({ clusterId }) => to.endsWith(clusterId)))

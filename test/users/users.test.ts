@@ -6,7 +6,7 @@ import { Secret } from '../../src/core/text/secret.js'
 import { PROMPT } from '../../src/family/settings/password-source.js'
 import { openClones } from '../../src/users/clones.js'
 import { listUsers } from '../../src/users/list-users.js'
-import { type SyncRequest, syncUser } from '../../src/users/sync-user.js'
+import { syncUser, type UserSyncRequest } from '../../src/users/sync-user.js'
 import { errorOf } from '../assertions/errors.js'
 import { commandsIn, expectScreen } from '../assertions/screens.js'
 import { skipping } from '../harness/skip.js'
@@ -107,7 +107,7 @@ describe('users sync', () => {
     expect(world.calls.matching({ name: 'login' })).toEqual([])
   })
 
-  test.each<[string, Partial<SyncRequest>, string]>([
+  test.each<[string, Partial<UserSyncRequest>, string]>([
     ["AWS's own user", { user: 2 }, 'USER_NOT_ROTATABLE'],
     ['an ID that no user has', { user: 9 }, 'USER_NOT_FOUND'],
     ['the acting admin', { user: { type: 'CO', name: 'Admin' } }, 'USER_NOT_ROTATABLE'],
@@ -293,13 +293,13 @@ function list(world: World, skip: string[] = []) {
   )
 }
 
-function sync(world: World, request: Partial<SyncRequest> = {}) {
+function sync(world: World, request: Partial<UserSyncRequest> = {}) {
   const usual = { user: { type: 'CU', name: BATCH }, from: US, confirm: async () => true } as const
   return world.run(async (family) => syncUser(await openClones(family), { ...usual, ...request }))
 }
 
 /** Returns the code with which a sync is refused, and checks that it has written to no HSM. */
-async function refusal(world: World, request?: Partial<SyncRequest>): Promise<string> {
+async function refusal(world: World, request?: Partial<UserSyncRequest>): Promise<string> {
   const writes = world.calls.hsmWrites.length
   const { code } = await errorOf(sync(world, request))
   expect(world.calls.hsmWrites).toHaveLength(writes)

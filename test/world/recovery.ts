@@ -1,7 +1,11 @@
 import { Skip } from '../../src/core/model/skip.js'
-import { type Failback, type FailbackRequest, failBack } from '../../src/dr/failback/failback.js'
+import {
+  type FailbackRequest,
+  type FailbackResult,
+  failBack,
+} from '../../src/dr/failback/failback.js'
 import { failOver } from '../../src/dr/failover/failover.js'
-import type { Failover } from '../../src/dr/failover/failover-result.js'
+import type { FailoverResult } from '../../src/dr/failover/failover-result.js'
 import type { FailoverRequest } from '../../src/dr/failover/family-failover.js'
 import { Families } from '../../src/family/context/families.js'
 import type { FamilyContext } from '../../src/family/context/family.js'
@@ -11,7 +15,7 @@ import { FailedResult } from '../../src/family/results/command-result.js'
 export async function failOverOne(
   family: FamilyContext,
   flags: FailoverRequest,
-): Promise<Failover> {
+): Promise<FailoverResult> {
   const skip = (flags.skip ?? Skip.NOTHING).withRegions(flags.lost)
   return onlyResult(await failOver(await alone(family, skip), flags))
 }
@@ -20,7 +24,7 @@ export async function failOverOne(
 export async function failBackOne(
   family: FamilyContext,
   flags: Omit<FailbackRequest, 'confirmKeys'> & Partial<FailbackRequest>,
-): Promise<Failback> {
+): Promise<FailbackResult> {
   return onlyResult(
     await failBack(await alone(family, flags.skip), { confirmKeys: async () => true, ...flags }),
   )

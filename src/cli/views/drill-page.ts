@@ -16,7 +16,7 @@ import { hasSucceeded, resultsByFamily, runsOf } from '../../dr/record/record.js
 import type {
   FamilyRecord,
   IncidentRecord,
-  MeasuredRegion,
+  RegionRecord,
   RunRecord,
 } from '../../dr/record/record-schema.js'
 import type { Fact, Marked } from '../render/blocks.js'
@@ -261,7 +261,7 @@ function headlineOf({ message }: { readonly message: string }): string {
   return Message.fromJSON(message).headline
 }
 
-function resultOf({ works, hsms }: MeasuredRegion): Text {
+function resultOf({ works, hsms }: RegionRecord): Text {
   if (works !== null) return works ? paint('ok', 'works') : paint('failed', "doesn't work")
   return hsms === 0 ? 'cold, not started' : paint('unknown', 'not known')
 }

@@ -1,8 +1,8 @@
 // The last screens of `dr failover` and `dr failback`.
 
 import { formatDay, formatList } from '../../core/text/format.js'
-import type { Failback } from '../../dr/failback/failback.js'
-import type { Failover } from '../../dr/failover/failover-result.js'
+import type { FailbackResult } from '../../dr/failback/failback.js'
+import type { FailoverResult } from '../../dr/failover/failover-result.js'
 import type { RemainingRegion } from '../../dr/failover/remaining-region.js'
 import type { Condition } from '../../family/regions/condition.js'
 import { readinessOf } from '../../family/results/findings.js'
@@ -29,7 +29,7 @@ const REMAINING: Record<Condition, Verdict> = {
 }
 
 /** @param verbose whether to show each finding's remedy, and how to create a cluster that isn't needed */
-export function failoverView(verbose = false): ResultView<Failover> {
+export function failoverView(verbose = false): ResultView<FailoverResult> {
   return {
     verdict: verdictOnFailover,
     columns: ['Send traffic to', 'Keys', 'Not usable'],
@@ -58,7 +58,7 @@ export function failoverView(verbose = false): ResultView<Failover> {
 }
 
 /** @param verbose whether to show each finding's remedy */
-export function failbackView(verbose = false): ResultView<Failback> {
+export function failbackView(verbose = false): ResultView<FailbackResult> {
   return {
     verdict: verdictOnFailback,
     columns: ['Send traffic to', 'Password', 'Keys copied'],
@@ -76,7 +76,7 @@ export function verdictOnRemaining({ region, condition }: RemainingRegion): Verd
   return { tone, text: `${region} ${text}` }
 }
 
-function verdictOnFailover(failovers: readonly Failover[], count: number): Verdict {
+function verdictOnFailover(failovers: readonly FailoverResult[], count: number): Verdict {
   const lost = formatList([...new Set(failovers.flatMap((one) => one.lost))])
   const from = lost && ` from ${lost}`
   const hold = failovers.some(({ holdsJobs }) => holdsJobs)
@@ -90,7 +90,7 @@ function verdictOnFailover(failovers: readonly Failover[], count: number): Verdi
 }
 
 /** Keys can't be compared with a lost Region, but those of a cluster that was cold are counted. */
-function describeRemainingKeys({ regions }: Failover): string {
+function describeRemainingKeys({ regions }: FailoverResult): string {
   const working = regions.filter(({ works }) => works)
   const cells = working.map(({ region, findings, started, keys, backupAt }) => {
     if (!findings.some(({ code }) => code === 'STARTED')) return 'not compared'
@@ -101,7 +101,7 @@ function describeRemainingKeys({ regions }: Failover): string {
   return [...new Set(cells)].join('; ') || '-'
 }
 
-function verdictOnFailback(failbacks: readonly Failback[], count: number): Verdict {
+function verdictOnFailback(failbacks: readonly FailbackResult[], count: number): Verdict {
   const ended = failbacks.filter(({ changed, error }) => changed && !error)
   const needless = failbacks.filter(({ outcome }) => outcome === 'up-to-date')
   if (needless.length === count)
@@ -120,7 +120,7 @@ function verdictOnFailback(failbacks: readonly Failback[], count: number): Verdi
   return { tone: 'ok', text: text + advice }
 }
 
-function cellsOfFailback(failback: Failback): Text[] {
+function cellsOfFailback(failback: FailbackResult): Text[] {
   const { outcome, changed, error, change, returned } = failback
   if (outcome === 'up-to-date') return ['not failed over']
   if (error || !changed)
@@ -134,10 +134,10 @@ function cellsOfFailback(failback: Failback): Text[] {
   ]
 }
 
-function listReturned({ regions, returned }: Failback): string {
+function listReturned({ regions, returned }: FailbackResult): string {
   return listWorkingRegions({ regions: regions.filter(({ region }) => returned.includes(region)) })
 }
 
-function describeCopies({ keys }: Failback): string {
+function describeCopies({ keys }: FailbackResult): string {
   return countByRegion(keys.filter(({ result }) => result === 'copied'))
 }

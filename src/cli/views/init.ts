@@ -5,7 +5,7 @@ import type { LockstepError } from '../../core/errors/errors.js'
 import { formatList, pluralize, shortenList } from '../../core/text/format.js'
 import type { AddedFamily } from '../../init/add-family.js'
 import type { ListedSecret, PreparedSecrets } from '../../init/prepare-secrets.js'
-import type { AdminOffer } from '../../init/store-admin-password.js'
+import type { AdminPasswordOffer } from '../../init/store-admin-password.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table } from '../render/blocks.js'
 import { clusterTable } from './clusters.js'
@@ -44,7 +44,7 @@ export function renderMissingSecrets(family: string, missing: readonly ListedSec
 }
 
 /** Renders what stands above the prompt for the admin's password. */
-export function renderAdminOffer({ name, regions, cluster }: AdminOffer): Block[] {
+export function renderAdminOffer({ name, regions, cluster }: AdminPasswordOffer): Block[] {
   return [
     `The secret ${name} is empty in ${formatList(regions)}. If you type the admin's password, lockstep tries it on ${cluster}, and then stores it in that secret.`,
   ]

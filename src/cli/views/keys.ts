@@ -3,8 +3,8 @@
 import { groupBy } from '../../core/collections.js'
 import { capitalized, formatList, pluralize } from '../../core/text/format.js'
 import { sanitizeUntrusted } from '../../core/text/printable.js'
-import type { KeySync, SyncedKey } from '../../key-sync/sync-keys.js'
-import { hasArrived } from '../../key-sync/sync-keys.js'
+import type { KeySyncResult, SyncedKey } from '../../key-sync/sync-keys.js'
+import { isKeySynced } from '../../key-sync/sync-keys.js'
 import type { Block } from '../render/blocks.js'
 import { Facts, Headline, paragraphs, Table, warnings } from '../render/blocks.js'
 import type { Verdict } from '../render/style.js'
@@ -19,7 +19,7 @@ const NOT_UNIQUE = "These labels wouldn't be unique there, so applications may f
 const COMES_BACK = 'If a key was deleted on purpose, it comes back, unless --except names it'
 
 /** Renders the plans of all families, with every key. */
-export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
+export function renderKeyPlan(plans: readonly KeySyncResult[]): Block[] {
   const lists = plans.flatMap(({ family, keys }) => {
     const groups = groupBy(keys, (key) => `${routeOf(key)} ${key.reason} ${key.repeatsLabel}`)
     return [...groups.values()].map((alike) => {
@@ -42,12 +42,12 @@ export function renderKeyPlan(plans: readonly KeySync[]): Block[] {
 }
 
 /** Says what the plans would do, such as `Copy 40 keys to us-east-1`. It's also their question. */
-export function keyPlanHeadline(plans: readonly KeySync[]): string {
+export function keyPlanHeadline(plans: readonly KeySyncResult[]): string {
   const planned = plans.flatMap(({ keys }) => keys).filter(({ result }) => result === 'planned')
   return describeSums(planned, 'copy', 'share')
 }
 
-export const KEYS_VIEW: ResultView<KeySync> = {
+export const KEYS_VIEW: ResultView<KeySyncResult> = {
   verdict: (results, count) =>
     count > 1 ? countDone('Synced the keys of', results, count) : verdictOnSync(results[0]),
   columns: ['Result'],
@@ -59,8 +59,8 @@ export const KEYS_VIEW: ResultView<KeySync> = {
   ],
 }
 
-function verdictOnSync({ outcome, from, to, keys }: KeySync): Verdict {
-  const arrived = describeSums(keys.filter(hasArrived), 'copied', 'shared')
+function verdictOnSync({ outcome, from, to, keys }: KeySyncResult): Verdict {
+  const arrived = describeSums(keys.filter(isKeySynced), 'copied', 'shared')
   if (outcome !== 'done')
     return {
       tone: 'failed',

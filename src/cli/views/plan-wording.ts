@@ -8,7 +8,7 @@ import {
   formatList,
   pluralize,
 } from '../../core/text/format.js'
-import { USUAL_HSM_MS } from '../../dr/failover/cold-start.js'
+import { USUAL_HSM_CREATION_MS } from '../../dr/failover/cold-start.js'
 import type { StartPlan } from '../../dr/failover/start-plan.js'
 import type { ChangeKindName, PlanSummary } from '../../rotation/model/change.js'
 import { CHANGE_NAMES } from './status.js'
@@ -63,7 +63,7 @@ export function actionOf(
 export function startAction({ creates, restores, backupAt }: StartPlan): string {
   if (creates === 0) return 'set the current password'
   const backup = restores && backupAt ? ` from the backup of ${formatDay(backupAt)}` : ''
-  return `create ${pluralize(creates, 'HSM')}${backup} (about ${formatDuration(creates * USUAL_HSM_MS)})`
+  return `create ${pluralize(creates, 'HSM')}${backup} (about ${formatDuration(creates * USUAL_HSM_CREATION_MS)})`
 }
 
 /** Returns the one question that follows plans, or null if each of them has a blocker. */

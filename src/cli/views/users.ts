@@ -15,8 +15,8 @@ import type { Target } from '../../hsm/api/target.js'
 import { formatTargetCount, hasSeveralHsms, isCluster } from '../../hsm/api/target.js'
 import { isLocked, LOCKOUT_THRESHOLD, rowsByUser } from '../../hsm/users/listed-users.js'
 import type { UserReport } from '../../users/list-users.js'
-import type { LoginOutcome, Verification } from '../../users/verify-user.js'
-import { isWrong } from '../../users/verify-user.js'
+import type { LoginOutcome, UserVerification } from '../../users/verify-user.js'
+import { isFailedLogin } from '../../users/verify-user.js'
 import type { Block } from '../render/blocks.js'
 import { Headline, paragraphs, problem, Table, warnings } from '../render/blocks.js'
 import type { Text, Tone } from '../render/style.js'
@@ -82,12 +82,12 @@ export function renderVerification({
   refusals,
   errors,
   next,
-}: Verification): Block[] {
+}: UserVerification): Block[] {
   const accepting = logins.filter(({ outcome }) => outcome === 'accepted')
   const targets = logins.map(({ target }) => target)
   const total = formatTargetCount(targets.map(({ id }) => id))
   let tone: Tone = errors.length > 0 ? 'unknown' : 'ok'
-  if (logins.some(isWrong)) tone = 'failed'
+  if (logins.some(isFailedLogin)) tone = 'failed'
   const rows = logins.map(({ target, serverId, outcome, failedLogins }) => [
     target.region,
     nameHsm(target.id, serverId),

@@ -6,7 +6,7 @@ import { keyPlanHeadline, renderKeyPlan } from '../../cli/views/keys.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import { failBack } from '../../dr/failback/failback.js'
 import type { IncidentRecord } from '../../dr/record/record-schema.js'
-import type { KeySync } from '../../key-sync/sync-keys.js'
+import type { KeySyncResult } from '../../key-sync/sync-keys.js'
 
 export default class FailBack extends ChangeCommand {
   static override summary = 'Bring the lost Regions back, and end the outage.'
@@ -34,7 +34,7 @@ export default class FailBack extends ChangeCommand {
     // A value may be meant for another family, so only a person who reads the lists can notice a typo.
     if (all && yes && except)
       throw new LockstepError('USAGE', '--except with --yes needs the name of one family')
-    const confirmKeys = async (plan: KeySync) => {
+    const confirmKeys = async (plan: KeySyncResult) => {
       const headline = keyPlanHeadline([plan])
       const isConfirmed = await this.confirm(renderKeyPlan([plan]), `${plan.family}: ${headline}?`)
       recorder.addPlan(plan.family, headline, isConfirmed)

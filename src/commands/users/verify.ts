@@ -4,7 +4,7 @@ import { passwordFlag, UsersCommand, userFlag } from '../../cli/users-command.js
 import { renderVerification } from '../../cli/views/users.js'
 import { EXIT } from '../../core/errors/errors.js'
 import { PROMPT } from '../../family/settings/password-source.js'
-import { isWrong, type Verification, verifyUser } from '../../users/verify-user.js'
+import { isFailedLogin, type UserVerification, verifyUser } from '../../users/verify-user.js'
 
 export default class UsersVerify extends UsersCommand {
   static override summary = "Try a user's password on every HSM (loginHSM)."
@@ -24,12 +24,12 @@ export default class UsersVerify extends UsersCommand {
     transcript: transcriptFlag,
   }
 
-  async run(): Promise<Verification> {
+  async run(): Promise<UserVerification> {
     const { args, flags } = await this.parse(UsersVerify)
     const { user, password = PROMPT } = flags
     const result = await verifyUser(await this.openClones(args.family, flags), { user, password })
     this.print(...renderVerification(result))
-    if (result.logins.some(isWrong)) process.exitCode = EXIT.doneWithIssues
+    if (result.logins.some(isFailedLogin)) process.exitCode = EXIT.doneWithIssues
     else if (result.errors.length > 0) process.exitCode = EXIT.nothingChanged
     return result
   }

@@ -2,7 +2,7 @@
 // change calls rejoin.ts for the keys and the end of the outage, at the two points in
 // rotation/apply/returning-regions.ts. after-failback.ts completes the next step.
 
-import { noteCost } from '../../check/check-region.js'
+import { noteColdClusterCost } from '../../check/check-region.js'
 import { distinctBy } from '../../core/collections.js'
 import { LockstepError } from '../../core/errors/errors.js'
 import type { RegionName } from '../../core/ids.js'
@@ -26,7 +26,7 @@ import type { RepairOptions } from '../../rotation/kinds/repair.js'
 import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js'
 import { inputsOf } from '../../rotation/model/remedies.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
-import { noteUnseenCopy, type Recovery } from '../recovery.js'
+import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import { stepAfterFailback } from './after-failback.js'
 import { failbackKind } from './kind.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
@@ -35,7 +35,7 @@ import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
 export interface FailbackRequest extends ChangeRequest, RepairOptions, FailbackKeyOptions {}
 
 /** The result of a failback. It's `up-to-date` for a family that wasn't failed over. */
-export interface Failback extends Recovery {
+export interface FailbackResult extends RecoveryResult {
   /** Whether the family is no longer failed over. Even then, a Region may still be behind. */
   readonly isOver: boolean
   /** The Regions that this run has brought back. Empty if it has paused. */
@@ -45,7 +45,7 @@ export interface Failback extends Recovery {
 }
 
 /** What is known about a family that is failed over, before its failback. */
-interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
+interface FailbackPlan extends Pick<RecoveryResult, 'lost' | 'interrupted'> {
   readonly plan: PlannedChange
   readonly rejoin: FailbackRejoin
 }
@@ -60,7 +60,7 @@ interface FailbackPlan extends Pick<Recovery, 'lost' | 'interrupted'> {
 export async function failBack(
   families: Families,
   request: FailbackRequest,
-): Promise<(Failback | FailedResult)[]> {
+): Promise<(FailbackResult | FailedResult)[]> {
   const plans = new Map<FamilyContext, FailbackPlan | null>()
   const joint = await planBatch(families, async (family, skip) => {
     plans.set(family, await planFailback(family, skip, request))
@@ -114,7 +114,7 @@ async function planFailback(
   return { plan, rejoin, lost: outage.lost, interrupted: interruptedIn(regions) }
 }
 
-function notFailedOver({ settings }: FamilyContext): Failback {
+function notFailedOver({ settings }: FamilyContext): FailbackResult {
   return {
     ...unchangedResult(settings.name, 'up-to-date'),
     reason: "it isn't failed over",
@@ -131,7 +131,7 @@ function notFailedOver({ settings }: FamilyContext): Failback {
 function conclude(
   { plan, rejoin, lost, interrupted }: FailbackPlan,
   change: ChangeResult,
-): Failback {
+): FailbackResult {
   const { family, outcome, error, changed, status, delivery } = change
   const hasEnded = changed && error === null
   const endedAt = isoTime(plan.family.clock.now())
@@ -191,11 +191,11 @@ function findingsAfter(
       'NOT_CHECKED',
       "Keys weren't compared, so any that were made during the outage may be missing",
     )
-  noteCost(
+  noteColdClusterCost(
     family.settings,
     regions.flatMap(({ region }) => region.clusters),
     findings,
   )
-  noteUnseenCopy(family.settings, findings)
+  noteUncheckedAppPassword(family.settings, findings)
   return findings.all
 }

@@ -15,14 +15,14 @@ import { hasAllCredentials } from '../../family/secrets/credentials.js'
 import { type Outage, storedReason } from '../../family/state/document.js'
 import { endOutage, outagesSinceFailback } from '../../family/state/outages.js'
 import { capabilitiesOf } from '../../hsm/api/capabilities.js'
-import { type OpenClusters, withCredentials } from '../../key-sync/clusters.js'
+import { type KeySyncContext, withCredentials } from '../../key-sync/clusters.js'
 import { isExcepted, type KeySyncScope, requireExceptedExist } from '../../key-sync/compare.js'
 import {
   confirmAndSync,
-  hasArrived,
-  type KeySync,
+  isKeySynced,
   type KeySyncPlan,
-  planSync,
+  type KeySyncResult,
+  planKeySync,
   type SyncedKey,
 } from '../../key-sync/sync-keys.js'
 import type {
@@ -40,13 +40,13 @@ export interface FailbackKeyOptions extends Pick<KeySyncScope, 'yes' | 'except'>
   /** Whether the command has several families, so that a key of `except` may be another family's. */
   readonly all?: boolean | undefined
   /** Shows the keys that one family lacks, and returns whether to copy them. */
-  confirmKeys(plan: KeySync): Promise<boolean>
+  confirmKeys(plan: KeySyncResult): Promise<boolean>
 }
 
 /** One family's way back from an outage. */
 export class FailbackRejoin implements RejoinHandler {
   /** The results of the syncs so far, oldest first. */
-  readonly syncs: KeySync[] = []
+  readonly syncs: KeySyncResult[] = []
 
   constructor(
     private readonly outage: Outage,
@@ -129,7 +129,7 @@ export class FailbackRejoin implements RejoinHandler {
         `lockstep has no password with which to list the keys of ${unknown.region.name}`,
       )
     const names = regionNames(running)
-    const plan = await planSync(
+    const plan = await planKeySync(
       {
         family,
         skip: run.request.skip,
@@ -146,10 +146,10 @@ export class FailbackRejoin implements RejoinHandler {
    * Copies a plan's keys, and throws unless these Regions have got theirs. Keys that are newer than the
    * plan are only findings, since applications may never stop making them.
    */
-  async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySync> {
+  async #sync(plan: KeySyncPlan, regions: readonly RegionName[]): Promise<KeySyncResult> {
     const sync = await confirmAndSync(plan, this.request.confirmKeys)
     this.syncs.push(sync)
-    const missing = sync.keys.filter((key) => !hasArrived(key) && !isExcepted(key, plan.except))
+    const missing = sync.keys.filter((key) => !isKeySynced(key) && !isExcepted(key, plan.except))
     const left = missing.filter((key) => regions.includes(key.region))
     if (left.length === 0) return sync
     if (sync.error) throw sync.error
@@ -198,7 +198,7 @@ function lacksOwner({ family, listings }: KeySyncPlan, { key, from, to }: Missin
 }
 
 /** A sync usually keeps out of a run's way. This one uses the run's leases, sessions and passwords. */
-async function openClusters(run: RejoinContext): Promise<OpenClusters> {
+async function openClusters(run: RejoinContext): Promise<KeySyncContext> {
   const { family, sessions, guard, regions, confirmLeases } = run
   const clusters = regions.flatMap(({ clusters, credentials }) =>
     clusters.map((one) => withCredentials(family.settings, one, credentials, credentials)),

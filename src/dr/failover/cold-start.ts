@@ -18,7 +18,7 @@ import type { ClusterSettings } from '../../family/settings/settings.js'
 
 const MINUTE_MS = 60_000
 /** In two public measurements, an HSM took 313 and 342 seconds. */
-export const USUAL_HSM_MS = 6 * MINUTE_MS
+export const USUAL_HSM_CREATION_MS = 6 * MINUTE_MS
 const LONGEST_MS = 30 * MINUTE_MS
 const POLL_MS = 2_000
 
@@ -26,7 +26,7 @@ const POLL_MS = 2_000
 const LATE_REQUEST_MS = 15_000
 
 /** How the start of a cluster has ended. */
-export interface ClusterStart {
+export interface ClusterStartResult {
   /** The cluster as AWS has last listed it, or null if it never did. */
   cluster: Cluster | null
   /** Whether a `CreateHsm` was sent. It may have taken effect even if it has failed. */
@@ -42,8 +42,8 @@ export interface ClusterStart {
 export async function startCluster(
   family: FamilyContext,
   member: ClusterSettings,
-): Promise<ClusterStart> {
-  const start: ClusterStart = { cluster: null, hasSent: false, error: null }
+): Promise<ClusterStartResult> {
+  const start: ClusterStartResult = { cluster: null, hasSent: false, error: null }
   start.error = (await catchExpected(createHsms(family, member, start))) ?? null
   return start
 }
@@ -51,7 +51,7 @@ export async function startCluster(
 async function createHsms(
   family: FamilyContext,
   member: ClusterSettings,
-  start: ClusterStart,
+  start: ClusterStartResult,
 ): Promise<void> {
   const { clock, io } = family
   const startedAt = clock.now()
@@ -115,7 +115,7 @@ async function createHsm(
 async function awaitHsms(
   family: FamilyContext,
   member: ClusterSettings,
-  start: ClusterStart,
+  start: ClusterStartResult,
   created?: HsmId,
 ): Promise<Cluster> {
   async function look(): Promise<boolean> {
@@ -129,7 +129,7 @@ async function awaitHsms(
     (await waitFor(family, {
       what: `${created ?? 'AWS to finish its work'} in ${member.region}`,
       limitMs: LONGEST_MS,
-      usualMs: USUAL_HSM_MS,
+      usualMs: USUAL_HSM_CREATION_MS,
       pollMs: POLL_MS,
       // An error doesn't end the wait, since the HSM starts whether or not this host can ask.
       isOver: async () => (await catchExpected(look())) === true,

@@ -4,7 +4,7 @@ import {
   checkedCondition,
   observationsOfChecks,
   type RegionHealth,
-  regionsOf,
+  readableRegionsByName,
 } from '../../check/region-health.js'
 import { joinSteps } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
@@ -21,7 +21,7 @@ import {
   withNextStep,
   worstFirst,
 } from '../../family/results/findings.js'
-import { noteUnseenCopy, type Recovery } from '../recovery.js'
+import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
 import type { FamilyFailover } from './family-failover.js'
 import { describeNotFailedBack, needsRepair, type RemainingRegion } from './remaining-region.js'
 
@@ -29,7 +29,7 @@ import { describeNotFailedBack, needsRepair, type RemainingRegion } from './rema
  * The result of a failover. The outcome is `done` if at least one Region has HSMs, all Regions with
  * HSMs work, and no repair or start is left unfinished.
  */
-export interface Failover extends Recovery {
+export interface FailoverResult extends RecoveryResult {
   readonly regions: readonly RemainingRegion[]
   /** Whether a person has to create a cluster, with the commands in a Region's `create`. */
   readonly needsCluster: boolean
@@ -49,7 +49,10 @@ export function findRegionToStart({ regions, toStart }: FamilyFailover): RegionN
 }
 
 /** @param suggested what `findRegionToStart` has returned for all families, so one step starts all */
-export function concludeFailover(run: FamilyFailover, suggested: readonly RegionName[]): Failover {
+export function concludeFailover(
+  run: FamilyFailover,
+  suggested: readonly RegionName[],
+): FailoverResult {
   const { family, skip, checked, regions, toStart, started, repairs, interrupted } = run
   const candidates = [...toStart, findRegionToStart(run)]
   const needsCluster = regions.some(
@@ -72,7 +75,12 @@ export function concludeFailover(run: FamilyFailover, suggested: readonly Region
     change,
     delivery: change?.delivery,
   }
-  const next = nextStep(family, regionsOf(checked), skip, stepFacts(run, failover, suggested))
+  const next = nextStep(
+    family,
+    readableRegionsByName(checked),
+    skip,
+    stepFacts(run, failover, suggested),
+  )
   return { ...failover, findings: withNextStep(failover.findings, next), next }
 }
 
@@ -80,7 +88,7 @@ function outcomeOf(
   { request, checked, starts, started, repairs }: FamilyFailover,
   changed: boolean,
   needsCluster: boolean,
-): Failover['outcome'] {
+): FailoverResult['outcome'] {
   const unfinished = repairs.find((one) => one.error !== null || !one.changed)?.outcome
   const isInterrupted = started.some(({ error }) => error?.code === 'INTERRUPTED')
   if (unfinished === 'paused' || isInterrupted) return 'paused'
@@ -102,7 +110,7 @@ function notesOn({ family, skip, request, checked, regions }: FamilyFailover): F
     const lost = formatList(skip.lost, 'or')
     if (lost)
       notes.note('NOT_CHECKED', `Keys made in ${lost} since the last sync or backup may be missing`)
-    noteUnseenCopy(settings, notes)
+    noteUncheckedAppPassword(settings, notes)
   }
   for (const message of describeNotFailedBack(checked)) notes.note('NOT_CHECKED', message)
   for (const { region, findings } of regions) {
@@ -118,13 +126,13 @@ function notesOn({ family, skip, request, checked, regions }: FamilyFailover): F
 }
 
 function isRecorded(checked: readonly RegionHealth[]): boolean {
-  return outageOf([...regionsOf(checked).values()]) !== null
+  return outageOf([...readableRegionsByName(checked).values()]) !== null
 }
 
 /** Collects what the choice of the next step goes by. */
 function stepFacts(
   run: FamilyFailover,
-  { outcome, error, findings, change, needsCluster }: Omit<Failover, 'next'>,
+  { outcome, error, findings, change, needsCluster }: Omit<FailoverResult, 'next'>,
   suggested: readonly RegionName[],
 ): RunFacts {
   const { skip, request, checked } = run

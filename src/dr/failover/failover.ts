@@ -9,8 +9,8 @@ import type { FamilyContext } from '../../family/context/family.js'
 import { readFamily } from '../../family/regions/read-family.js'
 import { FailedResult, toCommandResult } from '../../family/results/command-result.js'
 import { planBatch } from '../../rotation/batch-plan.js'
-import { type ClusterStart, startCluster } from './cold-start.js'
-import { concludeFailover, type Failover, findRegionToStart } from './failover-result.js'
+import { type ClusterStartResult, startCluster } from './cold-start.js'
+import { concludeFailover, type FailoverResult, findRegionToStart } from './failover-result.js'
 import { type FailoverRequest, FamilyFailover } from './family-failover.js'
 import { requireStartable } from './start-plan.js'
 
@@ -24,7 +24,7 @@ import { requireStartable } from './start-plan.js'
 export async function failOver(
   families: Families,
   request: FailoverRequest,
-): Promise<(Failover | FailedResult)[]> {
+): Promise<(FailoverResult | FailedResult)[]> {
   requireStartable(families, request.start ?? [])
   // Check all families first, so that repairing one can't delay the news that another works.
   const checked = await families.readEach(async (family, skip) =>
@@ -46,7 +46,7 @@ export async function failOver(
   await families.changeEach(async (family) => runOf(family)?.repair(joint, isConfirmed))
   if (isConfirmed) {
     // All clusters start at once, and each only once, however many families share it.
-    const begun = new Map<string, Promise<ClusterStart>>()
+    const begun = new Map<string, Promise<ClusterStartResult>>()
     for (const run of runs)
       run.beginStart((cluster) =>
         getOrCreate(begun, cluster.clusterId, () => startCluster(run.family, cluster)),

@@ -1,7 +1,7 @@
 // The steps of one family's failover. `failOver` runs each step for all families before the next.
 
 import { checkBackups, type RestorePoint } from '../../check/backups.js'
-import { checkedCondition, regionsOf } from '../../check/region-health.js'
+import { checkedCondition, readableRegionsByName } from '../../check/region-health.js'
 import { getOrCreate } from '../../core/collections.js'
 import {
   catchExpected,
@@ -28,7 +28,7 @@ import { replanAndApply } from '../../rotation/batch-plan.js'
 import type { ChangeRequest, ChangeResult, PlanSummary } from '../../rotation/model/change.js'
 import type { PlannedChange } from '../../rotation/run-change.js'
 import { askAndApply, planChange } from '../../rotation/run-change.js'
-import type { ClusterStart } from './cold-start.js'
+import type { ClusterStartResult } from './cold-start.js'
 import { failoverKind } from './kind.js'
 import {
   checkRemainingRegion,
@@ -37,7 +37,7 @@ import {
   type RemainingRegion,
   recordOutage,
   summarizeRegion,
-  type TimedHealth,
+  type TimedRegionHealth,
 } from './remaining-region.js'
 import { chooseRegionsToStart, planStart, type StartPlan } from './start-plan.js'
 
@@ -73,10 +73,10 @@ export class FamilyFailover {
   /** The repair of the Regions with HSMs, and then that of the started ones, as far as they ran. */
   readonly repairs: (ChangeResult | FailedResult)[] = []
   /** How each of `starts` has ended. Empty before `end`, and if they weren't confirmed. */
-  started: readonly ClusterStart[] = []
+  started: readonly ClusterStartResult[] = []
   /** Empty before `end`. */
   regions: readonly RemainingRegion[] = []
-  #starting: Promise<ClusterStart[]> = Promise.resolve([])
+  #starting: Promise<ClusterStartResult[]> = Promise.resolve([])
   /** Each Region's backups are listed once, since starting a cluster makes a new one. */
   readonly #backups = new Map<RegionName, Promise<RestorePoint[]>>()
 
@@ -118,9 +118,9 @@ export class FamilyFailover {
     readonly skip: Skip,
     readonly request: FailoverRequest,
     /** The last check of each remaining Region. */
-    public checked: readonly TimedHealth[],
+    public checked: readonly TimedRegionHealth[],
   ) {
-    this.interrupted = interruptedIn(regionsOf(checked).values())
+    this.interrupted = interruptedIn(readableRegionsByName(checked).values())
     this.toStart = chooseRegionsToStart(checked, request)
   }
 
@@ -151,7 +151,7 @@ export class FamilyFailover {
   }
 
   /** Begins to create the HSMs of `starts`, and doesn't wait for them. */
-  beginStart(start: (cluster: ClusterSettings) => Promise<ClusterStart>): void {
+  beginStart(start: (cluster: ClusterSettings) => Promise<ClusterStartResult>): void {
     this.#starting = Promise.all(this.starts.map(({ cluster }) => start(cluster)))
   }
 
@@ -207,7 +207,7 @@ export class FamilyFailover {
   }
 
   async #checkAgain(
-    outdated: readonly TimedHealth[],
+    outdated: readonly TimedRegionHealth[],
     skip: Skip,
     created: readonly KeyListing[],
   ): Promise<void> {
@@ -225,7 +225,7 @@ export class FamilyFailover {
   }
 
   /** Skips the Regions that a repair isn't for, so that an error there can't keep another stopped. */
-  #allBut(needy: readonly TimedHealth[]): Skip {
+  #allBut(needy: readonly TimedRegionHealth[]): Skip {
     // A repair merges its Regions' histories, so a state of other clusters waits for a run of its own.
     const own = needy.filter(({ name }) => !this.family.foreignStates.has(name))
     const repaired = own.length > 0 ? own : needy
@@ -233,19 +233,19 @@ export class FamilyFailover {
     return this.skip.withRegions(others.map(({ name }) => name))
   }
 
-  #isStarting({ name }: TimedHealth): boolean {
+  #isStarting({ name }: TimedRegionHealth): boolean {
     return this.starts.some(({ cluster }) => cluster.region === name)
   }
 
   /** A cluster that an earlier run has begun to start is repaired once it has all its HSMs. */
-  #isHalfStarted({ clusters }: TimedHealth): boolean {
+  #isHalfStarted({ clusters }: TimedRegionHealth): boolean {
     const withHsms = clusters?.filter(({ hsms }) => hsms.length > 0) ?? []
     return this.starts.some(({ cluster }) =>
       withHsms.some((one) => one.clusterId === cluster.clusterId),
     )
   }
 
-  #backupsOf(health: TimedHealth): Promise<RestorePoint[]> {
+  #backupsOf(health: TimedRegionHealth): Promise<RestorePoint[]> {
     return getOrCreate(this.#backups, health.name, () => checkBackups(health))
   }
 }
@@ -269,7 +269,7 @@ function createdUsers(plan: PlannedChange | LockstepError | undefined): KeyListi
   )
 }
 
-function works(health: TimedHealth): boolean {
+function works(health: TimedRegionHealth): boolean {
   return checkedCondition(health) === 'works'
 }
 

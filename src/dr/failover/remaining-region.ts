@@ -3,7 +3,11 @@
 import { describeCaller } from '../../aws/aws.js'
 import type { RestorePoint } from '../../check/backups.js'
 import { checkRegion, type RegionCheckRequest } from '../../check/check-region.js'
-import { checkedCondition, type RegionHealth, regionsOf } from '../../check/region-health.js'
+import {
+  checkedCondition,
+  type RegionHealth,
+  readableRegionsByName,
+} from '../../check/region-health.js'
 import {
   catchExpected,
   hasCode,
@@ -39,7 +43,7 @@ export interface RemainingRegion extends RecoveredRegion {
 }
 
 /** A Region's health, with the time at which this run first saw the Region work, if it does. */
-export interface TimedHealth extends RegionHealth {
+export interface TimedRegionHealth extends RegionHealth {
   readonly workedAt: string | null
 }
 
@@ -48,7 +52,7 @@ export async function checkRemainingRegion(
   family: FamilyContext,
   name: RegionName,
   request: Partial<RegionCheckRequest>,
-): Promise<TimedHealth> {
+): Promise<TimedRegionHealth> {
   const { settings } = family
   const listed = request.listed ?? (await catchExpected(family.listClusters(name)))
   // Listing keys takes time, so it's done only where a user may have none.
@@ -99,7 +103,7 @@ export function needsRepair(health: RegionHealth): boolean {
 
 /** @param started whether `--start` has found the Region without an HSM that is ACTIVE */
 export function summarizeRegion(
-  health: TimedHealth,
+  health: TimedRegionHealth,
   backups: readonly RestorePoint[] = [],
   started = false,
 ): RemainingRegion {
@@ -133,7 +137,7 @@ function notePending({ family, name, region, findings }: RegionHealth): void {
  * failback. With two Regions there is none, since only the one that is lost now knew of that.
  */
 export function describeNotFailedBack(checked: readonly RegionHealth[]): string[] {
-  const lost = [...regionsOf(checked).values()]
+  const lost = [...readableRegionsByName(checked).values()]
     .flatMap(({ state }) => outagesSinceFailback(state.document))
     .flatMap((outage) => outage.lost)
   return checked

@@ -145,7 +145,7 @@ export type TimelineEntry = z.output<typeof timelineEntrySchema>
 export type FamilyRecord = z.output<typeof familySchema>
 
 /** One Region's result in one run. */
-export type MeasuredRegion = z.output<typeof regionSchema>
+export type RegionRecord = z.output<typeof regionSchema>
 
 /**
  * Validates a stored record.

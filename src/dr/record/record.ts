@@ -13,13 +13,13 @@ import type { FamilyContext } from '../../family/context/family.js'
 import type { CommandResult, ResultSummary } from '../../family/results/command-result.js'
 import { aggregateResults } from '../../family/results/command-result.js'
 import { includedRegions } from '../../family/settings/skip.js'
-import type { Failback } from '../failback/failback.js'
+import type { FailbackResult } from '../failback/failback.js'
 import type { RecoveredRegion } from '../recovery.js'
 import {
   type FamilyRecord,
   type IncidentRecord,
-  type MeasuredRegion,
   RECORD_FORMAT,
+  type RegionRecord,
   type RunRecord,
   recordedOutcome,
 } from './record-schema.js'
@@ -32,10 +32,10 @@ type CommandFacts = Omit<
 
 /** A family's result. After an error, it has none of the details. */
 type RecordedEnding = CommandResult &
-  Partial<Pick<Failback, 'lost' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
+  Partial<Pick<FailbackResult, 'lost' | 'interrupted' | 'isOver' | 'keys' | 'regions'>>
 
 /** The AWS identities that a run uses for a family: an ARN, or `unknown`, for each Region. */
-export interface Caller {
+export interface CallerIdentities {
   readonly arns: readonly string[]
   /** For each Region that has a `role-arn`, the person or job that has assumed it. */
   readonly behindRoles: readonly string[]
@@ -48,7 +48,7 @@ export interface Caller {
 const MARGIN_MS = 60_000
 
 /** Asks AWS who is signed in, in each Region that isn't lost or skipped. */
-export async function identifyCaller(family: FamilyContext, skip: Skip): Promise<Caller> {
+export async function identifyCaller(family: FamilyContext, skip: Skip): Promise<CallerIdentities> {
   const scopes = includedRegions(family.settings, skip).map((region) => family.scopeOf(region))
   const callers = await findCallers(family.aws, scopes)
   const arns = callers.map(({ arn }) => arn)
@@ -67,7 +67,7 @@ export async function identifyCaller(family: FamilyContext, skip: Skip): Promise
 export function recordRun(
   earlier: RunRecord[],
   facts: CommandFacts,
-  callers: readonly FamilyOutcome<Caller>[],
+  callers: readonly FamilyOutcome<CallerIdentities>[],
   endings: readonly RecordedEnding[],
   repeated: GlobalFlags,
 ): IncidentRecord {
@@ -188,7 +188,7 @@ function auditLogCommands(runs: readonly RunRecord[]): string[] {
   return [...new Set(commands)]
 }
 
-function measure(recovered: RecoveredRegion, startedAt: string): MeasuredRegion {
+function measure(recovered: RecoveredRegion, startedAt: string): RegionRecord {
   const { region, works, hsms, started, keys, workedAt, backupAt } = recovered
   return {
     region,

@@ -12,7 +12,7 @@ import { mayLockAtNextFailure } from '../hsm/users/listed-users.js'
  * Asks a person if one more failed login may lock the user on the target of this listing.
  * @throws {LockstepError} `APPROVAL_NEEDED` if the answer is no, or there is no terminal
  */
-export async function confirmLastLogin(
+export async function confirmLockoutRisk(
   io: Io,
   { target, users }: UserListing,
   user: HsmUserRef,
@@ -31,10 +31,10 @@ export async function confirmLastLogin(
  * Makes a session ask before each last login. It looks at the count each time, since an admin may
  * need several tries.
  */
-export function askBeforeLastLogins(io: Io, session: HsmSession): void {
+export function guardAgainstLockout(io: Io, session: HsmSession): void {
   const login = session.login.bind(session)
   session.login = async (target, user, password, options) => {
-    await confirmLastLogin(io, { target, users: await session.listUsers(target) }, user)
+    await confirmLockoutRisk(io, { target, users: await session.listUsers(target) }, user)
     return login(target, user, password, options)
   }
 }
