@@ -1,5 +1,6 @@
-// `npm run bench` times the real program on the simulator, and prints each figure beside its bar.
-// A missed bar is only printed. It throws if a run fails, or the simulator doesn't show the run's work.
+// `npm run bench` times the real program on the simulator, and prints each figure beside its
+// target. A missed target is only printed. It throws if a run fails, or the simulator doesn't show
+// the run's work.
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -16,16 +17,20 @@ const AWS_MS = 50
 const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2']
 const ROUNDS = 3
 
-/** The standby is the second stage. */
+/** The standby Region, which is the second stage. */
 const STANDBY = 'eu-west-1'
 
 /**
- * A Region's shortest downtime is a change, a login and one write of the secret. lockstep also waits for
- * a test of the admin's session, a logout, AWS's list of HSMs, a write of the state and two reads of the secret.
+ * A Region's shortest possible downtime: a change, a login and one write of the secret. lockstep
+ * also waits for a test of the admin's session, a logout, AWS's list of HSMs, a write of the state
+ * and two reads of the secret.
  */
 const DOWNTIME_LIMIT_MS = 2 * HSM_MS + AWS_MS
 
-/** The bar is set for Debian's package, which an `aws` earlier on the PATH would hide. */
+/**
+ * The path of the AWS CLI. The target is set for Debian's package, which an `aws` earlier on the
+ * PATH would hide.
+ */
 const AWS_CLI = process.env['AWS_CLI'] ?? '/usr/bin/aws'
 
 const ADMIN_PASSWORD = 'TEST-admin-1'
@@ -33,8 +38,8 @@ const OLD_PASSWORD = 'TEST-old-1'
 const ROTATE = 'rotate start --yes --new-password env:NEW'
 
 /**
- * An operator would write this script instead of lockstep. It goes Region by Region too, but takes no
- * lock, and can't resume. Debian's AWS CLI doesn't read `AWS_ENDPOINT_URL` by itself.
+ * The script that an operator would write instead of using lockstep. It goes Region by Region too,
+ * but takes no lock, and can't resume. Debian's AWS CLI doesn't read `AWS_ENDPOINT_URL` by itself.
  */
 const SCRIPT = String.raw`
 aws="${AWS_CLI} --endpoint-url $AWS_ENDPOINT_URL --output text"
@@ -56,10 +61,13 @@ done`
 
 const KEYS = 200
 
-/** All keys would take the script over five minutes, so it copies only this many to each destination. */
+/** How many keys the script copies to each destination. All would take it over five minutes. */
 const SAMPLE_KEYS = 10
 
-/** An operator would write this script instead of `keys sync`. Each command starts the utility and logs in. */
+/**
+ * The script that an operator would write instead of using `keys sync`. Each command starts the
+ * utility and logs in.
+ */
 const KEY_SCRIPT = `
 export CLOUDHSM_ROLE=crypto-user DESTINATION_CLOUDHSM_ROLE=crypto-user
 export CLOUDHSM_PIN=app0:$OLD DESTINATION_CLOUDHSM_PIN=app0:$OLD
@@ -70,42 +78,48 @@ for cluster in ${clusterId(0, 1)} ${clusterId(0, 2)}; do
   done
 done`
 
-/** Node preloads this module into lockstep. The peak that it saves doesn't include AWS's utilities. */
+/**
+ * A module that Node preloads into lockstep to save its peak memory, which doesn't include AWS's
+ * utilities.
+ */
 const SAVE_MEMORY = `data:text/javascript,import fs from 'node:fs';
 process.on('exit', () => fs.writeFileSync('memory', fs.readFileSync('/proc/self/status')))`
 
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
 console.log(`Three Regions, ${HSM_MS} ms for an HSM operation, ${AWS_MS} ms for an AWS call\n`)
-const calmMs = await benchRotation()
-await benchFailover(calmMs)
-await benchSignal(calmMs)
-await benchRecovery(calmMs, 'failover')
-await benchRecovery(calmMs, 'resume')
+const rotationMs = await benchRotation()
+await benchFailover(rotationMs)
+await benchSignal(rotationMs)
+await benchRecovery(rotationMs, 'failover')
+await benchRecovery(rotationMs, 'resume')
 await benchCheck()
 await benchCheckOfKeys()
 await benchUsersList()
 await benchKeysSync()
 
-/** Returns the time of a calm rotation. */
+/**
+ * Compares a rotation with `SCRIPT`, and measures its downtime. Returns the rotation's median time
+ * in milliseconds, which is the baseline of other benchmarks.
+ */
 async function benchRotation(): Promise<number> {
   const awsVersion = spawnSync(AWS_CLI, ['--version'], { encoding: 'utf8' }).stdout?.split(' ')[0]
-  await using ours = await openFleet()
-  await using theirs = await openFleet()
+  await using lockstepFleet = await startFleet()
+  await using scriptFleet = await startFleet()
   const [rotations, downtimes, scripts]: [number[], number[], number[]] = [[], [], []]
   let stoppedAtOnce = 0
   // They take turns, so that other work on this host slows both.
   for (let round = 0; round < ROUNDS; round++) {
-    rotations.push(await timeRotation(ours))
+    rotations.push(await timeRotation(lockstepFleet))
     const outages = REGIONS.map((region) => ({
-      from: takeHookTime(ours, 'stopped', region),
-      to: takeHookTime(ours, 'started', region),
+      from: takeHookTime(lockstepFleet, 'stopped', region),
+      to: takeHookTime(lockstepFleet, 'started', region),
     }))
     downtimes.push(Math.max(...outages.map(({ from, to }) => to - from)))
     for (const { from: at } of outages) {
       const stopped = outages.filter(({ from, to }) => from <= at && at < to)
       stoppedAtOnce = Math.max(stoppedAtOnce, stopped.length)
     }
-    if (awsVersion) scripts.push(await timeScript(theirs))
+    if (awsVersion) scripts.push(await timeScript(scriptFleet))
   }
   printRow('Regions stopped at once', String(stoppedAtOnce), '1', stoppedAtOnce === 1)
   printTime(
@@ -125,14 +139,15 @@ async function benchRotation(): Promise<number> {
   return median(rotations)
 }
 
-async function benchFailover(calmMs: number): Promise<void> {
-  await using calm = await openFleet()
-  await timeRotation(calm)
-  const goodDayMs = await timeStatus(calm, false)
-  printTime('failover, against a calm rotation', await timeFailover(calm), calmMs, 1)
-  const ms = await timeStatus(calm, true)
-  const figure = `${((ms - goodDayMs) / 1000).toFixed(2)} s longer ${formatTimes(ms, goodDayMs)}`
-  printRow('status after it, against a good day', figure, '≤ 4 s', ms - goodDayMs <= 4000)
+/** Times a failover, and how much longer `status` takes while a Region is lost. */
+async function benchFailover(rotationMs: number): Promise<void> {
+  await using fleet = await startFleet()
+  await timeRotation(fleet)
+  const baselineMs = await timeStatus(fleet, false)
+  printTime('failover, against a calm rotation', await timeFailover(fleet), rotationMs, 1)
+  const ms = await timeStatus(fleet, true)
+  const figure = `${((ms - baselineMs) / 1000).toFixed(2)} s longer ${formatTimes(ms, baselineMs)}`
+  printRow('status after it, against a good day', figure, '≤ 4 s', ms - baselineMs <= 4000)
 }
 
 /** Returns the median time of a `status`, which must know whether the family is failed over. */
@@ -148,11 +163,11 @@ async function timeStatus(fleet: RunningFleet, isFailedOver: boolean): Promise<n
 }
 
 /**
- * Times how long the standby's applications stay stopped after a signal. It comes while the HSMs set
- * the new password, so the undo has to set the old one again.
+ * Times how long the standby's applications stay stopped after a signal. It comes while the HSMs
+ * set the new password, so the undo has to set the old one again.
  */
-async function benchSignal(calmMs: number): Promise<void> {
-  await using fleet = await openFleet()
+async function benchSignal(rotationMs: number): Promise<void> {
+  await using fleet = await startFleet()
   const NEW = newPassword()
   const { child, ended } = startLockstep(fleet, ROTATE, { NEW })
   let signaledAt = 0
@@ -167,25 +182,30 @@ async function benchSignal(calmMs: number): Promise<void> {
   equal(exitCode, 4, stdout + stderr)
   await requirePassword(fleet, OLD_PASSWORD, [STANDBY])
   const ms = takeHookTime(fleet, 'started', STANDBY) - signaledAt
-  printTime('standby runs after a signal, against a rotation', ms, calmMs, 1)
+  printTime('standby runs after a signal, against a rotation', ms, rotationMs, 1)
 }
 
-/** Times how long the standby's applications stay stopped, after a rotation was killed in its stage. */
-async function benchRecovery(calmMs: number, way: 'failover' | 'resume'): Promise<void> {
-  await using fleet = await openFleet()
+/**
+ * Times how long the standby's applications stay stopped, after a rotation was killed in its stage.
+ */
+async function benchRecovery(rotationMs: number, command: 'failover' | 'resume'): Promise<void> {
+  await using fleet = await startFleet()
   const password = await killRotation(fleet)
-  if (way === 'failover') await fleet.fault('region-lost', '--region=us-east-1')
-  const line = way === 'failover' ? 'dr failover --lost us-east-1' : 'rotate resume --take-over'
+  if (command === 'failover') await fleet.fault('region-lost', '--region=us-east-1')
+  const line = command === 'failover' ? 'dr failover --lost us-east-1' : 'rotate resume --take-over'
   const startedAt = Date.now()
-  await time(startLockstep(fleet, `${line} --yes`))
-  await requirePassword(fleet, password, way === 'failover' ? [STANDBY] : REGIONS)
+  await timeUntilExit(startLockstep(fleet, `${line} --yes`))
+  await requirePassword(fleet, password, command === 'failover' ? [STANDBY] : REGIONS)
   const ms = takeHookTime(fleet, 'started', STANDBY) - startedAt
-  printTime(`standby runs again by ${way}, against a rotation`, ms, calmMs, 1.5)
+  printTime(`standby runs again by ${command}, against a rotation`, ms, rotationMs, 1.5)
 }
 
-/** The families are alike, so the checks of a few stand for all 50 in turn. */
+/**
+ * Compares one check of 50 families with 50 single checks. The families are alike, so a few single
+ * checks stand for all.
+ */
 async function benchCheck(): Promise<void> {
-  await using fleet = await openFleet({ families: 50 })
+  await using fleet = await startFleet({ families: 50 })
   const singles = []
   for (let round = 0; round < ROUNDS; round++)
     singles.push(await timeLogins(fleet, `check family${round} --no-keys`, 6))
@@ -194,14 +214,17 @@ async function benchCheck(): Promise<void> {
   printMemory(fleet, 300)
 }
 
-/** The Regions are listed at once, so three should take little longer than lockstep needs for one. */
+/**
+ * Compares a check of the keys in three Regions with that in one. The Regions are listed at once,
+ * so three should take little longer.
+ */
 async function benchCheckOfKeys(): Promise<void> {
-  await using three = await openFleet({ clonedKeys: 2000 })
-  await using one = await openFleet({ clonedKeys: 2000, clusters: 1 })
+  await using threeRegions = await startFleet({ clonedKeys: 2000 })
+  await using oneRegion = await startFleet({ clonedKeys: 2000, clusters: 1 })
   const [all, single]: [number[], number[]] = [[], []]
   for (let round = 0; round < ROUNDS; round++) {
-    all.push(await timeListings(three, [2000, 2000, 2000]))
-    single.push(await timeListings(one, [2000]))
+    all.push(await timeListings(threeRegions, [2000, 2000, 2000]))
+    single.push(await timeListings(oneRegion, [2000]))
   }
   printTime("check of 3 × 2,000 keys, against one Region's", median(all), median(single), 1.5)
 }
@@ -209,7 +232,7 @@ async function benchCheckOfKeys(): Promise<void> {
 /** Times a check that must count this many keys in its Regions. */
 async function timeListings(fleet: RunningFleet, counts: readonly number[]): Promise<number> {
   const run = startLockstep(fleet, 'check --json')
-  const ms = await time(run)
+  const ms = await timeUntilExit(run)
   const { regions } = JSON.parse((await run.ended).stdout).families[0]
   deepEqual(
     regions.map(({ keys }: { keys: number }) => keys),
@@ -218,24 +241,32 @@ async function timeListings(fleet: RunningFleet, counts: readonly number[]): Pro
   return ms
 }
 
-/** CMU, the utility of `hsm1.medium`, is the harder case: it prints a list for each HSM. */
+/**
+ * Compares `users list` on 112 HSMs with that on 28. CMU, the utility of `hsm1.medium`, is the
+ * harder case: it prints a list for each HSM.
+ */
 async function benchUsersList(): Promise<void> {
   // The admin and AWS's appliance user make it 1,024. A cluster has at most 28 HSMs.
   const size = { users: 1022, clusters: 4, hsmType: 'hsm1.medium' }
-  await using small = await openFleet({ ...size, hsms: 7 })
-  await using large = await openFleet({ ...size, hsms: 28 })
+  await using small = await startFleet({ ...size, hsms: 7 })
+  await using large = await startFleet({ ...size, hsms: 28 })
   const name = 'users list of 1,024 on 112 HSMs, against 28 HSMs'
   printTime(name, await timeUsersList(large), await timeUsersList(small), 4)
   printMemory(large, 250)
 }
 
-/** Both destinations lack every key. At best, they get them at once, with one read and one write for each. */
+/**
+ * Times `keys sync` to two destinations that lack every key. At best, both get the keys at the same
+ * time, with one read and one write for each key.
+ */
 async function benchKeysSync(): Promise<void> {
-  await using ours = await openFleet({ keys: KEYS })
-  await using theirs = await openFleet({ keys: KEYS })
-  const ms = await timeCopies(ours, KEYS, () => startLockstep(ours, 'keys sync --yes'))
-  const sampleMs = await timeCopies(theirs, SAMPLE_KEYS, () =>
-    start(theirs, 'sh', ['-euc', KEY_SCRIPT], { OLD: OLD_PASSWORD }),
+  await using lockstepFleet = await startFleet({ keys: KEYS })
+  await using scriptFleet = await startFleet({ keys: KEYS })
+  const ms = await timeCopies(lockstepFleet, KEYS, () =>
+    startLockstep(lockstepFleet, 'keys sync --yes'),
+  )
+  const sampleMs = await timeCopies(scriptFleet, SAMPLE_KEYS, () =>
+    start(scriptFleet, 'sh', ['-euc', KEY_SCRIPT], { OLD: OLD_PASSWORD }),
   )
   printTime(`sync of ${KEYS} keys, against a read and a write each`, ms, KEYS * 2 * HSM_MS, 1.5)
   printSpeed(`sync of ${KEYS} keys, against a script`, ms, (sampleMs * KEYS) / SAMPLE_KEYS, 5)
@@ -244,7 +275,7 @@ async function benchKeysSync(): Promise<void> {
 
 async function timeRotation(fleet: RunningFleet): Promise<number> {
   const NEW = newPassword()
-  const ms = await time(startLockstep(fleet, ROTATE, { NEW }))
+  const ms = await timeUntilExit(startLockstep(fleet, ROTATE, { NEW }))
   await requirePassword(fleet, NEW)
   return ms
 }
@@ -252,12 +283,15 @@ async function timeRotation(fleet: RunningFleet): Promise<number> {
 async function timeScript(fleet: RunningFleet): Promise<number> {
   const NEW = newPassword()
   const CLUSTERS = REGIONS.map((region, index) => `${region}/${clusterId(0, index)}`).join(' ')
-  const ms = await time(start(fleet, 'sh', ['-euc', SCRIPT], { NEW, CLUSTERS }))
+  const ms = await timeUntilExit(start(fleet, 'sh', ['-euc', SCRIPT], { NEW, CLUSTERS }))
   await requirePassword(fleet, NEW)
   return ms
 }
 
-/** The source's Region becomes unreachable, and the four other HSMs must then accept what was published. */
+/**
+ * Cuts off the source's Region, and times the failover. The four other HSMs must then accept what
+ * was published.
+ */
 async function timeFailover(fleet: RunningFleet): Promise<number> {
   const { password } = await readSecretValue(fleet, 'us-east-1', 'hsm/family0')
   await fleet.fault('region-lost', '--region=us-east-1')
@@ -269,31 +303,37 @@ async function timeFailover(fleet: RunningFleet): Promise<number> {
 /** Times a command, during which this many HSMs must accept a login of the user. */
 async function timeLogins(fleet: RunningFleet, line: string, hsms: number): Promise<number> {
   const before = await countLogins(fleet)
-  const ms = await time(startLockstep(fleet, line))
+  const ms = await timeUntilExit(startLockstep(fleet, line))
   const after = await countLogins(fleet)
   equal(after.filter((count, index) => count !== before[index]).length, hsms)
   return ms
 }
 
-/** Times a program that must copy the source's first `count` keys to the four other HSMs, which have none. */
+/**
+ * Times a program that must copy the source's first `count` keys to the four other HSMs, which have
+ * none.
+ */
 async function timeCopies(fleet: RunningFleet, count: number, run: () => Started): Promise<number> {
   const [source = [], , ...before] = fleet.keys()
   deepEqual([source.length, before], [KEYS, [[], [], [], []]])
-  const ms = await time(run())
+  const ms = await timeUntilExit(run())
   for (const keys of fleet.keys().slice(2)) deepEqual(keys, source.slice(0, count))
   return ms
 }
 
 async function timeUsersList(fleet: RunningFleet): Promise<number> {
   const run = startLockstep(fleet, 'users list')
-  const ms = await time(run)
+  const ms = await timeUntilExit(run)
   const words = new Set((await run.ended).stdout.split(/\W+/))
   for (const { operations, users } of (await fleet.state({ counters: true })).hsms)
     ok(operations?.list && users.every(({ name }) => words.has(name)), 'the list is incomplete')
   return ms
 }
 
-/** Sends SIGKILL once the standby has the new password, and hasn't answered. It returns that password. */
+/**
+ * Starts a rotation, and kills it once the standby has the new password but hasn't answered.
+ * Returns that password.
+ */
 async function killRotation(fleet: RunningFleet): Promise<string> {
   await fleet.fault('die-after', `--region=${STANDBY}`)
   const NEW = newPassword()
@@ -333,8 +373,11 @@ async function countLogins(fleet: RunningFleet): Promise<number[]> {
   return hsms.map(({ logins }) => logins?.['CU:app0']?.ok ?? 0)
 }
 
-/** Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, only the source has `keys`, and every cluster has `clonedKeys`. */
-async function openFleet({
+/**
+ * Starts a simulator, and writes lockstep.yaml to its folder. `hsms` is for each cluster, only the
+ * source has `keys`, and every cluster has `clonedKeys`.
+ */
+async function startFleet({
   families = 1,
   clusters = 3,
   hsms = 2,
@@ -360,10 +403,12 @@ async function openFleet({
     })),
   }))
   const secrets = []
-  const named: Record<string, object> = {}
+  const familySettings: Record<string, object> = {}
   for (const { name, clusters } of simulated) {
-    const [source, ...destinations] = clusters.map((one) => `${one.region}/${one.clusterId}`)
-    named[name] = { source, destinations }
+    const [source, ...destinations] = clusters.map(
+      (cluster) => `${cluster.region}/${cluster.clusterId}`,
+    )
+    familySettings[name] = { source, destinations }
     const value = { username: 'app0', password: OLD_PASSWORD }
     for (const region of REGIONS)
       secrets.push({ region, name: `lockstep/${name}` }, { region, name: `hsm/${name}`, value })
@@ -378,12 +423,14 @@ async function openFleet({
   }
   const latencies = { latencyMs: HSM_MS, awsDelayMs: AWS_MS }
   const fleet = await simulate({ version: 1, families: simulated, secrets, ...latencies })
-  const settings = JSON.stringify({ defaults, families: named })
+  const settings = JSON.stringify({ defaults, families: familySettings })
   writeFileSync(join(fleet.dir, 'lockstep.yaml'), settings, { mode: 0o600 })
   return fleet
 }
 
-/** An ID can't have every digit, so letters stand for them. */
+/**
+ * Returns the ID of a family's cluster. An ID can't have every digit, so letters stand for them.
+ */
 function clusterId(family: number, index: number): string {
   const digits = `${family}${index}`.padStart(11, '0')
   return `cluster-${digits.replaceAll(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))}`
@@ -400,7 +447,7 @@ function start(fleet: RunningFleet, program: string, args: string[], env: object
 }
 
 /** Returns the milliseconds until a program that has just started exits with 0. */
-async function time({ ended }: Started): Promise<number> {
+async function timeUntilExit({ ended }: Started): Promise<number> {
   const startedAt = performance.now()
   const { exitCode, stdout, stderr } = await ended
   equal(exitCode, 0, stdout + stderr)
@@ -415,26 +462,31 @@ function takeHookTime({ dir }: RunningFleet, what: 'stopped' | 'started', region
   return mtimeMs
 }
 
-function printSpeed(name: string, ms: number, otherMs: number, bar: number): void {
-  const ratio = otherMs / ms
-  const figure = `${ratio.toFixed(2)} × as fast ${formatTimes(ms, otherMs)}`
-  printRow(name, figure, `≥ ${bar} ×`, ratio >= bar)
+function printSpeed(name: string, ms: number, baselineMs: number, target: number): void {
+  const ratio = baselineMs / ms
+  const figure = `${ratio.toFixed(2)} × as fast ${formatTimes(ms, baselineMs)}`
+  printRow(name, figure, `≥ ${target} ×`, ratio >= target)
 }
 
-function printTime(name: string, ms: number, otherMs: number, bar: number): void {
-  const ratio = ms / otherMs
-  const figure = `${ratio.toFixed(2)} × as long ${formatTimes(ms, otherMs)}`
-  printRow(name, figure, `≤ ${bar} ×`, ratio <= bar)
+function printTime(name: string, ms: number, baselineMs: number, target: number): void {
+  const ratio = ms / baselineMs
+  const figure = `${ratio.toFixed(2)} × as long ${formatTimes(ms, baselineMs)}`
+  printRow(name, figure, `≤ ${target} ×`, ratio <= target)
 }
 
-function printMemory({ dir }: RunningFleet, bar: number): void {
+function printMemory({ dir }: RunningFleet, targetMegabytes: number): void {
   const kibibytes = /VmHWM:\s*(\d+)/.exec(readFileSync(join(dir, 'memory'), 'utf8'))?.[1]
   const megabytes = Math.round((Number(kibibytes) * 1024) / 1e6)
-  printRow('  memory, without the utilities', `${megabytes} MB`, `< ${bar} MB`, megabytes < bar)
+  printRow(
+    '  memory, without the utilities',
+    `${megabytes} MB`,
+    `< ${targetMegabytes} MB`,
+    megabytes < targetMegabytes,
+  )
 }
 
-function printRow(name: string, figure: string, bar: string, isMet: boolean): void {
-  console.log(name.padEnd(51), figure.padEnd(35), bar.padEnd(9), isMet ? 'met' : 'MISSED')
+function printRow(name: string, figure: string, target: string, isMet: boolean): void {
+  console.log(name.padEnd(51), figure.padEnd(35), target.padEnd(9), isMet ? 'met' : 'MISSED')
 }
 
 function formatTimes(...times: number[]): string {

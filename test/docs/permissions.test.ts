@@ -17,7 +17,7 @@ import { verifyUser } from '../../src/users/verify-user.js'
 import { projectPath } from '../harness/project.js'
 import { change } from '../world/changes.js'
 import { ADMIN_SECRET, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
-import { alone, failBackOne, failOverOne } from '../world/recovery.js'
+import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 /** Each kind of access with the call that needs it. An earlier one includes the later ones. */
@@ -47,7 +47,7 @@ const COMMANDS: Record<string, (family: FamilyContext, world: World) => Promise<
   doctor: (family) => diagnoseSecrets(family, US),
   check: (family) => checkFamily(family),
   'keys sync': async (family) =>
-    syncKeys(await alone(family), { from: [], to: [], dryRun: false, confirm }),
+    syncKeys(await asFamilies(family), { from: [], to: [], dryRun: false, confirm }),
   'users list': async (family) => listUsers(await openClones(family)),
   'users verify': async (family, world) =>
     verifyUser(await openClones(family), { user, password: world.sourceOf(FIRST_PASSWORD) }),

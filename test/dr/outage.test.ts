@@ -30,7 +30,7 @@ import {
   US,
   USER,
 } from '../world/layout.js'
-import { alone, failBackOne, failOverOne } from '../world/recovery.js'
+import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
@@ -154,7 +154,7 @@ describe('while a family is failed over', () => {
   test('a sync copies from the first Region that is left, and not to the lost one', async () => {
     const world = await failedOver()
     const request = { from: [], to: [], dryRun: false, confirm: async () => true }
-    await world.run(async (family) => syncKeys(await alone(family), request))
+    await world.run(async (family) => syncKeys(await asFamilies(family), request))
     expect([US, AP].map((region) => world.hsms.labelsIn(region))).toEqual([[], ['new']])
   })
 

@@ -13,7 +13,7 @@ import { signDigest } from '../../src/hsm/approvals/rsa.js'
 import { TerminalDriver } from '../../src/hsm/pty/terminal-driver.js'
 import { runUtilitiesInProcess } from '../harness/in-process-utilities.js'
 import type { RunningFleet } from '../harness/simulator.js'
-import { keysOf } from '../world/signers.js'
+import { keyPairOf } from '../world/signers.js'
 import { clusterOf, hsmOf } from './client-config/clusters.js'
 import {
   A,
@@ -36,7 +36,7 @@ afterAll(runUtilitiesInProcess())
 // The pauses for a busy HSM take no time.
 jest.spyOn(systemClock, 'wait').mockResolvedValue()
 
-const { privateKey, publicKey } = keysOf('alice')
+const { privateKey, publicKey } = keyPairOf('alice')
 
 async function sign({ digests }: UnsignedToken): Promise<Buffer[]> {
   return digests.map((digest) => signDigest(privateKey, digest))

@@ -11,7 +11,7 @@ import { commandsIn, expectScreen, stepText, textOf } from '../assertions/screen
 import { skipping } from '../harness/skip.js'
 import { callNumbers } from '../world/each-call.js'
 import { ADMIN_SECRET, AP, EU, INACTIVE, type Layout, US, USER } from '../world/layout.js'
-import { alone } from '../world/recovery.js'
+import { asFamilies } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const LABELS = ['aes', 'pair', 'pair']
@@ -22,7 +22,7 @@ function startSync(
 ) {
   const defaults = { from: [], to: [], dryRun: false, confirm: async () => true }
   return world.start(async (family) => {
-    const [result] = await syncKeys(await alone(family, skip), { ...defaults, ...request })
+    const [result] = await syncKeys(await asFamilies(family, skip), { ...defaults, ...request })
     return result as KeySyncResult
   })
 }

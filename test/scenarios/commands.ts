@@ -16,21 +16,25 @@ import { rotateIfDue } from '../../src/rotation/schedule.js'
 import { skipping } from '../harness/skip.js'
 import { type ChangeName, type ChangeOptions, change } from '../world/changes.js'
 import type { Process } from '../world/process.js'
-import { alone, failBackOne, failOverOne } from '../world/recovery.js'
+import { asFamilies, failBackOne, failOverOne } from '../world/recovery.js'
 import type { Log } from './log.js'
 import { rotateWithNeighbor, type ScenarioContext } from './neighbor.js'
 
 /** A command with its flags. */
 export interface CommandLine
   extends Pick<ChangeOptions, 'retry' | 'takeOver' | 'pauseBefore' | 'restart'> {
-  /** `job` is `rotate start --due`, `admin` is `rotate admin`, and `sync` is `keys sync`. */
+  /**
+   * The command's short name. `job` is `rotate start --due`, `admin` is `rotate admin`, and `sync`
+   * is `keys sync`.
+   */
   readonly command: ChangeName | 'failback' | 'check' | 'job' | 'admin' | 'sync'
-  /** For a failover, the Regions among these are the lost ones. */
+  /** The Regions and HSMs of `--skip`. For a failover, the Regions are those of `--lost`. */
   readonly skip: readonly string[]
   /** The Regions of a sync's `--to`. */
   readonly to?: readonly RegionName[]
-  /** The Regions of a sync's `--from`, and of a failover's `--start`. */
+  /** The Regions of a sync's `--from`. */
   readonly from?: readonly RegionName[]
+  /** The Regions of a failover's `--start`. */
   readonly start?: readonly RegionName[]
   /** Whether a check or a failback leaves the keys out. */
   readonly noKeys?: boolean
@@ -46,11 +50,12 @@ export interface CommandLine
   readonly isTyped?: boolean
   /** The passwords of `--new-password`. */
   readonly next?: readonly Credential[]
+  /** Whether `--admin-password` gives a wrong password. */
   readonly wrongAdmin?: boolean
   /** The clusters that get the admin's first password, by `--admin-password CLUSTER=SOURCE`. */
   readonly restored?: readonly ClusterId[]
   readonly adminLogin?: boolean
-  /** How long a person looks at the plan. Without it, the command is a job's. */
+  /** How long a person looks at the plan. If it's undefined, the command has `--yes`. */
   readonly answersAfterMs?: number | undefined
 }
 
@@ -64,12 +69,16 @@ export interface StartedCommand extends CommandLine {
   readonly plans: readonly PlanSummary[]
 }
 
-/** What a command has said in the end. The lists have Regions. */
+/** What a command has claimed at its end, which the checker compares with the HSMs. */
 export interface Claims {
+  /** The outcome in a few words, such as `done` or `ready`. */
   readonly summary: string
   readonly error: LockstepError | null
+  /** The Regions in which it has completed a change. */
   readonly repaired: readonly string[]
+  /** The Regions that it says work. */
   readonly working: readonly string[]
+  /** The Regions that a check calls ready. */
   readonly ready: readonly string[]
   /** The Regions of which it has said that an alternating user sees keys there. */
   readonly withKeys: readonly string[]
@@ -83,16 +92,16 @@ export interface Claims {
 }
 
 /**
- * Calls the function that the real command calls.
+ * Runs a command line through the function that the real command calls, and returns its claims.
  * @param plans gets each plan that the command shows
  */
 export async function runCommand(
-  surroundings: ScenarioContext,
+  context: ScenarioContext,
   family: FamilyContext,
   line: CommandLine,
   plans: PlanSummary[],
 ): Promise<Claims> {
-  const { world } = surroundings
+  const { world } = context
   const { command, retry, adminLogin, noKeys, current = [], answersAfterMs } = line
   const skip = skipping(...line.skip)
   const typed = line.isTyped ? current.map(({ password }) => password) : []
@@ -125,18 +134,18 @@ export async function runCommand(
     case 'sync': {
       const { from = [], to = [] } = line
       const confirm = () => family.clock.wait(answersAfterMs ?? 0).then(() => true)
-      const families = await alone(family, skip)
-      const endings = await syncKeys(families, { from, to, dryRun: false, confirm })
-      const [ending] = endings as [KeySyncResult | FailedResult]
-      const { outcome: summary, error, next } = ending
-      const sync = ending instanceof FailedResult ? {} : { sync: ending }
-      return { ...claimsOf(null, null), summary, error, next, ...sync, shown: ending }
+      const families = await asFamilies(family, skip)
+      const results = await syncKeys(families, { from, to, dryRun: false, confirm })
+      const [result] = results as [KeySyncResult | FailedResult]
+      const { outcome: summary, error, next } = result
+      const sync = result instanceof FailedResult ? {} : { sync: result }
+      return { ...claimsOf(null, null), summary, error, next, ...sync, shown: result }
     }
     case 'admin':
       return claimsOf(await rotateAdmins(family, request), null)
     case 'job': {
       const result = line.neighbor
-        ? await rotateWithNeighbor(surroundings, family, request)
+        ? await rotateWithNeighbor(context, family, request)
         : await rotateIfDue(family, request)
       if (result.reason === undefined) return claimsOf(result, null)
       return {
@@ -165,7 +174,7 @@ export async function runCommand(
         next: result.next && followedBy(forKeys, result.next),
         shown: result,
         repaired,
-        withKeys: claims.withKeys.filter((one) => repaired.includes(one)),
+        withKeys: claims.withKeys.filter((region) => repaired.includes(region)),
       }
     }
     case 'failover': {
@@ -189,14 +198,14 @@ export async function runCommand(
   }
 }
 
-/** For example `rotate --skip eu-west-1 --yes`. */
+/** Formats a command line for the log, such as `rotate --skip eu-west-1 --yes`. */
 export function describeCommand(line: CommandLine, log: Log): string {
   const { command, skip, current = [], pauseBefore } = line
   const words = [
     command,
     ...skip.map((word) => `--skip ${word}`),
     ...current.map(
-      ({ user, password }) => `--current-password ${user.name}=${log.nameOf(password)}`,
+      ({ user, password }) => `--current-password ${user.name}=${log.aliasOf(password)}`,
     ),
     line.next && '--new-password',
     line.from && `--from ${line.from}`,
@@ -218,16 +227,19 @@ export function describeCommand(line: CommandLine, log: Log): string {
   return words.filter(Boolean).join(' ')
 }
 
-/** @param left has the states of the Regions that a partial change may leave alone */
+/**
+ * Returns the claims that the result of a change or a check makes.
+ * @param untouchedStates the states of the Regions that a partial change may leave alone
+ */
 function claimsOf(
   change: ChangeResult | null,
   check: FamilyCheck | null,
-  left = ['skipped', 'lost'],
+  untouchedStates = ['skipped', 'lost'],
 ): Claims {
   const hasEnded = change?.outcome === 'done' || change?.outcome === 'partial'
   const changed = hasEnded ? change.status.regions : []
   const repaired = changed
-    .filter(({ state }) => change?.outcome === 'done' || !left.includes(state))
+    .filter(({ state }) => change?.outcome === 'done' || !untouchedStates.includes(state))
     .map(nameOf)
   const checked = check?.regions ?? []
   const findings = check?.findings.filter(({ severity }) => severity !== 'note') ?? []

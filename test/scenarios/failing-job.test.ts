@@ -17,22 +17,25 @@ import { rotated, type World } from '../world/world.js'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
-/** Secrets Manager keeps this many, and deletes none that is less than a day old. */
+/** How many versions of a secret AWS keeps. It deletes none that is less than a day old. */
 const MAX_VERSIONS = 100
 const WRONG = new Secret('a-wrong-password')
 const PUT = 'PutSecretValue'
 
 type Cause = (world: World) => void
 
-/** The leases are taken in `EU` first, so a job that fails in `US` has already written there. */
+/**
+ * The lasting problems that make every job fail. The leases are taken in `EU` first, so a job that
+ * fails in `US` has already written there.
+ */
 const FAILURES: Record<string, { causes: Cause[]; layout?: Layout }> = {
-  'a wrong admin-password': { causes: [spoilAdminSecret] },
+  'a wrong admin-password': { causes: [corruptAdminSecret] },
   'a wrong admin-password and an admin-state': {
-    causes: [spoilAdminSecret],
+    causes: [corruptAdminSecret],
     layout: { secondAdmin: true },
   },
   'a wrong admin-password and an unwritable admin-state': {
-    causes: [spoilAdminSecret, always({ name: PUT, secret: ADMIN_STATE }, 'deny')],
+    causes: [corruptAdminSecret, always({ name: PUT, secret: ADMIN_STATE }, 'deny')],
     layout: { secondAdmin: true },
   },
   'a wrong published password': { causes: [(world) => world.overwriteSecret(US, WRONG)] },
@@ -58,7 +61,7 @@ const FAILURES: Record<string, { causes: Cause[]; layout?: Layout }> = {
   },
   'a kill between two leases': { causes: [killAt({ name: PUT, secret: STATE, region: EU })] },
   'a kill at a refused admin': {
-    causes: [spoilAdminSecret, killAt({ name: 'login', user: ADMIN })],
+    causes: [corruptAdminSecret, killAt({ name: 'login', user: ADMIN })],
   },
   'a kill at a refused user': {
     causes: [
@@ -136,7 +139,10 @@ function always(pattern: CallPattern, fault: Fault): Cause {
   return (world) => world.calls.at(pattern, fault, 'always')
 }
 
-/** Kills only the jobs, which take turns with the checks after the first rotation. */
+/**
+ * Returns a cause that kills each job at a matching call. Jobs have the even numbers, since they
+ * take turns with the checks after the first rotation.
+ */
 function killAt(pattern: CallPattern): Cause {
   return (world) =>
     world.calls.at(
@@ -148,7 +154,7 @@ function killAt(pattern: CallPattern): Cause {
     )
 }
 
-function spoilAdminSecret(world: World): void {
+function corruptAdminSecret(world: World): void {
   world.cloud.write(US, ADMIN_SECRET, WRONG.reveal())
 }
 

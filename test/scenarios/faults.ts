@@ -1,7 +1,7 @@
 import type { Call } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import { ADMIN_SECRET, US } from '../world/layout.js'
-import { WRONG_ADMIN_PASSWORD } from './admins.js'
+import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
 import type { Scenario } from './scenario.js'
 
 /** What people, applications and AWS do to a family, between commands or in the middle of one. */
@@ -9,7 +9,7 @@ export const WORLD_FAULTS: readonly ((scenario: Scenario) => void)[] = [
   changeHsmByHand,
   changeRegionByHand,
   overwriteSecret,
-  spoilAdminSecret,
+  corruptAdminSecret,
   lockOrDeleteUser,
   restartApplications,
   restartApplications,
@@ -31,41 +31,47 @@ export const WORLD_FAULTS: readonly ((scenario: Scenario) => void)[] = [
 /** Brings back all Regions and HSMs. */
 export function restoreRoutes(scenario: Scenario): void {
   const { world, log } = scenario
-  log.say('all Regions and HSMs answer')
+  log.add('all Regions and HSMs answer')
   for (const region of world.settings.regions) world.setLost(region, false)
   world.cloud.disturb(world.settings.regions, 'outage', 0)
   world.hsms.clusterStates.clear()
   for (const hsm of world.hsms.all) activate(scenario, hsm)
 }
 
-/** Applications make keys on one cluster, and seldom one with a label that another cluster has. */
+/**
+ * Makes one or two keys on one cluster, as applications do. Some get a label that another cluster
+ * already has.
+ */
 export function makeKeys(scenario: Scenario, place?: string): void {
-  const { world, layout, random, log, labels } = scenario
+  const { world, layout, random, log, keyLabels } = scenario
   const { region, clusterId } = random.pick(world.hsms.in(place)) ?? random.pick(world.hsms.all)
   const running = world.applications.running.get(region)?.map(({ user }) => user)
   if (!scenario.hasKeys || (layout.hooks && !running)) return
-  for (let left = random.upTo(2); left > 0; left--) {
+  for (let remaining = random.upTo(2); remaining > 0; remaining--) {
     const owner = random.pick(running?.length ? running : scenario.publishedUsers(region)).name
     const others = world.settings.users.map(({ name }) => name).filter((name) => name !== owner)
     const sharedWith = layout.alternate && random.chance(0.5) ? others : []
-    const here = world.hsms.in(clusterId).flatMap(({ hsmId }) => world.hsms.labelsIn(hsmId))
-    const seed = `key-${labels.length + 1}`
-    const label = (random.chance(0.4) && labels.find((one) => !here.includes(one))) || seed
+    const clusterLabels = world.hsms
+      .in(clusterId)
+      .flatMap(({ hsmId }) => world.hsms.labelsIn(hsmId))
+    const seed = `key-${keyLabels.length + 1}`
+    const label =
+      (random.chance(0.4) && keyLabels.find((used) => !clusterLabels.includes(used))) || seed
     const isPair = random.chance(0.3)
-    labels.push(label)
-    log.say(
+    keyLabels.push(label)
+    log.add(
       `${owner} makes ${isPair ? 'the pair ' : ''}${label} on ${clusterId}, shared with [${sharedWith}]`,
     )
     world.hsms.makeKey(clusterId, label, { owner, isPair, seed, sharedWith })
   }
 }
 
-/** AWS fails in one Region or in all, mostly for less time than lockstep keeps trying. */
+/** Makes AWS fail in the call's Region or in all, usually for less time than lockstep retries. */
 export function disturbAws({ world, random, log }: Scenario, { region = US }: Call): void {
   const regions = random.chance(0.5) ? [region] : world.settings.regions
   const kind = random.pick(['outage', 'throttling'])
   const seconds = random.pick([2, 8, 8, 60, 240, 400])
-  log.say(`AWS has ${seconds} s of ${kind} in ${regions}`)
+  log.add(`AWS has ${seconds} s of ${kind} in ${regions}`)
   world.cloud.disturb(regions, kind, seconds * 1000)
 }
 
@@ -74,97 +80,105 @@ function changeHsmByHand(scenario: Scenario): void {
   const { name } = random.pick(world.settings.users)
   const place = randomPlace(scenario)
   const password = scenario.inventPassword()
-  log.say(`a person sets ${name} to ${log.nameOf(password)} on ${place}`)
+  log.add(`a person sets ${name} to ${log.aliasOf(password)} on ${place}`)
   world.hsms.setPassword(name, password, place)
   checker.excuse(place)
 }
 
-/** After a leak, a person changes both the HSMs and the secret. */
+/** Changes a password in both a Region's secret and its HSMs, as a person does after a leak. */
 function changeRegionByHand(scenario: Scenario): void {
   const region = overwriteSecret(scenario)
   if (region === null) return
-  scenario.log.say(`a person sets what ${region} published on its HSMs`)
+  scenario.log.add(`a person sets what ${region} published on its HSMs`)
   for (const { user, password } of scenario.world.published(region))
     scenario.world.hsms.setPassword(user.name, password, region)
 }
 
-/** Returns the secret's Region, or null if the family has no secret. */
+/**
+ * Puts another password into a random Region's secret. Returns that Region, or null if the family
+ * has no secret.
+ */
 function overwriteSecret(scenario: Scenario): string | null {
   const { world, layout, random, log, checker } = scenario
   if (layout.secrets === 'none') return null
   const region = random.pick(world.settings.regions)
   const { name } = random.pick(scenario.publishedUsers(region))
-  const password = random.chance(0.3) ? random.pick(checker.handMade) : scenario.inventPassword()
-  log.say(`another tool puts ${name} with ${log.nameOf(password)} into the secret in ${region}`)
+  const password = random.chance(0.3)
+    ? random.pick(checker.manualPasswords)
+    : scenario.inventPassword()
+  log.add(`another tool puts ${name} with ${log.aliasOf(password)} into the secret in ${region}`)
   world.overwriteSecret(region, password, name)
-  checker.intentions.overwritten(region)
+  checker.intent.onSecretOverwritten(region)
   checker.excuse(region)
   return region
 }
 
-function spoilAdminSecret({ world, random, log, checker }: Scenario): void {
+function corruptAdminSecret({ world, random, log, checker }: Scenario): void {
   const region = random.pick(world.settings.regions)
-  log.say(`a person puts a wrong password into the admin's secret in ${region}`)
+  log.add(`a person puts a wrong password into the admin's secret in ${region}`)
   world.cloud.write(region, ADMIN_SECRET, WRONG_ADMIN_PASSWORD.reveal())
-  checker.admins.spoiledAt = world.time.now()
+  checker.admins.secretCorruptedAt = world.time.now()
 }
 
-/** The first HSM keeps its users, because lockstep takes a user that none has for a typo. */
+/**
+ * Locks or deletes a user on an HSM or a cluster. The first HSM keeps its users, because lockstep
+ * assumes a typo if no HSM has a user.
+ */
 function lockOrDeleteUser(scenario: Scenario): void {
   const { world, random, log, checker } = scenario
   const { name } = random.pick(world.settings.users)
   const place = randomPlace(scenario)
   const deletes = random.chance(0.6) && world.hsms.in(place)[0] !== world.hsms.all[0]
-  log.say(`${name} is ${deletes ? 'deleted' : 'locked'} on ${place}`)
+  log.add(`${name} is ${deletes ? 'deleted' : 'locked'} on ${place}`)
   if (deletes) world.hsms.deleteUser(name, place)
   else world.hsms.lock(name, place)
   checker.excuse(place)
 }
 
-/** Applications also start in the middle of a change, and then block it or lock the user. */
+/** Restarts a Region's applications. In the middle of a change, they block it or lock the user. */
 function restartApplications({ world, random, log, checker }: Scenario): void {
   const region = random.pick(world.settings.regions)
   const published = world.published(region)
-  log.say(`applications start in ${region}`)
+  log.add(`applications start in ${region}`)
   if (!world.works(region)) checker.excuse(region)
   world.applications.start(region, published)
 }
 
-/** A client that no hook stops blocks every change of its user. */
+/** Logs in a client that no hook stops, which blocks every change of its user. */
 function startStrayClient(scenario: Scenario): void {
   const { world, log } = scenario
   const place = randomPlace(scenario)
-  log.say(`a client that no hook stops logs in on ${place}`)
+  log.add(`a client that no hook stops logs in on ${place}`)
   world.applications.startStray(place, world.published(world.hsms.in(place)[0]?.region ?? US))
 }
 
-/** A cluster that was restored from an old backup has its keys, but hasn't shared them. */
+/** Unshares all keys of a cluster, as if it had been restored from an old backup. */
 function unshareKeys({ world, layout, random, log, checker }: Scenario): void {
   if (!layout.alternate) return
   const { clusterId } = random.pick(world.hsms.all)
-  log.say(`no key is shared on ${clusterId} anymore`)
+  log.add(`no key is shared on ${clusterId} anymore`)
   world.hsms.shareKeys([], clusterId)
-  checker.switches.unsharedAt.set(clusterId, world.time.now())
+  checker.userSwitches.unsharedAt.set(clusterId, world.time.now())
   checker.excuse(clusterId)
 }
 
 function loseRegion({ world, random, log }: Scenario): void {
   const region = random.pick(world.settings.regions)
-  log.say(`${region} is lost`)
+  log.add(`${region} is lost`)
   world.setLost(region)
 }
 
 function loseHsm({ world, random, log }: Scenario): void {
   const { hsmId } = random.pick(world.hsms.all)
-  log.say(`${hsmId} is cut off`)
+  log.add(`${hsmId} is cut off`)
   world.hsms.setReachable(hsmId, false)
 }
 
-/** The cluster's HSMs keep working meanwhile. */
+/** Makes AWS list a cluster as degraded or being modified. Its HSMs keep working. */
 function changeClusterState({ world, random, log }: Scenario): void {
   const { clusterId } = random.pick(world.hsms.all)
   const state = random.pick(['DEGRADED', 'MODIFY_IN_PROGRESS'])
-  log.say(`${clusterId} is ${state}`)
+  log.add(`${clusterId} is ${state}`)
   world.hsms.clusterStates.set(clusterId, state)
 }
 
@@ -172,7 +186,7 @@ function dropConnections({ world, random, log }: Scenario): void {
   const isUnreachable = random.chance(0.5)
   const share = random.pick([1, 0.5])
   const which = share === 1 ? 'all' : 'some'
-  log.say(`${which} connections to the HSMs are dropped${isUnreachable ? ' without a word' : ''}`)
+  log.add(`${which} connections to the HSMs are dropped${isUnreachable ? ' without a word' : ''}`)
   for (const process of world.processes)
     process.dropConnections(isUnreachable, () => random.chance(share))
 }
@@ -185,16 +199,16 @@ function addHsm(scenario: Scenario): void {
   const { clusterId } = cold ?? random.pick(members)
   const added = world.hsms.add(clusterId, 'CREATE_IN_PROGRESS')
   const readyMs = random.pick([0, 0, 5_000, 300_000])
-  log.say(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
+  log.add(`${added.hsmId} joins ${clusterId}, which takes ${readyMs / 1000} s`)
   checker.excuse(added.hsmId)
-  checker.admins.added(added)
-  checker.starts.added(added)
+  checker.admins.onHsmAdded(added)
+  checker.coldStarts.onHsmAdded(added)
   world.time.after(readyMs, () => activate(scenario, added))
   const replaced = random.pick(world.hsms.in(clusterId))
   // The new HSM may miss a change of the admins, and then have to be deleted too.
   const [kept] = world.hsms.in(scenario.layout.secondAdmin ? clusterId : undefined)
   if (replaced === added || replaced === kept || random.chance(0.5)) return
-  log.say(`${replaced.hsmId} is deleted`)
+  log.add(`${replaced.hsmId} is deleted`)
   world.hsms.remove(replaced.hsmId)
 }
 

@@ -1,23 +1,28 @@
-// What lockstep leaves to the owners of keys. They do it only when a screen asks for it.
+// Simulates the work that lockstep leaves to the owners of keys. They do it only when a screen asks
+// for it.
 
 import type { Step } from '../../src/core/errors/step.js'
 import { stepText } from '../assertions/screens.js'
-import { isTwin, keysSeenBy, namesWithPassword } from './keys.js'
+import { isTwin, keysSeenBy, namesWithPassword } from './key-checker.js'
 import type { Scenario } from './scenario.js'
 
 /** Does what a step asks of a key's owner, and tells whether that has changed a key. */
-export function helpWithKeys(scenario: Scenario, step: Step | null): boolean {
+export function actAsKeyOwner(scenario: Scenario, step: Step | null): boolean {
   const text = stepText(step)
-  const said = scenario.log.lines.length
+  const linesBefore = scenario.log.lines.length
   const asksToCompare = text.includes('Compare the keys')
   if (asksToCompare) copyByHand(scenario)
-  // A key that only its owner sees looks like a missing one, if lockstep can't log in as that owner.
+  // A key that only its owner sees looks like a missing one, if lockstep can't log in as that
+  // owner.
   if (asksToCompare || /share (them|the keys) in/i.test(text)) shareByHand(scenario)
   if (text.includes('"users list"')) restoreUsers(scenario)
-  return scenario.log.lines.length > said
+  return scenario.log.lines.length > linesBefore
 }
 
-/** Exception "partial-key": a key that only some HSMs of a cluster have is left to AWS, which copies it. */
+/**
+ * Copies each key to all HSMs of its cluster, as AWS does.
+ * Exception "partial-key": lockstep leaves a key that only some HSMs of a cluster have to AWS.
+ */
 export function synchronizeClusters({ world }: Scenario): void {
   for (const { hsm, clusterId } of world.hsms.all) {
     const keys = world.hsms.in(clusterId).flatMap((sibling) => [...sibling.hsm.keys.values()])
@@ -25,33 +30,39 @@ export function synchronizeClusters({ world }: Scenario): void {
   }
 }
 
-/** A person copies a user to the HSMs that lack it, from another HSM. */
+/** Copies each user to the HSMs that lack it, as a person would. */
 function restoreUsers({ world, checker, log }: Scenario): void {
   for (const { name } of world.settings.users) {
     const user = world.hsms.all.map(({ hsm }) => hsm.findByName(name)).find(Boolean)
     for (const { hsm, hsmId } of world.hsms.all) {
       if (user === undefined || hsm.findByName(name)) continue
-      log.say(`a person copies ${name} to ${hsmId}`)
+      log.add(`a person copies ${name} to ${hsmId}`)
       hsm.put({ ...user, id: hsm.nextId() })
       checker.excuse(hsmId)
     }
   }
 }
 
-/** lockstep shares only the published user's keys, so a person shares those that this user can't see. */
+/**
+ * Shares with the published user each key that it can't see. A person has to do that, since
+ * lockstep shares only the published user's keys.
+ */
 function shareByHand({ world, log }: Scenario): void {
   for (const placed of world.hsms.all) {
     const names = world.published(placed.region).map(({ user }) => user.name)
-    const seen = keysSeenBy(names, placed)
+    const visibleKeys = keysSeenBy(names, placed)
     for (const key of placed.hsm.keys.values()) {
-      if (seen.includes(key)) continue
-      log.say(`a person shares ${key.reference} with ${names} on ${placed.hsmId}`)
+      if (visibleKeys.includes(key)) continue
+      log.add(`a person shares ${key.reference} with ${names} on ${placed.hsmId}`)
       placed.hsm.keys.set(key.reference, { ...key, sharedWith: names })
     }
   }
 }
 
-/** A person keeps one of two keys with the same label, and copies those whose owner lockstep can't be. */
+/**
+ * Keeps one of two keys with the same label, and copies the keys for whose owner lockstep has no
+ * password, as a person would.
+ */
 function copyByHand({ world, log }: Scenario): void {
   const { all } = world.hsms
   const keys = all.flatMap(({ hsm }) => [...hsm.keys.values()])
@@ -62,7 +73,7 @@ function copyByHand({ world, log }: Scenario): void {
     for (const { hsm, hsmId } of all) {
       for (const { reference } of twins) hsm.keys.delete(reference)
       if (hsm.keys.has(key.reference)) continue
-      log.say(`a person copies ${key.reference} to ${hsmId}`)
+      log.add(`a person copies ${key.reference} to ${hsmId}`)
       hsm.keys.set(key.reference, key)
     }
   }

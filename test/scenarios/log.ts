@@ -4,7 +4,7 @@ import { ADMIN_STATE, FIRST_PASSWORD, STATE } from '../world/layout.js'
 import { BEGINNING } from '../world/virtual-time.js'
 import type { World } from '../world/world.js'
 
-/** A scenario as a person reads it. Passwords and generations appear as `p1` and `g1`. */
+/** The readable log of a scenario. Passwords and generations appear as `p1` and `g1`. */
 export class Log {
   readonly lines: string[] = []
   readonly #passwords = [FIRST_PASSWORD.reveal()]
@@ -13,28 +13,28 @@ export class Log {
   constructor(private readonly world: World) {}
 
   /** Adds a line with the seconds since the scenario began. */
-  say(text: string): void {
+  add(text: string): void {
     const seconds = (this.world.time.now() - BEGINNING) / 1000
     this.lines.push(`${seconds.toFixed(2).padStart(8)}  ${text}`)
   }
 
   /** Adds a call that has arrived, unless it only reads. */
-  arrived(call: Call): void {
+  addCall(call: Call): void {
     if (/^(Get|Describe|list|open|quorum|ping)/.test(call.name)) return
     const { region = '', secret } = call
     const isState = secret === STATE || secret === ADMIN_STATE
     const state = isState ? ` (${this.#formatState(region, secret)})` : ''
-    this.say(`    run ${call.pid}: ${this.formatCall(call)}: ${call.outcome ?? 'lost'}${state}`)
+    this.add(`    run ${call.pid}: ${this.formatCall(call)}: ${call.outcome ?? 'lost'}${state}`)
   }
 
-  /** For example `login app_crypto p2 eu-west-1 hsm-bbbbbbbbbbc`. */
+  /** Formats a call, such as `login app_crypto p2 eu-west-1 hsm-bbbbbbbbbbc`. */
   formatCall({ name, user, password, key, secret, region, hsmIds }: Call): string {
-    const words = [name, user, password && this.nameOf(password), key, secret, region, hsmIds]
+    const words = [name, user, password && this.aliasOf(password), key, secret, region, hsmIds]
     return words.filter((word) => word !== undefined).join(' ')
   }
 
-  /** Returns what stands for a password. */
-  nameOf(password: Secret): string {
+  /** Returns the alias under which a password appears in the log, such as `p2`. */
+  aliasOf(password: Secret): string {
     return `p${numberIn(this.#passwords, password.reveal())}`
   }
 
@@ -56,7 +56,8 @@ export class Log {
   }
 }
 
-function numberIn(seen: string[], value: string): number {
-  if (!seen.includes(value)) seen.push(value)
-  return seen.indexOf(value) + 1
+/** Returns a value's position in a list, counted from 1. A new value is appended first. */
+function numberIn(values: string[], value: string): number {
+  if (!values.includes(value)) values.push(value)
+  return values.indexOf(value) + 1
 }

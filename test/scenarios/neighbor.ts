@@ -11,7 +11,7 @@ import type { Process } from '../world/process.js'
 import { MAX_READ_LAG_MS, World } from '../world/world.js'
 import type { Random } from './random.js'
 
-/** What a command has around it in a scenario. */
+/** The parts of a `Scenario` that are needed to run a command. */
 export interface ScenarioContext {
   readonly world: World
   readonly random: Random
@@ -19,9 +19,11 @@ export interface ScenarioContext {
 }
 
 /**
- * Runs a job with `--all` on the scenario's family and a neighbor, which takes turns with it. Promise 9:
- * once either is left stopped or was taken over, the job stops nothing that works in the other.
- * @returns the result of the scenario's family, whose error is thrown
+ * Runs a job with `--all` on the scenario's family and a second family, the neighbor. It checks
+ * promise 9: once either is left stopped or was taken over, the job stops nothing that works in the
+ * other.
+ * @returns the result of the scenario's family
+ * @throws {LockstepError} that family's error, if it has failed without a result
  */
 export async function rotateWithNeighbor(
   { world, random, checker }: ScenarioContext,
@@ -29,7 +31,7 @@ export async function rotateWithNeighbor(
   request: AllRequest & { skip: Skip; neighbor?: 'before' | 'after' | undefined },
 ): Promise<ChangeResult> {
   const { pid } = family.clock as Process
-  const [neighbor, other] = await openNeighbor(world)
+  const [neighbor, neighborFamily] = await openNeighbor(world)
   const isBroken = request.neighbor === 'before' && random.chance(0.5)
   if (isBroken) neighbor.calls.at({ name: 'after-change' }, 'partial', 'always')
   const wasStopped = stoppedRegions(world)
@@ -41,7 +43,7 @@ export async function rotateWithNeighbor(
   }
   const names = [family.settings.name, 'neighbor']
   if (request.neighbor === 'before') names.reverse()
-  const open = async (name: string) => (name === 'neighbor' ? other : family)
+  const open = async (name: string) => (name === 'neighbor' ? neighborFamily : family)
   const families = await Families.open(names, open, request.skip)
   const results = await rotateAll(families, { due: true, confirm: request.confirm, onEnd })
 
@@ -49,23 +51,28 @@ export async function rotateWithNeighbor(
     checker.fail(9, `run ${pid} stops another family, although this one is stopped or taken over`)
   const stops = world.calls.matching({ pid, name: 'before-change' })
   const working = stops.find(({ region = '' }) => !wasStopped.includes(region))
-  const isAlone = world.processes.every((one) => one.pid === pid || one.state !== 'running')
+  const isAlone = world.processes.every(
+    (process) => process.pid === pid || process.state !== 'running',
+  )
   if (stoppedRegions(neighbor).length > 0 && working && isAlone)
     checker.fail(9, `run ${pid} stops ${working.region}, although another family is stopped`)
 
-  const result = results.find((one) => one.family === family.settings.name)
+  const result = results.find((candidate) => candidate.family === family.settings.name)
   if (result && 'status' in result) return result
   throw result?.error ?? new LockstepError('SETTINGS_INVALID', 'the family has no "every"')
 }
 
-/** Its cluster has the ID of the scenario's source, but lives in a world of its own. */
+/**
+ * Creates the second family in a world of its own. Its cluster has the ID of the scenario's source,
+ * so the two families take turns.
+ */
 async function openNeighbor(world: World): Promise<[World, FamilyContext]> {
   const clusters = [{ region: US, hsms: 1, certificate: 'absent' as const }]
   const settings = { name: 'neighbor', everyMs: world.settings.everyMs }
   const neighbor = new World({ clusters, hooks: true, settings }, world.time)
   // The run never ends, so that its calls keep working.
   const family = new Promise<FamilyContext>((resolve) =>
-    neighbor.start((own) => new Promise(() => resolve(own))),
+    neighbor.start((context) => new Promise(() => resolve(context))),
   )
   return [neighbor, await family]
 }
@@ -75,7 +82,9 @@ function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult):
   if (result.error?.message.includes('has taken over')) return true
   const calls = world.calls.matching({ pid })
   const hasReadAll = calls.every((call) => isHook(call) || (call.isAnswered && !call.fault))
-  const isAlone = world.processes.every((one) => one.pid === pid || one.state !== 'running')
+  const isAlone = world.processes.every(
+    (process) => process.pid === pid || process.state !== 'running',
+  )
   // Exception "just-ended": for a few seconds after a run, a job may still read its lease.
   const since = (calls[0]?.sentAt ?? 0) - MAX_READ_LAG_MS
   const hasJustEnded = world.calls.all.some((call) => call.pid !== pid && call.sentAt >= since)
@@ -88,10 +97,12 @@ function isStoppedOrTakenOver(world: World, pid: number, result: CommandResult):
   return hasReadAll && isAlone && leftStopped.length > 0
 }
 
-/** A job leaves the lost Regions out, so it doesn't matter whether those are stopped. */
+/** Returns the Regions that are marked as stopped, except the lost ones, which a job leaves out. */
 function stoppedRegions(world: World): string[] {
   const { regions } = world.settings
   const outages = regions.flatMap((region) => world.state(region)?.outages ?? [])
   const lost = outages.flatMap(({ lost, ended }) => (ended === null ? lost : []))
-  return regions.filter((one) => world.state(one)?.changing?.stopped && !lost.includes(one))
+  return regions.filter(
+    (region) => world.state(region)?.changing?.stopped && !lost.includes(region),
+  )
 }

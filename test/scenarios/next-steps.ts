@@ -8,17 +8,26 @@ import { includesCredential } from '../../src/family/secrets/credentials.js'
 import { hasPassword } from '../../src/simulator/hsm/user.js'
 import { again, stepText, textOf } from '../assertions/screens.js'
 import type { Claims, CommandLine } from './commands.js'
-import { helpWithKeys } from './key-owners.js'
-import { attempt, currentCredentials, isRefusalHidden } from './recovery.js'
+import { actAsKeyOwner } from './key-owners.js'
+import { currentCredentials, isRefusalHidden, runOnce } from './recovery.js'
 import type { Scenario } from './scenario.js'
 
-/** A refused admin, another run's lease and a paused rotation together take this many. */
+/**
+ * The limit for ordinary steps. A refused admin, another run's lease and a paused rotation together
+ * take this many.
+ */
 const MAX_STEPS = 6
 
-/** A failback may need the current password, two takeovers, and two tries to get past a key. */
+/**
+ * The limit for failbacks. A failback may need the current password, two takeovers, and two tries
+ * to get past a key.
+ */
 const MAX_FAILBACKS = 6
 
-/** A cold Region's start, a sync, and a command after a key's owner has helped count separately. */
+/**
+ * The limit for the steps that count separately: a cold Region's start, a sync, and a command after
+ * a key's owner has helped.
+ */
 const MAX_EXTRA_STEPS = 3
 
 const COMMANDS: Record<string, CommandLine['command']> = {
@@ -34,7 +43,7 @@ const COMMANDS: Record<string, CommandLine['command']> = {
 }
 
 /** A command that a screen has suggested, and that the person pastes. */
-interface Pasted {
+interface PastedCommand {
   readonly line: CommandLine
   /** Whether a key's owner has just done what the screen asked for. */
   readonly isAfterHelp?: boolean
@@ -47,76 +56,89 @@ interface Screen {
 }
 
 /**
- * Promise 10: once the faults are gone, a person pastes the next step of the last command or of
- * `check`, until the family is ready. No step may do harm that its command's plan hasn't named.
+ * Runs the suggested next step, of the last command or of `check`, until the family is ready
+ * (promise 10). No step may do harm that its plan hasn't named. Call it once the faults are gone.
  */
 export async function followNextSteps(scenario: Scenario): Promise<void> {
   const { checker, random } = scenario
   let screen = random.chance(0.7) ? lastScreen(scenario) : null
-  const left = { usual: MAX_STEPS, failback: MAX_FAILBACKS, extra: MAX_EXTRA_STEPS }
-  let taken = 0
+  const stepsLeft = { usual: MAX_STEPS, failback: MAX_FAILBACKS, extra: MAX_EXTRA_STEPS }
+  let stepsTaken = 0
   while (checker.violation === null) {
-    const step = (screen && chooseStep(scenario, screen)) ?? (await stepOfCheck(scenario))
+    const step = (screen && chooseStep(scenario, screen)) ?? (await runCheckForStep(scenario))
     if (step === null) return
-    if (--left[allowanceFor(step)] < 0)
-      return checker.fail(10, `${taken} steps don't make the family ready`)
-    taken += 1
-    screen = { next: nextOf(await takeStep(scenario, step)), after: step.line }
+    if (--stepsLeft[budgetFor(step)] < 0)
+      return checker.fail(10, `${stepsTaken} steps don't make the family ready`)
+    stepsTaken += 1
+    screen = { next: nextStepOf(await takeStep(scenario, step)), after: step.line }
   }
 }
 
-function allowanceFor({ isAfterHelp, line }: Pasted): 'usual' | 'failback' | 'extra' {
+function budgetFor({ isAfterHelp, line }: PastedCommand): 'usual' | 'failback' | 'extra' {
   if (isAfterHelp || line.command === 'sync' || line.start?.length) return 'extra'
   return line.command === 'failback' ? 'failback' : 'usual'
 }
 
-/** Returns null if the family is ready, and has been rotated. */
-async function stepOfCheck(scenario: Scenario): Promise<Pasted | null> {
+/**
+ * Runs `check`, and returns the command that it suggests. Returns null if there is none to follow,
+ * which is a violation unless the family is ready or a refusal is hidden.
+ */
+async function runCheckForStep(scenario: Scenario): Promise<PastedCommand | null> {
   const after = { command: 'check', skip: [] } as const
-  const check = await attempt(scenario, after)
+  const check = await runOnce(scenario, after)
   if (check === null || isRefusalHidden(scenario)) return null
-  const step = chooseStep(scenario, { next: nextOf(check), after })
+  const step = chooseStep(scenario, { next: nextStepOf(check), after })
   const isReady = !(check instanceof Error) && check.summary === 'ready'
   if (step === null && !isReady)
     scenario.checker.fail(10, "the family isn't ready, and check has no step")
   return step
 }
 
-/** The last command's step may be outdated by now. That must do no harm, since its plan isn't. */
+/**
+ * Returns the last command's screen, or null if it has none. Its step may be outdated by now.
+ * Following it must still do no harm, since the suggested command makes a fresh plan.
+ */
 function lastScreen({ runs }: Scenario): Screen | null {
   const run = runs.at(-1)
   const end = run?.process.end
   if (run === undefined || !end || 'error' in end) return null
-  return { next: nextOf(end.value), after: run.line }
+  return { next: nextStepOf(end.value), after: run.line }
 }
 
-function nextOf(result: Claims | Error | null): Step | null {
+function nextStepOf(result: Claims | Error | null): Step | null {
   if (result instanceof LockstepError) return result.remedy
   return result === null || result instanceof Error ? null : result.next
 }
 
-/** Of two commands, a person mostly pastes the first, but seldom one whose condition is false. */
-function chooseStep(scenario: Scenario, { next, after }: Screen): Pasted | null {
+/**
+ * Chooses the command that a person pastes from a screen, or returns null. Of two commands, that is
+ * usually the first, and seldom one whose condition is false.
+ */
+function chooseStep(scenario: Scenario, { next, after }: Screen): PastedCommand | null {
   const { checker, random, log } = scenario
-  for (const row of stepText(next).split('\n')) log.say(`    | ${row}`)
-  const isAfterHelp = helpWithKeys(scenario, next)
+  for (const row of stepText(next).split('\n')) log.add(`    | ${row}`)
+  const isAfterHelp = actAsKeyOwner(scenario, next)
   if (next?.alternative?.alternative) checker.fail(10, 'a step has more than two commands')
   const choices = [next ?? [], next?.alternative ?? []].flat()
-  const steps = choices.flatMap(({ instruction, command }): Pasted | [] => {
+  const steps = choices.flatMap(({ instruction, command }): PastedCommand | [] => {
     const line = command instanceof LockstepCommand ? toCommandLine(scenario, command, after) : null
     const isFalse =
       (instruction.includes('If you have lost') && random.chance(0.7)) ||
       (instruction.includes('If you have changed') &&
-        findByHand(scenario).length === 0 &&
+        findManualCredentials(scenario).length === 0 &&
         choices.length > 1)
     return line === null || isFalse || isFutile(scenario, line, after) ? [] : { line, isAfterHelp }
   })
   return (random.chance(0.7) ? steps[0] : steps.at(-1)) ?? null
 }
 
-/** Tells whether the person has seen that a command can't help, and takes the other one or runs `check`. */
+/**
+ * Tells whether the person has seen that a command can't help. They then take the alternative, or
+ * run `check`.
+ */
 function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boolean {
-  // Exception "owner-returns-later": the owner gets its password only in another returning Region's stage.
+  // Exception "owner-returns-later": the owner gets its password only in another returning Region's
+  // stage.
   if (line.command === 'rotate' && last.command === 'failback') {
     const run = scenario.runs.at(-1)
     const isAskedAgain = scenario.runs.slice(-4).some(({ command }) => command === 'rotate')
@@ -127,12 +149,15 @@ function isFutile(scenario: Scenario, line: CommandLine, last: CommandLine): boo
   const { backupRegions } = scenario.world.settings
   if (backupRegions.some(({ region }) => last.start?.includes(region))) return true
   // Exception "stranded-hsm": the next HSM would lack the admin's password too.
-  if (line.start?.length && scenario.checker.admins.hasHadStray) return true
+  if (line.start?.length && scenario.checker.admins.hasHadOutdatedHsm) return true
   // Exception "hidden-refusal": only a repair fixes that.
   return isRefusalHidden(scenario)
 }
 
-/** Returns null for a command that isn't one of `COMMANDS`, or needs a password that the person lacks. */
+/**
+ * Converts a suggested command into a command line. Returns null for a command that isn't one of
+ * `COMMANDS`, or needs a password that the person lacks.
+ */
 function toCommandLine(
   scenario: Scenario,
   { name, flags }: LockstepCommand,
@@ -146,9 +171,11 @@ function toCommandLine(
   const base: CommandLine | undefined =
     name === again().name ? last : command && { command, skip: [] }
   const adminPasswords = valuesOf('admin-password')
-  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error
+  // names.
   const wasStranded =
-    scenario.checker.admins.hasHadStray && adminPasswords.some((one) => one.startsWith('cluster-'))
+    scenario.checker.admins.hasHadOutdatedHsm &&
+    adminPasswords.some((value) => value.startsWith('cluster-'))
   if (base === undefined || (adminPasswords.length > 0 && !wasStranded)) return null
   const line: CommandLine = {
     ...base,
@@ -166,11 +193,14 @@ function toCommandLine(
     wrongAdmin: false,
     declinesKeys: false,
   }
-  return withTyped(scenario, line, valuesOf('current-password'), valuesOf('new-password'))
+  return withTypedPasswords(scenario, line, valuesOf('current-password'), valuesOf('new-password'))
 }
 
-/** Adds the passwords that a person types for two flags' values. Returns null if the person lacks one. */
-function withTyped(
+/**
+ * Adds the passwords that a person types for `--current-password` and `--new-password`. Returns
+ * null if the person lacks one.
+ */
+function withTypedPasswords(
   scenario: Scenario,
   line: CommandLine,
   currentSources: readonly string[],
@@ -179,7 +209,11 @@ function withTyped(
   const published = scenario.world.settings.regions.flatMap((region) =>
     scenario.world.published(region),
   )
-  const known = [...findByHand(scenario), ...currentCredentials(scenario, line), ...published]
+  const known = [
+    ...findManualCredentials(scenario),
+    ...currentCredentials(scenario, line),
+    ...published,
+  ]
   function typedFor(source: string): Credential | undefined {
     const name = /^(\w+)=/.exec(source)?.[1]
     return known.find(({ user }) => name === undefined || user.name === name)
@@ -199,18 +233,21 @@ function withTyped(
 }
 
 /** Runs a step, and compares what it has done with what the plans on the screen have said. */
-async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | Error | null> {
+async function takeStep(
+  scenario: Scenario,
+  { line }: PastedCommand,
+): Promise<Claims | Error | null> {
   const { world, checker, runs } = scenario
   const working = world.settings.regions
     .filter((region) => world.works(region) && !world.state(region)?.changing?.stopped)
     .map((region) => ({ region, published: world.published(region) }))
-  const byHand = findByHand(scenario)
+  const manualCredentials = findManualCredentials(scenario)
   const [hooksBefore, runsBefore] = [world.hooks.length, runs.length]
   // A step has no --yes, which during an outage wouldn't be enough for a change.
-  const isAsked = checker.failovers.isOpen && line.command !== 'failback'
-  const result = await attempt(scenario, isAsked ? { ...line, answersAfterMs: 0 } : line)
+  const isAsked = checker.failovers.hasOpenOutage && line.command !== 'failback'
+  const result = await runOnce(scenario, isAsked ? { ...line, answersAfterMs: 0 } : line)
   const plans = runs[runsBefore]?.plans ?? []
-  const said = plans.map((plan) => textOf(renderPlan(plan))).join('\n')
+  const planText = plans.map((plan) => textOf(renderPlan(plan))).join('\n')
 
   for (const { region, published } of working) {
     const isStopped =
@@ -218,14 +255,14 @@ async function takeStep(scenario: Scenario, { line }: Pasted): Promise<Claims | 
       published.some(({ user, password }) => !world.hsms.accept(user.name, password, region))
     // The plan of `--start` says to keep that Region's applications stopped.
     if (line.start?.includes(region)) continue
-    if (isStopped && !new RegExp(`^ *\\d+ +${region} .* (stop|you must stop)`, 'm').test(said))
+    if (isStopped && !new RegExp(`^ *\\d+ +${region} .* (stop|you must stop)`, 'm').test(planText))
       checker.fail(10, `a step stops ${region}, which works, and its plan hasn't said so`)
   }
   const typed = [...(line.current ?? []), ...(line.next ?? [])]
-  const lost = byHand.find(
-    (credential) => !includesCredential(typed, credential) && !isAt(scenario, credential),
+  const lost = manualCredentials.find(
+    (credential) => !includesCredential(typed, credential) && !isInPlace(scenario, credential),
   )
-  if (lost && !/Rotate the password of|Replaces +any password set by hand/.test(said))
+  if (lost && !/Rotate the password of|Replaces +any password set by hand/.test(planText))
     checker.fail(
       10,
       `a step replaces a person's password in ${lost.place}, and its plan hasn't said so`,
@@ -239,12 +276,15 @@ interface PlacedCredential extends Credential {
 }
 
 /** Finds the passwords that people have set and no state has. Those in a secret come first. */
-function findByHand(scenario: Scenario): PlacedCredential[] {
+function findManualCredentials(scenario: Scenario): PlacedCredential[] {
   const { world, checker } = scenario
   const { regions, users, alternate } = world.settings
   const stored = JSON.stringify(regions.map((region) => world.state(region)?.generations))
-  const passwords = checker.handMade.slice(1).filter((one) => !stored.includes(`"${one.reveal()}"`))
-  // Exception "inactive-user": a rotation replaces the inactive user's password, even if a person has set it.
+  const passwords = checker.manualPasswords
+    .slice(1)
+    .filter((password) => !stored.includes(`"${password.reveal()}"`))
+  // Exception "inactive-user": a rotation replaces the inactive user's password, even if a person
+  // has set it.
   const places = [
     ...regions.map((place) => ({ place, users })),
     ...world.hsms.all.map(({ hsmId, region }) => ({
@@ -256,14 +296,15 @@ function findByHand(scenario: Scenario): PlacedCredential[] {
     .flatMap(({ place, users }) =>
       users.flatMap((user) => passwords.map((password) => ({ place, user, password }))),
     )
-    .filter((credential) => isAt(scenario, credential))
+    .filter((credential) => isInPlace(scenario, credential))
 }
 
-function isAt({ world }: Scenario, { place, user, password }: PlacedCredential): boolean {
+/** Tells whether the HSM or the secret that `place` names has this credential now. */
+function isInPlace({ world }: Scenario, { place, user, password }: PlacedCredential): boolean {
   if (!place.startsWith('hsm-'))
     return world
       .published(place)
-      .some((one) => one.user.name === user.name && one.password.equals(password))
+      .some((published) => published.user.name === user.name && published.password.equals(password))
   const row = world.hsms.in(place)[0]?.hsm.findByName(user.name)
   return row !== undefined && hasPassword(row, password.reveal())
 }

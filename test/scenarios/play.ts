@@ -3,32 +3,44 @@ import type { ClusterSettings } from '../../src/family/settings/settings.js'
 import { type Call, type CallPattern, FAULTS, type Fault, isHook } from '../world/calls.js'
 import { ADMIN_SECRET, ADMIN_STATE, STATE, US } from '../world/layout.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/world.js'
+import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import type { CommandLine, StartedCommand } from './commands.js'
 import { disturbAws, makeKeys, WORLD_FAULTS } from './faults.js'
 import { findLeak } from './leaks.js'
 import { followNextSteps } from './next-steps.js'
 import { endFaults, recover } from './recovery.js'
 import { Scenario } from './scenario.js'
-import { EVERY_MS } from './schedule.js'
-import { MAX_CREATE_LAG_MS } from './starts.js'
+import { EVERY_MS } from './schedule-checker.js'
 import type { Violation } from './violation.js'
 
-/** Most scenarios are short, because those find as much in less time, and are easier to read. */
-const SCENES = [1, 1, 1, 2, 2, 2, 3, 6]
+/**
+ * The choices for a scenario's number of rounds. Most scenarios are short, because those find as
+ * much in less time, and are easier to read.
+ */
+const ROUND_COUNTS = [1, 1, 1, 2, 2, 2, 3, 6]
 
-/** Pauses end before or after a stale read, an in-flight write and a lease. */
+/**
+ * The choices for a pause. They end before or after a stale read, an in-flight write and a lease.
+ */
 const PAUSES_MS = [0, 1000, 6000, 6000, 30_000, 120_000, 20 * 60_000]
 
-/** A job comes at once, after a lease has ended, just before a rotation is due, or after that. */
+/**
+ * The choices for the time until the next job. A job comes at once, after a lease has ended, just
+ * before a rotation is due, or after that.
+ */
 const JOB_PAUSES_MS = [0, 30 * 60_000, 30 * 60_000, 0.95 * EVERY_MS, EVERY_MS, 3 * EVERY_MS]
 
-/** Signers answer at once, after an in-flight write, around the end of a token, or after lockstep gives up. */
+/**
+ * The choices for a signer's delay. Signers answer at once, after an in-flight write, around the
+ * end of a token, or after lockstep gives up.
+ */
 const SIGNING_MS = [0, 0, 0, 20_000, 200_000, 200_000, 583_000, 700_000, 3_600_000]
 
-type Moments = readonly (readonly [CallPattern, number])[]
+/** The calls at which a fault may be injected, each with about how often a command makes it. */
+type FaultPoints = readonly (readonly [CallPattern, number])[]
 
-/** The calls at which trouble strikes, each with about how many of them a rotation makes. */
-const MOMENTS: Moments = [
+/** The fault points of a rotation, and of each command that has no list of its own. */
+const DEFAULT_FAULT_POINTS: FaultPoints = [
   [{}, 130],
   [{ name: 'PutSecretValue' }, 22],
   [{ name: 'PutSecretValue', secret: STATE }, 17],
@@ -39,7 +51,7 @@ const MOMENTS: Moments = [
   [{ name: 'before-change' }, 3],
   [{ name: 'after-change' }, 3],
 ]
-const ADMIN_MOMENTS: Moments = [
+const ADMIN_FAULT_POINTS: FaultPoints = [
   [{}, 150],
   [{ name: 'PutSecretValue', secret: ADMIN_STATE }, 20],
   [{ name: 'PutSecretValue', secret: ADMIN_SECRET }, 5],
@@ -48,7 +60,7 @@ const ADMIN_MOMENTS: Moments = [
   [{ name: 'setPassword' }, 8],
   [{ name: 'createUser' }, 2],
 ]
-const SYNC_MOMENTS: Moments = [
+const SYNC_FAULT_POINTS: FaultPoints = [
   [{}, 40],
   [{ name: 'login' }, 6],
   [{ name: 'listKeys' }, 5],
@@ -56,7 +68,7 @@ const SYNC_MOMENTS: Moments = [
   [{ name: 'replicateKey' }, 2],
   [{ name: 'replicateKey' }, 3],
 ]
-const FAILBACK_MOMENTS: Moments = [
+const FAILBACK_FAULT_POINTS: FaultPoints = [
   [{}, 80],
   [{ name: 'PutSecretValue', secret: STATE }, 12],
   [{ name: 'PutSecretValue', secret: STATE }, 8],
@@ -66,24 +78,24 @@ const FAILBACK_MOMENTS: Moments = [
   [{ name: 'replicateKey' }, 2],
   [{ name: 'after-change' }, 1],
 ]
-const START_MOMENTS: Moments = [
+const START_FAULT_POINTS: FaultPoints = [
   [{ name: 'CreateHsm' }, 2],
   [{ name: 'CreateHsm' }, 2],
   [{ name: 'DescribeClusters' }, 4],
   [{ name: 'DescribeClusters' }, 25],
 ]
-const SHARING_MOMENTS: Moments = [[{ name: 'shareKey' }, 2]]
-const SIGNING_MOMENTS: Moments = [
+const SHARING_FAULT_POINTS: FaultPoints = [[{ name: 'shareKey' }, 2]]
+const SIGNING_FAULT_POINTS: FaultPoints = [
   [{ name: 'requestApproval' }, 3],
   [{ name: 'sign' }, 3],
   [{ name: 'sign' }, 8],
   [{ name: 'approve' }, 3],
 ]
 
-const OWN_MOMENTS: Partial<Record<CommandLine['command'], Moments>> = {
-  admin: ADMIN_MOMENTS,
-  sync: SYNC_MOMENTS,
-  failback: FAILBACK_MOMENTS,
+const FAULT_POINTS_BY_COMMAND: Partial<Record<CommandLine['command'], FaultPoints>> = {
+  admin: ADMIN_FAULT_POINTS,
+  sync: SYNC_FAULT_POINTS,
+  failback: FAILBACK_FAULT_POINTS,
 }
 
 /** A scenario that has been played. `violation` is null if it has kept all promises. */
@@ -91,20 +103,29 @@ export interface PlayedScenario {
   readonly violation: Violation | null
   readonly lines: readonly string[]
   /** The exceptions to promise 9 that it has needed. */
-  readonly excused: readonly string[]
+  readonly usedExceptions: readonly string[]
 }
 
 /** The two ways in which a person recovers from a scenario's trouble. */
-const ENDINGS = { repair: recover, advice: followNextSteps }
+const RECOVERIES = { repair: recover, advice: followNextSteps }
 
-/** Plays a scenario with each of its endings, and stops at the first that breaks a promise. */
+/**
+ * Plays a seed's scenario once with each of the `RECOVERIES`. Returns the first play that breaks a
+ * promise, or else the last.
+ */
 export async function playScenario(seed: number): Promise<PlayedScenario> {
-  const first = await playWithEnding(seed, 'repair')
-  return first.violation === null ? playWithEnding(seed, 'advice') : first
+  const first = await playWithRecovery(seed, 'repair')
+  return first.violation === null ? playWithRecovery(seed, 'advice') : first
 }
 
-/** Plays random commands and faults, and then recovers from them. A seed always gives the same scenario. */
-async function playWithEnding(seed: number, ending: keyof typeof ENDINGS): Promise<PlayedScenario> {
+/**
+ * Plays random commands and faults, and then recovers from them. A seed always gives the same
+ * scenario.
+ */
+async function playWithRecovery(
+  seed: number,
+  recovery: keyof typeof RECOVERIES,
+): Promise<PlayedScenario> {
   const scenario = new Scenario(seed)
   const { world, random, checker, log } = scenario
   const hasJobs = world.settings.everyMs !== undefined
@@ -112,45 +133,50 @@ async function playWithEnding(seed: number, ending: keyof typeof ENDINGS): Promi
     await scenario.start({ command: 'rotate', skip: [] }).process.stopped()
   if (hasJobs) await world.time.pass(EVERY_MS)
   if (random.chance(0.7)) world.signingMs = () => random.pick(SIGNING_MS)
-  for (let left = random.pick(SCENES); left > 0 && checker.violation === null; left--)
-    await playScene(scenario)
+  for (let rounds = random.pick(ROUND_COUNTS); rounds > 0 && checker.violation === null; rounds--)
+    await playRound(scenario)
   if (checker.violation === null) await endFaults(scenario)
-  if (checker.violation === null) await ENDINGS[ending](scenario)
+  if (checker.violation === null) await RECOVERIES[recovery](scenario)
   const leak = findLeak(world)
   if (leak !== null) checker.fail(7, leak)
-  return { violation: checker.violation, lines: log.lines, excused: checker.restarts.excused }
+  return {
+    violation: checker.violation,
+    lines: log.lines,
+    usedExceptions: checker.restarts.usedExceptions,
+  }
 }
 
-async function playScene(scenario: Scenario): Promise<void> {
+/** Plays one round: a pause, perhaps a change to the world, and some commands with faults. */
+async function playRound(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   await world.time.pass(random.pick(PAUSES_MS))
   if (random.chance(0.4)) random.pick(WORLD_FAULTS)(scenario)
   if (random.chance(0.25)) await makeAndSyncKeys(scenario)
-  if (scenario.findStartable() && random.chance(0.15)) await startTwice(scenario)
+  if (scenario.findStartableCluster() && random.chance(0.15)) await startTwice(scenario)
   if (random.chance(world.settings.everyMs ? 0.4 : 0.15)) await playOutage(scenario)
   else if (random.chance(0.03)) await retryJob(scenario)
-  else if (random.chance(0.12)) await overtake(scenario)
-  else if (scenario.layout.quorum && random.chance(0.25)) await overtakeSigning(scenario)
+  else if (random.chance(0.12)) await takeOverSuspendedRun(scenario)
+  else if (scenario.layout.quorum && random.chance(0.25)) await takeOverWhileSigning(scenario)
   else await runWithFaults(scenario)
   if (random.chance(0.25)) await failOverAtOnce(scenario)
   if (world.settings.everyMs) await runJobs(scenario)
   else if (random.chance(0.15)) await failOverToCold(scenario)
 }
 
-/** Runs a command until it ends, is killed or is suspended. */
+/** Runs a command with random faults, until it ends, is killed or is suspended. */
 async function runWithFaults(scenario: Scenario, line = randomCommand(scenario)): Promise<void> {
   const { world, layout, random } = scenario
-  const moments = [
-    ...(OWN_MOMENTS[line.command] ?? MOMENTS),
-    ...(line.start?.length ? START_MOMENTS : []),
-    ...(layout.alternate && line.command === 'rotate' ? SHARING_MOMENTS : []),
-    ...(layout.quorum || layout.mfa ? SIGNING_MOMENTS : []),
+  const faultPoints = [
+    ...(FAULT_POINTS_BY_COMMAND[line.command] ?? DEFAULT_FAULT_POINTS),
+    ...(line.start?.length ? START_FAULT_POINTS : []),
+    ...(layout.alternate && line.command === 'rotate' ? SHARING_FAULT_POINTS : []),
+    ...(layout.quorum || layout.mfa ? SIGNING_FAULT_POINTS : []),
   ]
   const removals = Array.from({ length: random.pick([0, 1, 2, 2, 3, 4]) }, () => {
-    const [pattern, count] = random.pick(moments)
-    return world.calls.at(pattern, (call) => strike(scenario, call), random.upTo(count))
+    const [pattern, count] = random.pick(faultPoints)
+    return world.calls.at(pattern, (call) => causeRandomTrouble(scenario, call), random.upTo(count))
   })
-  removals.push(...addPassingTrouble(scenario, moments))
+  removals.push(...addTransientFaults(scenario, faultPoints))
   if (layout.quorum && random.chance(0.15)) removals.push(breakSigners(scenario))
   if (line.command === 'admin' && random.chance(0.15)) {
     scenario.start({ command: random.pick(['rotate', 'repair']), skip: [], takeOver: true })
@@ -167,23 +193,24 @@ async function runWithFaults(scenario: Scenario, line = randomCommand(scenario))
 }
 
 /**
- * AWS or `after-change` fails for a while, and applications make keys at any moment.
- * @returns the functions that remove what hasn't happened yet
+ * Arranges, each by chance, that AWS or `after-change` fails for a while, and that applications
+ * make keys during the command.
+ * @returns the functions that cancel what hasn't happened yet
  */
-function addPassingTrouble(scenario: Scenario, moments: Moments): (() => void)[] {
+function addTransientFaults(scenario: Scenario, faultPoints: FaultPoints): (() => void)[] {
   const { world, layout, random } = scenario
   const removals: (() => void)[] = []
-  function atSomeMoment(
+  function atRandomCall(
     action: (call: Call) => void,
-    [pattern, count] = random.pick(moments),
+    [pattern, count] = random.pick(faultPoints),
   ): void {
     removals.push(world.calls.at(pattern, action, random.upTo(count)))
   }
 
-  if (random.chance(0.2)) atSomeMoment((call) => disturbAws(scenario, call))
+  if (random.chance(0.2)) atRandomCall((call) => disturbAws(scenario, call))
   const make = ({ region }: Call) => makeKeys(scenario, region)
-  if (random.chance(layout.alternate ? 0.5 : 0.1)) atSomeMoment(make)
-  if (layout.alternate && random.chance(0.3)) atSomeMoment(make, [{ name: 'after-change' }, 2])
+  if (random.chance(layout.alternate ? 0.5 : 0.1)) atRandomCall(make)
+  if (layout.alternate && random.chance(0.3)) atRandomCall(make, [{ name: 'after-change' }, 2])
   const fail = (call: Call) => injectFault(scenario, call, random.pick(['deny', 'partial']))
   const hook = { name: 'after-change', region: random.pick(world.settings.regions) }
   for (let nth = random.chance(0.1) ? random.upTo(3) : 0; nth > 0; nth--)
@@ -192,8 +219,8 @@ function addPassingTrouble(scenario: Scenario, moments: Moments): (() => void)[]
 }
 
 /**
- * A Region is lost, perhaps in the middle of a rotation, and a person fails over. Applications make
- * keys, jobs keep coming, and when the Region is back, a failback meets faults.
+ * Plays an outage. A Region is lost, perhaps in the middle of a rotation, and a person fails over.
+ * Applications make keys, jobs keep coming, and when the Region is back, a failback meets faults.
  */
 async function playOutage(scenario: Scenario): Promise<void> {
   const { world, random, log } = scenario
@@ -207,15 +234,15 @@ async function playOutage(scenario: Scenario): Promise<void> {
   }
   // In a drill, or if only its applications have failed, the Region still answers.
   if (random.chance(0.6)) {
-    log.say(`${lost} is lost`)
+    log.add(`${lost} is lost`)
     world.setLost(lost)
   }
   await failOverFrom(scenario, lost)
-  for (let left = random.upTo(2); left > 0; left--) makeKeys(scenario)
+  for (let remaining = random.upTo(2); remaining > 0; remaining--) makeKeys(scenario)
   if (random.chance(0.3))
     await runWithFaults(scenario, { command: 'rotate', skip: [lost], takeOver: true })
 
-  log.say(`${lost} is back`)
+  log.add(`${lost} is back`)
   world.setLost(lost, false)
   if (everyMs) await runJobs(scenario)
   if (random.chance(0.2)) {
@@ -228,7 +255,7 @@ async function playOutage(scenario: Scenario): Promise<void> {
     await runWithFaults(scenario, randomCommand(scenario, undefined, 'failback'))
 }
 
-/** A failover mostly meets no fault, and starts a cold Region now and then. */
+/** Runs a failover, usually without faults. Sometimes it starts a cold Region. */
 async function failOverFrom(scenario: Scenario, lost: RegionName): Promise<void> {
   const named = { command: 'failover', skip: [lost] } as const
   const line = { ...named, start: randomStart(scenario, named) }
@@ -238,7 +265,7 @@ async function failOverFrom(scenario: Scenario, lost: RegionName): Promise<void>
 
 async function killFailback(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
-  const [pattern, count] = random.pick(FAILBACK_MOMENTS)
+  const [pattern, count] = random.pick(FAILBACK_FAULT_POINTS)
   const fault = random.pick(['kill-before', 'kill-after', 'kill-late'])
   const kill = (call: Call) => injectFault(scenario, call, fault)
   const remove = world.calls.at(pattern, kill, random.upTo(count))
@@ -246,7 +273,7 @@ async function killFailback(scenario: Scenario): Promise<void> {
   remove()
 }
 
-/** An outage has ended the last command, and the operator fails over. */
+/** Fails over if a Region is still changing, as if an outage had ended the last command. */
 async function failOverAtOnce(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   if (world.settings.regions.every((region) => !world.state(region)?.changing)) return
@@ -254,46 +281,51 @@ async function failOverAtOnce(scenario: Scenario): Promise<void> {
   await runWithFaults(scenario, { command: 'failover', skip: randomSkips(scenario, 'failover') })
 }
 
-/** Applications make keys, perhaps in two Regions, and a person mostly copies them. */
+/** Makes keys, perhaps in two Regions, and then usually runs `keys sync`. */
 async function makeAndSyncKeys(scenario: Scenario): Promise<void> {
   const { random } = scenario
-  for (let left = random.upTo(2); left > 0; left--) makeKeys(scenario)
-  if (scenario.labels.length > 0 && random.chance(0.7))
+  for (let remaining = random.upTo(2); remaining > 0; remaining--) makeKeys(scenario)
+  if (scenario.keyLabels.length > 0 && random.chance(0.7))
     await runWithFaults(scenario, randomSync(scenario))
 }
 
-/** The start of a cold Region meets a fault as it asks for an HSM, and the operator soon runs it again. */
+/** Starts a cold Region with a fault at `CreateHsm`, and soon runs the same command again. */
 async function startTwice(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
-  const { region } = scenario.findStartable() as ClusterSettings
+  const { region } = scenario.findStartableCluster() as ClusterSettings
   const line = { ...scenario.failoverTo(region), start: [region] }
   const fault = random.pick([...FAULTS, 'kill-late', 'kill-late', 'drop-late'])
-  const spoil = (call: Call) => injectFault(scenario, call, fault)
-  const remove = world.calls.at({ name: 'CreateHsm' }, spoil, random.upTo(2))
+  const inject = (call: Call) => injectFault(scenario, call, fault)
+  const remove = world.calls.at({ name: 'CreateHsm' }, inject, random.upTo(2))
   await scenario.start(line).process.stopped()
   remove()
   await world.time.pass(random.pick([0, 0, 1000, 30_000]))
   await runWithFaults(scenario, line)
 }
 
-/** Without `--start`, such a failover creates no HSM, and its next step has that flag. */
+/**
+ * Fails over to a cold Region without `--start`. That creates no HSM, and its next step has the
+ * flag.
+ */
 async function failOverToCold(scenario: Scenario): Promise<void> {
-  const cold = scenario.findStartable()
+  const cold = scenario.findStartableCluster()
   if (cold === undefined) return
   await scenario.world.time.pass(30_000)
   await scenario.start(scenario.failoverTo(cold.region)).process.stopped()
 }
 
-/** Half of all signatures fail or are wrong, until the returned function is called. */
+/** Makes half of all signatures fail or be wrong, until the returned function is called. */
 function breakSigners(scenario: Scenario): () => void {
   const { world, random } = scenario
-  function spoil(call: Call): void {
+  function inject(call: Call): void {
     if (random.chance(0.5)) injectFault(scenario, call, random.pick(['deny', 'partial']))
   }
-  return world.calls.at({ name: 'sign' }, spoil, 'always')
+  return world.calls.at({ name: 'sign' }, inject, 'always')
 }
 
-/** Time passes until the next job. Each Region has a schedule, so a second one may overlap it. */
+/**
+ * Waits for the next job, and runs it. Each Region has a schedule, so a second job may overlap it.
+ */
 async function runJobs(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   const job = { command: 'job', skip: [] } as const
@@ -306,16 +338,16 @@ async function runJobs(scenario: Scenario): Promise<void> {
   await runWithFaults(scenario, { ...job, neighbor })
 }
 
-/** Another host takes over while a rotation waits for signatures, which then arrive all the same. */
-async function overtakeSigning(scenario: Scenario): Promise<void> {
+/** Takes over from another host while a rotation waits for signatures, which still arrive later. */
+async function takeOverWhileSigning(scenario: Scenario): Promise<void> {
   const { world, random, log } = scenario
   const { signingMs } = world
-  let asked = 0
-  const prompt = random.pick([0, 0, 3, 6])
-  world.signingMs = () => (asked++ < prompt ? 0 : 400_000)
+  let requests = 0
+  const immediateAnswers = random.pick([0, 0, 3, 6])
+  world.signingMs = () => (requests++ < immediateAnswers ? 0 : 400_000)
   const { process } = startRotation(scenario)
-  await world.time.passUntil(() => asked > prompt || process.state !== 'running')
-  if (process.state === 'running') log.say(`run ${process.pid} waits for signatures`)
+  await world.time.passUntil(() => requests > immediateAnswers || process.state !== 'running')
+  if (process.state === 'running') log.add(`run ${process.pid} waits for signatures`)
   world.signingMs = () => 0
   await runWithFaults(scenario, { ...randomCommand(scenario), takeOver: true })
   await process.stopped()
@@ -327,8 +359,11 @@ function startRotation(scenario: Scenario): StartedCommand {
   return scenario.start({ command: isOfAdmins ? 'admin' : 'rotate', skip: [], takeOver: true })
 }
 
-/** A rotation is frozen after its first write, and wakes up when another host has taken one Region. */
-async function overtake(scenario: Scenario): Promise<void> {
+/**
+ * Suspends a rotation after its first write, and resumes it once another host has taken over one
+ * Region.
+ */
+async function takeOverSuspendedRun(scenario: Scenario): Promise<void> {
   const { world, random, log } = scenario
   const { process } = startRotation(scenario)
   const { pid } = process
@@ -336,15 +371,18 @@ async function overtake(scenario: Scenario): Promise<void> {
   world.calls.at({ pid, name: 'setPassword' }, () => world.calls.at({ pid }, 'suspend', nth))
   await process.stopped()
   if (process.state !== 'suspended') return
-  log.say(`run ${pid} is frozen`)
+  log.add(`run ${pid} is frozen`)
   await world.time.pass(random.pick(PAUSES_MS))
   const line = randomCommand(scenario, random.pick(world.hsms.all).region)
   await runWithFaults(scenario, { ...line, takeOver: true })
-  log.say(`run ${pid} wakes up`)
+  log.add(`run ${pid} wakes up`)
   await process.resume().stopped()
 }
 
-/** A scheduler repeats a job more often than it takes to lock a user, while a cluster may refuse writes. */
+/**
+ * Repeats a command more often than it takes to lock a user, as a scheduler might. A cluster may
+ * refuse writes meanwhile.
+ */
 async function retryJob(scenario: Scenario): Promise<void> {
   const { world, random, checker } = scenario
   const line = { ...randomCommand(scenario), retry: false, takeOver: true }
@@ -358,7 +396,7 @@ async function retryJob(scenario: Scenario): Promise<void> {
   remove()
 }
 
-function strike(scenario: Scenario, call: Call): void {
+function causeRandomTrouble(scenario: Scenario, call: Call): void {
   const { random } = scenario
   const trouble = random.pick([
     'fault',
@@ -375,23 +413,26 @@ function strike(scenario: Scenario, call: Call): void {
   else startSecondHost(scenario, call)
 }
 
-/** The signal may come during this call, a later one, or a wait. */
+/** Sends a run Ctrl-C or SIGHUP after a random delay: during this call, a later one, or a wait. */
 function signalSoon({ world, random, log }: Scenario, { pid }: Call): void {
   const isCtrlC = random.chance(0.6)
   world.time.after(random.upTo(random.pick([100, 3000, 60_000])), () => {
     const process = world.processes[pid - 1]
     if (process?.state !== 'running') return
-    log.say(`run ${pid} gets ${isCtrlC ? 'Ctrl-C' : 'SIGHUP'}`)
+    log.add(`run ${pid} gets ${isCtrlC ? 'Ctrl-C' : 'SIGHUP'}`)
     if (isCtrlC) process.interrupt()
     else process.hangUp()
   })
 }
 
-/** The first host may be frozen meanwhile, and the second may reach only one Region. */
+/**
+ * Starts a command on a second host, which may reach only one Region. The first host may be
+ * suspended meanwhile.
+ */
 function startSecondHost(scenario: Scenario, call: Call): void {
   const { world, random } = scenario
   if (random.chance(0.6)) injectFault(scenario, call, 'suspend')
-  const syncs = scenario.labels.length > 0 && random.chance(0.2)
+  const syncs = scenario.keyLabels.length > 0 && random.chance(0.2)
   const line = syncs
     ? randomSync(scenario)
     : randomCommand(scenario, random.chance(0.4) ? call.region : undefined)
@@ -402,7 +443,7 @@ function injectFault({ world, random, log }: Scenario, call: Call, fault: Fault)
   // A hook has no connection that could break while it goes on.
   if (isHook(call) && (fault === 'drop-late' || fault === 'unsure-late')) return
   call.fault = fault
-  log.say(`    run ${call.pid}: ${fault} at ${log.formatCall(call)}`)
+  log.add(`    run ${call.pid}: ${fault} at ${log.formatCall(call)}`)
   const limitMs = call.name === 'CreateHsm' ? MAX_CREATE_LAG_MS : RESPONSE_TIMEOUT_MS
   world.calls.lateMs = random.pick([random.upTo(limitMs), limitMs - 1])
   if (fault !== 'suspend') return
@@ -412,7 +453,7 @@ function injectFault({ world, random, log }: Scenario, call: Call, fault: Fault)
 function randomCommand(
   scenario: Scenario,
   onlyRegion?: string,
-  command = randomName(scenario),
+  command = randomCommandName(scenario),
 ): CommandLine {
   const { world, random, checker } = scenario
   const skip = onlyRegion
@@ -425,7 +466,7 @@ function randomCommand(
   const included = world.settings.regions.filter((region) => !line.skip.includes(region))
   const current = {
     user: random.pick(scenario.publishedUsers(included[0])),
-    password: random.pick(checker.handMade),
+    password: random.pick(checker.manualPasswords),
   }
   return {
     ...line,
@@ -447,14 +488,16 @@ function randomCheckFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {
   return { adminLogin: random.chance(0.3), noKeys: hasKeys && random.chance(0.2) }
 }
 
-/** Only a person at a terminal can decline to copy keys. */
+/**
+ * Chooses what a failback does about keys. Only a person at a terminal can decline to copy keys.
+ */
 function randomKeyFlags({ random, hasKeys }: Scenario): Partial<CommandLine> {
   if (!hasKeys || random.chance(0.85)) return {}
   return random.chance(0.3) ? { noKeys: true } : { declinesKeys: true, answersAfterMs: 1000 }
 }
 
 function randomStart(scenario: Scenario, { command, skip }: CommandLine): RegionName[] {
-  const cold = scenario.findStartable()?.region
+  const cold = scenario.findStartableCluster()?.region
   if (command !== 'failover' || cold === undefined || skip.includes(cold)) return []
   return scenario.random.chance(0.5) ? [cold] : []
 }
@@ -474,8 +517,8 @@ function randomSync(scenario: Scenario): CommandLine {
   }
 }
 
-function randomName({ world, layout, random, checker }: Scenario): CommandLine['command'] {
-  if (checker.failovers.isOpen && random.chance(0.4)) return 'failback'
+function randomCommandName({ world, layout, random, checker }: Scenario): CommandLine['command'] {
+  if (checker.failovers.hasOpenOutage && random.chance(0.4)) return 'failback'
   if (layout.secondAdmin && random.chance(0.55)) return 'admin'
   if (world.settings.everyMs && random.chance(0.45)) return 'job'
   return random.pick([
@@ -484,14 +527,18 @@ function randomName({ world, layout, random, checker }: Scenario): CommandLine['
   ])
 }
 
-/** Operators mostly skip what doesn't answer, and sometimes what does, as in a split network. */
+/**
+ * Chooses the Regions and HSMs to skip. Operators mostly skip what doesn't answer, and sometimes
+ * what does, as in a split network.
+ */
 function randomSkips(scenario: Scenario, command: CommandLine['command']): string[] {
   const { world, random, checker } = scenario
   const { regions } = world.settings
   const skipped = regions.filter((region) =>
     random.chance(world.cloud.unreachable.has(region) ? 0.9 : 0.1),
   )
-  const needsLost = command === 'failover' && !(checker.failovers.isOpen && random.chance(0.5))
+  const needsLost =
+    command === 'failover' && !(checker.failovers.hasOpenOutage && random.chance(0.5))
   if (needsLost && skipped.length === 0) skipped.push(random.pick(regions))
   const hsms = world.hsms.all
     .filter(

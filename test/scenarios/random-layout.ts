@@ -2,12 +2,14 @@ import type { RegionName } from '../../src/core/ids.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { AP, EU, type Layout, US, USER } from '../world/layout.js'
 import type { Random } from './random.js'
-import { EVERY_MS } from './schedule.js'
+import { EVERY_MS } from './schedule-checker.js'
 
 const MINUTE_MS = 60_000
 const SECOND_USER = 'app_second'
 
-/** Makes up a family, and how its HSMs behave in all that AWS doesn't document. */
+/**
+ * Returns a random family, with random choices for the HSMs' behavior that AWS doesn't document.
+ */
 export function randomLayout(random: Random): Layout {
   const utility = random.pick(['cmu', 'cloudhsm-cli'])
   const alternate = utility === 'cloudhsm-cli' && random.chance(0.4)
@@ -63,12 +65,15 @@ function randomUsers(random: Random, utility: UtilityName, alternate: boolean): 
   return { users: [USER, ...others], keys: hasKey ? [key] : [] }
 }
 
-/** Alternating users needn't stop, so such a family often has only `after-change`. */
+/**
+ * Chooses the hooks. Alternating users needn't stop, so such a family often has only
+ * `after-change`.
+ */
 function randomHooks(random: Random, alternate: boolean): boolean | 'only-after' {
   return alternate && random.chance(0.4) ? 'only-after' : random.chance(0.7)
 }
 
-/** Names the last Region alone, the last two together, or all in the reverse order. */
+/** Chooses `stages`: the last Region alone, the last two together, or all in reverse order. */
 function randomStages(random: Random, regions: readonly RegionName[]): RegionName[][] {
   return random.pick([
     [regions.slice(-1)],

@@ -4,29 +4,33 @@ import { stepText } from '../assertions/screens.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, ADMIN_SECRET, ADMIN_STATE, STATE, US, USER } from '../world/layout.js'
 import { MAX_READ_LAG_MS, RESPONSE_TIMEOUT_MS } from '../world/world.js'
-import { WRONG_ADMIN_PASSWORD } from './admins.js'
+import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
+import { MAX_CREATE_LAG_MS } from './cold-start-checker.js'
 import type { Claims, CommandLine } from './commands.js'
 import { restoreRoutes } from './faults.js'
-import { helpWithKeys, synchronizeClusters } from './key-owners.js'
+import { actAsKeyOwner, synchronizeClusters } from './key-owners.js'
 import { MAX_HOOK_MS, PROVISION_MS, type Scenario } from './scenario.js'
-import { EVERY_MS } from './schedule.js'
-import { MAX_CREATE_LAG_MS } from './starts.js'
+import { EVERY_MS } from './schedule-checker.js'
 
-/** Promise 4: once the faults are gone, `dr failback`, `repair` and `rotate admin` make every Region right. */
+/**
+ * Runs `dr failback`, `repair` and `rotate admin` as needed, and checks that they restore every
+ * Region (promise 4). Call it once the faults are gone.
+ */
 export async function recover(scenario: Scenario): Promise<void> {
   const { world, layout, random, checker } = scenario
-  if (random.chance(0.3)) await surviveAlone(scenario, random.pick(world.hsms.all).region)
-  if (checker.failovers.isOpen) await failBack(scenario)
+  if (random.chance(0.3)) await requireWorksAlone(scenario, random.pick(world.hsms.all).region)
+  if (checker.failovers.hasOpenOutage) await failBack(scenario)
   const adminsFirst = random.chance(0.5)
   if (layout.secondAdmin && adminsFirst) await finishAdmins(scenario)
 
-  let repair = await insist(scenario, { command: 'repair', skip: [] })
+  let repair = await runWithRemedies(scenario, { command: 'repair', skip: [] })
   // A killed failover's write may have arrived only now.
-  if (!repair && checker.failovers.isOpen && checker.violation === null) return recover(scenario)
+  if (!repair && checker.failovers.hasOpenOutage && checker.violation === null)
+    return recover(scenario)
   // Exception "hidden-owner": a key can't be shared on an HSM whose refusal of its owner is hidden.
   if (!repair?.repaired.length && isRefusalHidden(scenario) && hasFailedToShare(scenario)) {
-    await insist(scenario, { command: 'rollback', skip: [] })
-    repair = await insist(scenario, { command: 'repair', skip: [] })
+    await runWithRemedies(scenario, { command: 'rollback', skip: [] })
+    repair = await runWithRemedies(scenario, { command: 'repair', skip: [] })
   }
   if (!repair?.repaired.length) return checker.fail(4, "the last repair doesn't succeed")
   await world.time.pass(RESPONSE_TIMEOUT_MS)
@@ -36,7 +40,7 @@ export async function recover(scenario: Scenario): Promise<void> {
 
   if (layout.secondAdmin && !adminsFirst) await finishAdmins(scenario)
   if (random.chance(0.25))
-    await (world.settings.everyMs ? awaitNextRotation(scenario) : requireReady(scenario))
+    await (world.settings.everyMs ? requireNextRotation(scenario) : requireReady(scenario))
   await startColdCluster(scenario)
 }
 
@@ -44,17 +48,18 @@ async function failBack(scenario: Scenario): Promise<void> {
   const { world, checker } = scenario
   // A step has no --yes, which during an outage wouldn't be enough for a rotation.
   const line = { command: 'failback', skip: [], answersAfterMs: 0 } as const
-  await insist(scenario, line)
+  await runWithRemedies(scenario, line)
   // Exception "unknown-password": a rotation needs a running Region that isn't lost.
   if (lastErrorCode(scenario) === 'CLUSTER_UNUSABLE') {
     const cold = world.settings.regions.filter((region) => world.hsms.in(region).length === 0)
-    await attempt(scenario, { command: 'failover', skip: cold })
-    await insist(scenario, line)
+    await runOnce(scenario, { command: 'failover', skip: cold })
+    await runWithRemedies(scenario, line)
   }
-  if (scenario.runs.at(-1)?.command === 'rotate') await insist(scenario, line)
+  if (scenario.runs.at(-1)?.command === 'rotate') await runWithRemedies(scenario, line)
   // This promise is about passwords. Whether the steps get past every key is promise 10.
-  if (lastErrorCode(scenario) === 'KEYS_MISSING') await insist(scenario, { ...line, noKeys: true })
-  if (checker.failovers.isOpen) checker.fail(4, "the last failback doesn't end the outage")
+  if (lastErrorCode(scenario) === 'KEYS_MISSING')
+    await runWithRemedies(scenario, { ...line, noKeys: true })
+  if (checker.failovers.hasOpenOutage) checker.fail(4, "the last failback doesn't end the outage")
 }
 
 function lastErrorCode({ runs }: Scenario): string | undefined {
@@ -69,17 +74,20 @@ async function requireReady(scenario: Scenario): Promise<void> {
   if (isRefusalHidden(scenario)) return
   // This promise is about passwords, and a repair copies no keys.
   const line = { command: 'check', skip: [], noKeys: true } as const
-  let check = await insist(scenario, line)
+  let check = await runWithRemedies(scenario, line)
   // Exception "inactive-user": only a rotation gives the inactive user a password that works.
   if (stepText(check?.next ?? null).includes('inactive user')) {
-    await insist(scenario, { command: 'rotate', skip: [] })
-    check = await insist(scenario, line)
+    await runWithRemedies(scenario, { command: 'rotate', skip: [] })
+    check = await runWithRemedies(scenario, line)
   }
   if (check?.ready.length !== world.settings.regions.length)
     checker.fail(4, "the family isn't ready after the last repair")
 }
 
-/** Exception "hidden-refusal": if logins hide that one HSM refuses, they end by locking the user there. */
+/**
+ * Tells whether an HSM refuses a published password although a login on its cluster succeeds.
+ * Exception "hidden-refusal": such logins eventually lock the user on that HSM.
+ */
 export function isRefusalHidden({ world, checker }: Scenario): boolean {
   const hidden = world.hsms.all.filter((hsm) => checker.accepts(hsm, world.published(hsm.region)))
   return hidden.some(({ hsmId, region }) =>
@@ -94,32 +102,38 @@ function hasFailedToShare({ world, runs }: Scenario): boolean {
   return world.calls.matching({ pid, name: 'shareKey', outcome: 'failed' }).length > 0
 }
 
-/** `rotate admin` doubles a scenario's time, so it's mostly left out if there is nothing to finish. */
+/**
+ * Runs `rotate admin`, which must succeed. It doubles a scenario's time, so it's usually left out
+ * if there is nothing to finish.
+ */
 async function finishAdmins(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   const isUnfinished = world.settings.regions.some(
     (region) => world.state(region, ADMIN_STATE)?.changing,
   )
   if (!isUnfinished && random.chance(0.7)) return
-  const claims = await insist(scenario, { command: 'admin', skip: [] })
+  const claims = await runWithRemedies(scenario, { command: 'admin', skip: [] })
   if (!claims?.repaired.length) scenario.checker.fail(4, "the last rotate admin doesn't succeed")
 }
 
-/** A cold cluster starts with the first passwords of all, and one command makes it work. */
+/**
+ * Starts a cold cluster, which has the original passwords, and checks that one command makes it
+ * work.
+ */
 async function startColdCluster(scenario: Scenario): Promise<void> {
   const { world, random, checker, log } = scenario
-  const cold = scenario.findStartable()
+  const cold = scenario.findStartableCluster()
   if (cold === undefined) return
   const { region, clusterId } = cold
   const failover = scenario.failoverTo(region)
   const isByHand = world.hsms.in(clusterId).length === 0 && random.chance(0.2)
   if (isByHand) {
-    log.say(`${clusterId} starts`)
-    checker.admins.added(world.hsms.add(clusterId))
+    log.add(`${clusterId} starts`)
+    checker.admins.onHsmAdded(world.hsms.add(clusterId))
     checker.excuse(clusterId)
-    await attempt(scenario, random.pick([{ command: 'repair', skip: [] }, failover]))
+    await runOnce(scenario, random.pick([{ command: 'repair', skip: [] }, failover]))
   } else {
-    await attempt(scenario, { ...failover, start: [region] })
+    await runOnce(scenario, { ...failover, start: [region] })
   }
   // Exception "stranded-hsm": a cluster's second HSM may start with older passwords than its first.
   if (checker.admins.findStranded().length > 0) return
@@ -131,17 +145,23 @@ async function startColdCluster(scenario: Scenario): Promise<void> {
     checker.fail(4, `one command doesn't make ${clusterId} work`)
 }
 
-/** However often jobs have failed, they go on after a repair, unless a person has rolled back. */
-async function awaitNextRotation(scenario: Scenario): Promise<void> {
+/**
+ * Checks that the next job rotates after a repair, however often jobs have failed, unless a person
+ * has rolled back.
+ */
+async function requireNextRotation(scenario: Scenario): Promise<void> {
   const { world, checker } = scenario
   await world.time.pass(EVERY_MS)
   const isRolledBack = world.state(US)?.decisions.at(-1)?.kind === 'rollback'
-  const result = await attempt(scenario, { command: 'job', skip: [] })
+  const result = await runOnce(scenario, { command: 'job', skip: [] })
   if (result instanceof Error || (result?.summary !== 'done' && !isRolledBack))
     checker.fail('of the schedule', "a job doesn't rotate after the last repair")
 }
 
-/** In-flight writes to HSMs and secrets are still on their way afterward, and killed runs keep their leases. */
+/**
+ * Ends all faults, and lets each run finish or kills it. In-flight writes to HSMs and secrets are
+ * still on their way afterward, and killed runs keep their leases.
+ */
 export async function endFaults(scenario: Scenario): Promise<void> {
   const { world, random } = scenario
   world.signingMs = () => 0
@@ -158,7 +178,8 @@ export async function endFaults(scenario: Scenario): Promise<void> {
   const lateHooks = world.calls.all.filter((call) => isHook(call) && call.isAnswered === null)
   const quietAt = Math.max(0, ...lateHooks.map(({ sentAt }) => sentAt + MAX_HOOK_MS))
   await world.time.pass(quietAt - world.time.now())
-  // Exception "full-state": a state that a dozen long runs have nearly filled takes new versions only a day later.
+  // Exception "full-state": a state that a dozen long runs have nearly filled takes new versions
+  // only a day later.
   const versions = world.settings.regions.map(
     (region) => world.cloud.versionsOf(region, STATE).length,
   )
@@ -166,22 +187,29 @@ export async function endFaults(scenario: Scenario): Promise<void> {
   correctAdminSecrets(scenario)
 }
 
-/** Once `admin-state` has passwords, lockstep must do without this help. */
+/**
+ * Puts the admin's password back into each corrupted secret, unless `admin-state` has passwords. In
+ * that case, lockstep must do without this help.
+ */
 function correctAdminSecrets({ world, layout }: Scenario): void {
   for (const region of world.settings.regions) {
     const state = layout.secondAdmin ? world.state(region, ADMIN_STATE) : null
-    const isSpoiled = world.cloud.read(region, ADMIN_SECRET) === WRONG_ADMIN_PASSWORD.reveal()
-    if (isSpoiled && !state?.generations.length)
+    const isCorrupted = world.cloud.read(region, ADMIN_SECRET) === WRONG_ADMIN_PASSWORD.reveal()
+    if (isCorrupted && !state?.generations.length)
       world.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
   }
 }
 
-/** Promise 1: a Region that has published passwords of its state can be made to work without any other. */
-async function surviveAlone(scenario: Scenario, region: string): Promise<void> {
+/**
+ * Checks that a Region can be made to work without any other (promise 1). This applies only if its
+ * state has the passwords that it has published.
+ */
+async function requireWorksAlone(scenario: Scenario, region: string): Promise<void> {
   const { world, layout, random, checker } = scenario
   if (!hasPublishedStored(scenario, region)) return
   const skip = world.settings.regions.filter((other) => other !== region)
-  // Exception "hidden-refusal": if a login hides that one HSM has locked or lacks the user, only a repair fixes that.
+  // Exception "hidden-refusal": if a login hides that one HSM has locked or lacks the user, only a
+  // repair fixes that.
   const canFailOver = layout.switches?.cliLoginRefusedByOne !== 'success'
   const command = canFailOver && random.chance(0.7) ? 'failover' : 'repair'
   // This promise is about passwords. Whether the steps also bring lost shares back is promise 10.
@@ -192,7 +220,7 @@ async function surviveAlone(scenario: Scenario, region: string): Promise<void> {
     .filter(({ clusterId }) => !world.hsms.hasKey(USER, clusterId))
   for (const { clusterId } of scenario.hasKeys ? keyless : [])
     world.hsms.makeKey(clusterId, 'spare', { sharedWith: names.slice(1) })
-  const claims = await insist(scenario, { command, skip })
+  const claims = await runWithRemedies(scenario, { command, skip })
   if (!claims?.working.includes(region) && !claims?.repaired.includes(region))
     checker.fail(1, `a ${command} doesn't make ${region} work alone`)
 }
@@ -208,21 +236,27 @@ function hasPublishedStored({ world }: Scenario, region: string): boolean {
   return stored.length === (alternate ? 1 : users.length)
 }
 
-/** Runs a command, and again with each flag that its error names. It returns null if that doesn't help. */
-async function insist(scenario: Scenario, line: CommandLine): Promise<Claims | null> {
-  const result = await attempt(scenario, line)
+/**
+ * Runs a command, and again with each flag that its error names. It returns null if that doesn't
+ * help.
+ */
+async function runWithRemedies(scenario: Scenario, line: CommandLine): Promise<Claims | null> {
+  const result = await runOnce(scenario, line)
   if (result === null) return null
   const error = result instanceof Error ? result : result.error
-  const hasHelped = !(result instanceof Error) && helpWithKeys(scenario, result.next)
-  if (hasHelped) return insist(scenario, line)
+  const hasHelped = !(result instanceof Error) && actAsKeyOwner(scenario, result.next)
+  if (hasHelped) return runWithRemedies(scenario, line)
   if (error === null) return result as Claims
   const next =
     error instanceof LockstepError && followRemedy(scenario, line, stepText(error.remedy))
-  return next ? insist(scenario, next) : null
+  return next ? runWithRemedies(scenario, next) : null
 }
 
-/** Runs a command once, after a person has done what `Admins` exempts. It returns null after a violation. */
-export async function attempt(
+/**
+ * Runs a command once, after doing by hand what the exceptions leave to a person. Returns its
+ * claims or its error, or null after a violation.
+ */
+export async function runOnce(
   scenario: Scenario,
   line: CommandLine,
 ): Promise<Claims | Error | null> {
@@ -239,28 +273,34 @@ export async function attempt(
     checker.excuse(clusterId)
   }
   const restored = world.settings.members
-    .filter(({ region, clusterId }) => checker.admins.hasAdoptedWrong(region, clusterId))
+    .filter(({ region, clusterId }) => checker.admins.hasAdoptedWrongPassword(region, clusterId))
     .map(({ clusterId }) => clusterId)
   const { end } = await scenario.start({ ...line, restored }).process.stopped()
   return end === null || 'error' in end ? null : end.value
 }
 
+/** Returns the command line that an error's remedy asks for, or null if there is nothing to try. */
 function followRemedy(scenario: Scenario, line: CommandLine, remedy: string): CommandLine | null {
   if (remedy.includes('--take-over') && !line.takeOver) return { ...line, takeOver: true }
-  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error names.
+  // Exception "stranded-hsm": once that HSM is replaced, a person adds --retry, which no error
+  // names.
   const wasStranded =
-    scenario.checker.admins.hasHadStray && remedy.includes('started from a backup')
+    scenario.checker.admins.hasHadOutdatedHsm && remedy.includes('started from a backup')
   if ((remedy.includes('--retry') || wasStranded) && !line.retry) return { ...line, retry: true }
   if (remedy.includes('--current-password') && !line.current)
     return { ...line, current: currentCredentials(scenario, line) }
-  // Exception "unknown-password": if a user's password is neither stored, published nor accepted, only a rotation helps.
+  // Exception "unknown-password": if a user's password is neither stored, published nor accepted,
+  // only a rotation helps.
   const isUnknown = line.current && line.current.length < scenario.publishedUsers().length
   if (remedy.includes('rotate start') && line.command !== 'rotate' && isUnknown)
     return { ...line, command: 'rotate', takeOver: true }
   return remedy.includes('Try again') ? line : null
 }
 
-/** A person gives what a Region has published, or else a password of their own that a cluster accepts. */
+/**
+ * Returns what a person gives for `--current-password`: what a Region has published, or else a
+ * password of their own that a cluster accepts.
+ */
 export function currentCredentials(scenario: Scenario, { skip }: CommandLine): Credential[] {
   const { world, checker } = scenario
   const members = world.settings.members.filter(({ region }) => !skip.includes(region))
@@ -268,8 +308,8 @@ export function currentCredentials(scenario: Scenario, { skip }: CommandLine): C
   return scenario.publishedUsers(members[0]?.region).flatMap((user) => {
     const password =
       published.find((credential) => credential.user.name === user.name)?.password ??
-      checker.handMade.findLast((one) =>
-        members.some(({ clusterId }) => world.hsms.accept(user.name, one, clusterId)),
+      checker.manualPasswords.findLast((candidate) =>
+        members.some(({ clusterId }) => world.hsms.accept(user.name, candidate, clusterId)),
       )
     return password === undefined ? [] : { user, password }
   })

@@ -27,8 +27,8 @@ const exceptions = new Map<string, number>()
 let played = 0
 while (played < scenarios && !(values.bail && failed.length > 0)) {
   const seed = firstSeed + played
-  const { violation, lines, excused } = await playScenario(seed)
-  for (const name of excused) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
+  const { violation, lines, usedExceptions } = await playScenario(seed)
+  for (const name of usedExceptions) exceptions.set(name, (exceptions.get(name) ?? 0) + 1)
   played += 1
   const users = await playUsersScenario(seed)
   if (scenarios === 1) console.log([...lines, '', ...users.lines].join('\n'))

@@ -8,7 +8,7 @@ import { again } from '../assertions/screens.js'
 import { isHook } from '../world/calls.js'
 import { ADMIN_PASSWORD, type Layout, US } from '../world/layout.js'
 import { MAX_READ_LAG_MS, World } from '../world/world.js'
-import { WRONG_ADMIN_PASSWORD } from './admins.js'
+import { WRONG_ADMIN_PASSWORD } from './admin-checker.js'
 import { Checker } from './checker.js'
 import {
   type Claims,
@@ -21,16 +21,19 @@ import { Log } from './log.js'
 import { Random } from './random.js'
 import { randomLayout } from './random-layout.js'
 
-/** No scenario makes this many calls, unless a command never ends. */
+/** The number of calls in a scenario beyond which a command counts as never ending. */
 const MAX_CALLS = 20_000
 
 /** The longest that a call to AWS or an HSM takes, unless it has a fault. */
 const MAX_LATENCY_MS = 1500
 
-/** A hook can take long enough for a lease to need renewing. */
+/** The longest that a hook takes, which is long enough for a lease to need renewing. */
 export const MAX_HOOK_MS = 8 * 60_000
 
-/** lockstep asks AWS every two seconds, so an HSM that starts faster than a real one saves time. */
+/**
+ * How long a new HSM usually takes to start. It's faster than a real one to save time, since
+ * lockstep asks AWS every two seconds.
+ */
 export const PROVISION_MS = 20_000
 
 /** A random world, in which the checker and the log see every call. */
@@ -42,7 +45,7 @@ export class Scenario {
   readonly checker: Checker
   readonly runs: StartedCommand[] = []
   /** The labels of the keys that applications have made. */
-  readonly labels: string[] = []
+  readonly keyLabels: string[] = []
 
   constructor(seed: number) {
     const random = new Random(seed)
@@ -61,11 +64,11 @@ export class Scenario {
     calls.latencyMs = (call) => random.upTo(isHook(call) ? hookMs : latencyMs)
     calls.onArrived = (call) => {
       if (this.checker.violation !== null) return
-      this.log.arrived(call)
-      this.checker.arrived(call, this.runs[call.pid - 1] as StartedCommand)
+      this.log.addCall(call)
+      this.checker.onCall(call, this.runs[call.pid - 1] as StartedCommand)
       if (calls.all.length > MAX_CALLS) this.checker.fail(4, `run ${call.pid} never ends`)
     }
-    this.log.say(JSON.stringify({ ...this.layout, readLagMs }))
+    this.log.add(JSON.stringify({ ...this.layout, readLagMs }))
   }
 
   /** Starts a command on a host whose clock is up to 5 s off. */
@@ -78,13 +81,14 @@ export class Scenario {
     const plans: PlanSummary[] = []
     const process = world.start(
       async (family) => {
-        // A job takes none of the flags with which a person decides, and no run gets a second --retry.
+        // A job takes none of the flags with which a person decides, and no run gets a second
+        // --retry.
         family.io.rerun = (added) =>
           line.command === 'job' || (line.retry && added?.['retry']) ? null : again(added)
         const result = await runCommand(this, family, line, plans).catch((error: Error) => error)
         if (process.state === 'killed') return result
-        log.say(`run ${process.pid} ends: ${formatResult(result)}`)
-        checker.ended(run, result)
+        log.add(`run ${process.pid} ends: ${formatResult(result)}`)
+        checker.onRunEnd(run, result)
         return result
       },
       {
@@ -93,14 +97,18 @@ export class Scenario {
       },
     )
     const run: StartedCommand = { ...line, line, process, startedAt: world.time.now(), plans }
-    process.onEvent = (event) => checker.reported(event, run)
+    process.onEvent = (event) => checker.onEvent(event, run)
     this.runs.push(run)
-    checker.keys.started(run)
-    log.say(`run ${process.pid}: lockstep ${describeCommand(line, log)}`)
+    checker.keys.onRunStart(run)
+    log.add(`run ${process.pid}: lockstep ${describeCommand(line, log)}`)
     return run
   }
 
-  /** Exception "no-hook": with `alternate`, a secret or a person that names another user than applications have. */
+  /**
+   * Returns the users as which a Region's applications log in. With `alternate`, that is only the
+   * active one.
+   * Exception "no-hook": a secret or a person never names another user than applications have.
+   */
   publishedUsers(region: string = US): readonly HsmUserRef[] {
     const { users, alternate } = this.world.settings
     return alternate ? [this.world.published(region)[0]?.user ?? users[0]] : users
@@ -112,25 +120,25 @@ export class Scenario {
   }
 
   /** Returns a cold cluster that `--start` would give another HSM, if there is one. */
-  findStartable(): ClusterSettings | undefined {
+  findStartableCluster(): ClusterSettings | undefined {
     const { settings, hsms } = this.world
     return settings.members.find(
       ({ role, clusterId }) => role === 'cold' && hsms.in(clusterId).length < 2,
     )
   }
 
-  /** Returns the failover that has lost all other Regions. */
+  /** Returns the command line of a failover that names all other Regions as lost. */
   failoverTo(region: string): CommandLine {
     return {
       command: 'failover',
-      skip: this.world.settings.regions.filter((one) => one !== region),
+      skip: this.world.settings.regions.filter((name) => name !== region),
     }
   }
 
   /** Returns a new password that a person has chosen. */
   inventPassword(): Secret {
-    const password = new Secret(`chosen-by-hand-${this.checker.handMade.length}`)
-    this.checker.handMade.push(password)
+    const password = new Secret(`chosen-by-hand-${this.checker.manualPasswords.length}`)
+    this.checker.manualPasswords.push(password)
     return password
   }
 }

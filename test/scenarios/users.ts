@@ -29,8 +29,8 @@ import { World } from '../world/world.js'
 import { Random } from './random.js'
 import type { Violation } from './violation.js'
 
-/** No family has this user. */
-const BATCH = { type: 'CU', name: 'app_batch' } as const
+/** The user that the commands work on, which belongs to no family. */
+const BATCH_USER = { type: 'CU', name: 'app_batch' } as const
 const OTHER_PASSWORD = new Secret('another-password')
 const SECOND_ADMINS_PASSWORD = new Secret('password-of-second')
 
@@ -58,14 +58,15 @@ function randomWorld(random: Random): World {
     clusters: random
       .pick([[US], [US, EU], [US, EU], [US, EU, AP]])
       .map((region) => ({ region, hsms: random.upTo(2), certificate: 'absent' })),
-    users: [USER, BATCH.name],
+    users: [USER, BATCH_USER.name],
     secondAdmin: 'existing',
     settings: {
       users: [{ type: 'CU', name: USER }],
       secondAdmin: undefined,
       adminState: undefined,
     },
-    // A `syncUser` that never overwrites is left out: the selftest then calls `users sync` not safe.
+    // A `syncUser` that never overwrites is left out: the selftest then calls `users sync` not
+    // safe.
     switches: {
       syncUserMatches: random.pick(['id', 'name']),
       syncUserOntoLoggedIn: random.pick(['deny', 'allow']),
@@ -77,18 +78,18 @@ function randomWorld(random: Random): World {
   })
   // CloudHSM CLI hides the count, so nothing could protect a user who is close to a lock.
   const mostFailures = utility === 'cmu' ? 4 : 1
-  for (const name of [BATCH.name, USER, ADMIN, SECOND_ADMIN])
-    disturb(world, random, name, mostFailures)
+  for (const name of [BATCH_USER.name, USER, ADMIN, SECOND_ADMIN])
+    addDrift(world, random, name, mostFailures)
   for (const { hsmId } of world.hsms.all) {
     const password = random.pick([FIRST_PASSWORD, OTHER_PASSWORD])
-    if (random.chance(0.4)) world.applications.startStray(hsmId, [{ user: BATCH, password }])
+    if (random.chance(0.4)) world.applications.startStray(hsmId, [{ user: BATCH_USER, password }])
   }
   return world
 }
 
 /** Gives a user another password, failed logins or a lock on some HSMs, or deletes it there. */
-function disturb(world: World, random: Random, name: string, mostFailures: number): void {
-  const drift = random.pick(name === BATCH.name ? [0.1, 0.25] : [0, 0, 0.1, 0.3])
+function addDrift(world: World, random: Random, name: string, mostFailures: number): void {
+  const drift = random.pick(name === BATCH_USER.name ? [0.1, 0.25] : [0, 0, 0.1, 0.3])
   for (const { hsm, hsmId } of world.hsms.all) {
     const user = hsm.findByName(name)
     if (random.chance(drift)) world.hsms.setPassword(name, OTHER_PASSWORD, hsmId)
@@ -98,7 +99,7 @@ function disturb(world: World, random: Random, name: string, mostFailures: numbe
   }
 }
 
-/** A person who knows one password for each user, and thinks no further than the screen. */
+/** A person who knows one password for each user, and does exactly what the screen says. */
 class Person {
   violation: Violation | null = null
   readonly lines: string[] = []
@@ -121,7 +122,7 @@ class Person {
 
   /** Begins with any command, and ends by verifying the password, unless a step leads nowhere. */
   async work(): Promise<void> {
-    const user = BATCH.name
+    const user = BATCH_USER.name
     const verify = new LockstepCommand('users verify', { user })
     const list = new LockstepCommand('users list')
     const first = this.random.pick([
@@ -139,7 +140,7 @@ class Person {
       if (!(await this.#runAndFollow(verify, false))) return
     }
     if (!this.#world.hsms.accept(user, this.#password))
-      this.#break(10, `the steps have ended, but an HSM refuses ${user}`)
+      this.#fail(10, `the steps have ended, but an HSM refuses ${user}`)
   }
 
   /** Runs a command, and then each next step. Returns false at one that this person can't take. */
@@ -148,7 +149,7 @@ class Person {
     const { summary, steps, error } = await this.#runAndWatch(command)
     const result = `${text}\n  ${summary}`
     this.lines.push(result, ...steps.flatMap((step) => (step ? `  > ${step.instruction}` : [])))
-    if (isPrinted && this.#followed.has(result)) this.#break(10, `"${text}" has led in a circle`)
+    if (isPrinted && this.#followed.has(result)) this.#fail(10, `"${text}" has led in a circle`)
     if (isPrinted) this.#followed.add(result)
     if (this.violation || (error && steps.every((step) => step === null))) return false
 
@@ -167,21 +168,22 @@ class Person {
 
   /** Runs a command, and asks the HSMs what it has done. */
   async #runAndWatch(command: LockstepCommand): Promise<Screen> {
-    const before = this.#users()
+    const before = this.#snapshotUsers()
     const outcome = await catchExpected(this.#world.run((family) => this.#run(family, command)))
-    // With `--to`, one login tries the password elsewhere. If that fails, the command must stop to ask.
+    // With `--to`, one login tries the password elsewhere. If that fails, the command must stop to
+    // ask.
     const allowed = Number(Boolean(command.flags['to']) && hasCode(outcome, 'APPROVAL_NEEDED'))
-    for (const [place, user] of this.#users()) {
+    for (const [place, user] of this.#snapshotUsers()) {
       const old = before.get(place)
-      if (old?.locked === false && user.locked) this.#break(5, `${place} has become locked`)
+      if (old?.locked === false && user.locked) this.#fail(5, `${place} has become locked`)
       const isManaged = this.#hasFamily && user.name === USER
-      if (isManaged && old?.password !== user.password) this.#break(6, `${place} has changed`)
+      if (isManaged && old?.password !== user.password) this.#fail(6, `${place} has changed`)
       const isWritten = command.name === 'users set-password' && command.flags['user'] === user.name
       const wasLocked = [...before.values()].some(
         ({ name, locked }) => name === user.name && locked,
       )
       if (isWritten && !wasLocked && old && user.failures > old.failures + allowed)
-        this.#break(5, `a password that wasn't written has cost ${place} a failed login`)
+        this.#fail(5, `a password that wasn't written has cost ${place} a failed login`)
     }
     if (!(outcome instanceof LockstepError)) return outcome
     return { summary: outcome.text.headline, steps: [outcome.remedy], error: outcome }
@@ -193,7 +195,7 @@ class Person {
     const clones = this.#hasFamily ? opened : { ...opened, family: null, families: [] }
     if (command.name === 'users list') {
       const { differing, steps } = await listUsers(clones)
-      return { summary: `differing: ${differing}`, steps: steps.flatMap((one) => one.steps) }
+      return { summary: `differing: ${differing}`, steps: steps.flatMap((entry) => entry.steps) }
     }
     const { flags } = command
     const user = parseUser(String(flags['user']))
@@ -227,7 +229,7 @@ class Person {
   #terminal({ name, flags }: LockstepCommand): Partial<Io> {
     return {
       askSecret: async (question) => {
-        if (question.includes(BATCH.name)) return this.#password
+        if (question.includes(BATCH_USER.name)) return this.#password
         if (question.includes(USER)) return FIRST_PASSWORD
         return question.includes(SECOND_ADMIN) ? SECOND_ADMINS_PASSWORD : ADMIN_PASSWORD
       },
@@ -238,7 +240,7 @@ class Person {
   }
 
   /** Returns a copy of each user of each HSM, by a text such as `admin on hsm-aaaaaaaaaaa`. */
-  #users() {
+  #snapshotUsers() {
     return new Map(
       this.#world.hsms.all.flatMap(({ hsm, hsmId }) =>
         hsm.users.map((user) => [`${user.name} on ${hsmId}`, { ...user }] as const),
@@ -249,14 +251,14 @@ class Person {
   #describeHsms(): string[] {
     return this.#world.hsms.all.map(({ hsm, hsmId }) => {
       const users = hsm.users.map(({ name, failures }) => {
-        const isOther = hsm.matches(hsm.findByName(name) ?? BATCH, OTHER_PASSWORD.reveal())
+        const isOther = hsm.matches(hsm.findByName(name) ?? BATCH_USER, OTHER_PASSWORD.reveal())
         return `${name} (${failures} failed${isOther ? ', other password' : ''})`
       })
       return `  ${hsmId}: ${users.join(', ')}`
     })
   }
 
-  #break(promise: Violation['promise'], reason: string): void {
+  #fail(promise: Violation['promise'], reason: string): void {
     this.violation ??= { promise, reason }
   }
 }

@@ -1,4 +1,5 @@
-// What the drivers make of the replies of a target's HSMs, once a utility has put them into words.
+// Turns the replies of a target's HSMs into the result that a real driver would return. It stands
+// in for both the utility, which prints the replies, and the driver, which parses that output.
 
 import { groupBy } from '../../src/core/collections.js'
 import type { HsmUser } from '../../src/core/model/hsm-user.js'
@@ -16,7 +17,7 @@ const REASONS = new Map<HsmStatus, RefusalReason>([
   [STATUS.busy, 'busy'],
 ])
 
-/** Any failed login is a refusal, unless the HSMs are busy. */
+/** Returns the result of a login. Any failure counts as `login-refused`, unless the HSM is busy. */
 export function loginAnswer(replies: readonly HsmReply[], switches: Switches): UtilityResult {
   const [status] = refusalsIn(replies)
   const isHidden = switches.cliLoginRefusedByOne === 'success' && replies.some(({ ok }) => ok)
@@ -25,11 +26,16 @@ export function loginAnswer(replies: readonly HsmReply[], switches: Switches): U
   return { kind: 'refused', reason, text: errorText(switches, status.text) }
 }
 
-/** A failed write has a reason only if the utility shows one, and in known words. */
+/**
+ * Returns the result of a write. A failure has a reason only if the utility would print one, in
+ * words that the driver knows.
+ */
 export function writeAnswer(replies: readonly HsmReply[], switches: Switches): UtilityResult {
   // Creating a user succeeds if it completes one that only some HSMs had.
   const anySucceeded = replies.some(({ ok }) => ok)
-  const status = refusalsIn(replies).find((one) => !(anySucceeded && one === STATUS.nameTaken))
+  const status = refusalsIn(replies).find(
+    (refusal) => !(anySucceeded && refusal === STATUS.nameTaken),
+  )
   if (status === undefined) return { kind: 'done' }
   const isShown = commonRefusal(replies) || switches.cliPartialFailure === 'one-refusal'
   const reason = isShown && switches.errorTexts === 'known' ? REASONS.get(status) : undefined
@@ -37,7 +43,11 @@ export function writeAnswer(replies: readonly HsmReply[], switches: Switches): U
   return reason === undefined ? { kind: 'failed', text } : { kind: 'refused', reason, text }
 }
 
-/** CMU shows IDs and failed logins. CloudHSM CLI shows locks, and what differs between the HSMs. */
+/**
+ * Merges the user lists of several HSMs into one entry for each user, with only the fields that the
+ * utility prints. CMU shows IDs and failed logins. CloudHSM CLI shows locks, and what differs
+ * between the HSMs.
+ */
 export function mergeUserListings(
   lists: readonly (readonly ListedUser[])[],
   isCmu: boolean,

@@ -2,16 +2,21 @@ import type { Credential } from '../../src/core/model/password.js'
 import { keyOf } from '../../src/simulator/hsm/user.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 
-/** Each Region's applications. They stay logged in, and keep the passwords that they started with. */
+/**
+ * Each Region's applications. They stay logged in, and keep the passwords that they started with.
+ */
 export class Applications {
-  /** The logins of the Regions whose applications are running. */
+  /** The credentials in use, for each Region whose applications are running. */
   readonly running = new Map<string, readonly Credential[]>()
   /** The clients that no hook knows of, each logged in on one HSM. */
   readonly #strays: { readonly on: PlacedHsm; readonly key: string }[] = []
 
   constructor(private readonly hsms: Hsms) {}
 
-  /** Starts or restarts them. If an HSM refuses them, they retry until the user is locked there. */
+  /**
+   * Starts or restarts a Region's applications. If an HSM refuses them, they retry until the user
+   * is locked there.
+   */
   start(region: string, credentials: readonly Credential[]): void {
     this.stop(region)
     this.running.set(region, credentials)
@@ -24,7 +29,7 @@ export class Applications {
     }
   }
 
-  /** Stops them, which ends their logins. */
+  /** Stops a Region's applications, which ends their logins. Stray clients stay logged in. */
   stop(region: string): void {
     this.running.delete(region)
     for (const { hsm } of this.hsms.in(region)) hsm.conditions.applicationSessions.clear()

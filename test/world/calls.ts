@@ -1,7 +1,7 @@
 import type { Secret } from '../../src/core/text/secret.js'
 
-/** What a call of AWS, an HSM or a hook is about. */
-export interface Subject {
+/** The description of a call to AWS, an HSM, a hook or a signer. */
+export interface CallDetails {
   /** AWS's action (`PutSecretValue`), a session's method (`open`, `login`) or a hook's name. */
   readonly name: string
   readonly region?: string
@@ -20,12 +20,12 @@ export interface Subject {
 }
 
 /** One call that lockstep has begun. */
-export interface Call extends Subject {
+export interface Call extends CallDetails {
   /** The number of the run, counted from 1. */
   readonly pid: number
   /** Milliseconds since 1970. */
   readonly sentAt: number
-  /** When the run has stopped waiting for it. */
+  /** When the run stopped waiting for it, in milliseconds since 1970. */
   endedAt?: number
   fault?: Fault | undefined
   /** The answer, once the call has arrived: `done`, an HSM's reason, or the name of AWS's error. */
@@ -38,6 +38,7 @@ export interface Call extends Subject {
 export const FAULTS = [
   /** The run is killed, and the call has no effect. */
   'kill-before',
+  /** The call takes effect, and the run is killed before it gets the answer. */
   'kill-after',
   /** The run is killed, and the call takes effect after `lateMs`. */
   'kill-late',
@@ -56,6 +57,7 @@ export const FAULTS = [
   'partial',
   /** The connection breaks, and the call has no effect. */
   'drop-before',
+  /** The call takes effect, and the connection breaks before the answer arrives. */
   'drop-after',
   /** The connection breaks, and the call takes effect after `lateMs`. */
   'drop-late',
@@ -66,7 +68,7 @@ export const FAULTS = [
 /** One of `FAULTS`. */
 export type Fault = (typeof FAULTS)[number]
 
-/** Selects the calls that have all these values. */
+/** A filter that matches the calls that have all of its values. */
 export type CallPattern = Partial<
   Pick<Call, 'name' | 'region' | 'secret' | 'clusterId' | 'user' | 'pid' | 'outcome'>
 >
@@ -79,15 +81,15 @@ export function isHook({ name }: Call): boolean {
   return name === 'before-change' || name === 'after-change'
 }
 
-/** The calls of all runs, and the faults that await them. */
+/** Records the calls of all runs, and injects faults into them. */
 export class Calls {
-  /** The oldest comes first. */
+  /** Every call so far, oldest first. */
   readonly all: Call[] = []
-  /** How long a call takes to arrive. */
+  /** Returns how long a call takes to arrive. A test may replace it. */
   latencyMs = (_call: Call): number => 50
   /** How long a late call takes to arrive. It must be less than the response timeout. */
   lateMs = 20_000
-  /** Gets each call right after it has arrived and had its effect. */
+  /** A callback that gets each call right after it has arrived and taken effect. */
   onArrived = (_call: Call): void => undefined
   readonly #listeners = new Set<(call: Call) => void>()
 
@@ -111,11 +113,11 @@ export class Calls {
     action: Fault | ((call: Call) => void),
     nth: number | 'always' = 1,
   ): () => void {
-    let seen = 0
+    let matchCount = 0
     function listener(call: Call): void {
       if (!matches(call, pattern)) return
-      seen += 1
-      if (nth !== 'always' && nth !== seen) return
+      matchCount += 1
+      if (nth !== 'always' && nth !== matchCount) return
       if (typeof action === 'string') call.fault = action
       else action(call)
     }
@@ -123,7 +125,7 @@ export class Calls {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Makes `after-change` fail as often as one run calls it for a Region. */
+  /** Makes `after-change` fail in a Region three times, which is as often as one run tries it. */
   failAfterChange(region: string, fault: Fault = 'deny'): void {
     for (const nth of [1, 2, 3]) this.at({ name: 'after-change', region }, fault, nth)
   }

@@ -20,6 +20,7 @@ const KINDS = {
   failover: () => failoverKind(),
 }
 
+/** The kinds of change that `World.change` can run. */
 export type ChangeName = keyof typeof KINDS
 
 /** Calls `runChange` as the command of that name does. */

@@ -19,16 +19,19 @@ type Fields = Record<string, unknown>
 
 /** The simulator's Secrets Manager and CloudHSM API, in virtual time and without HTTP. */
 export class Cloud {
-  /** Its `setReadLag` makes reads stale. */
+  /** The secrets of all Regions. Call `secrets.setReadLag` to make reads stale. */
   readonly secrets: Secrets
   readonly awsFaults = new AwsFaults()
-  /** Calls to these Regions get no answer. */
+  /** The Regions in which calls get no answer. */
   readonly unreachable = new Set<string>()
   /** How long an HSM of `CreateHsm` takes to become ACTIVE. */
   provisionMs = 6 * 60_000
-  /** Gets each HSM that `CreateHsm` has made, then and once it's ACTIVE. */
+  /**
+   * A callback for each HSM that `CreateHsm` makes. It's called at once, and again when the HSM
+   * becomes ACTIVE.
+   */
   onHsmChanged = (_hsm: PlacedHsm): void => undefined
-  /** Each Region's fault that passes by itself, and when it does. */
+  /** Each Region's temporary fault, with the time at which it ends. */
   readonly #disturbances = new Map<string, { kind: 'outage' | 'throttling'; until: number }>()
 
   constructor(
@@ -40,7 +43,9 @@ export class Cloud {
     this.awsFaults.now = () => time.now()
   }
 
-  /** Returns what a secret really has, however stale reads are. It's null if the secret is empty. */
+  /**
+   * Returns what a secret really has, however stale reads are. It's null if the secret is empty.
+   */
   read(region: string, name: string): string | null {
     const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
     if (versions.holderOf(CURRENT) === undefined) return null
@@ -77,7 +82,7 @@ export class Cloud {
     return output
   }
 
-  /** Returns a run's way into this cloud. */
+  /** Returns the AWS clients through which a run calls this cloud. */
   open(process: Process): Aws {
     return {
       timedOutRegions: new Set(),
@@ -94,7 +99,10 @@ export class Cloud {
     }
   }
 
-  /** Unlike the simulator, this accepts a second HSM while one is being created, which is the worse case. */
+  /**
+   * Adds an HSM that becomes ACTIVE after `provisionMs`. Unlike the simulator, this accepts a
+   * second HSM while one is being created, which is the worse case.
+   */
   #createHsm({ ClusterId, AvailabilityZone }: Fields): object {
     const added = this.hsms.add(String(ClusterId), 'CREATE_IN_PROGRESS')
     added.zone = String(AvailabilityZone)
@@ -107,7 +115,9 @@ export class Cloud {
     return { Hsm: { HsmId: added.hsmId } }
   }
 
-  /** The SDK's paginators accept only a client with its prototype. */
+  /**
+   * Returns a fake SDK client. It has the real prototype, since the SDK's paginators check that.
+   */
   #client<Client extends object>(prototype: Client, process: Process, region: string): Client {
     return Object.assign(Object.create(prototype), {
       send: (command: { input: Fields }) => this.#call(process, region, command),
@@ -131,6 +141,7 @@ export class Cloud {
     })
   }
 
+  /** Returns a call's output or its `AwsError`, or null during an outage. */
   #answer(call: Call, region: string, input: Fields): object | null {
     const { kind, until = 0 } = this.#disturbances.get(region) ?? {}
     const isDisturbed = this.time.now() < until

@@ -2,7 +2,10 @@ import { TEST_ALL } from '../harness/test-all.js'
 import { EU, type Layout, US } from './layout.js'
 import { rotated, type World } from './world.js'
 
-/** A small family, for tests that need many worlds. Reading certificates would slow them down. */
+/**
+ * A small family, for tests that need many worlds. It has no certificates, since reading them is
+ * slow.
+ */
 export const TWO_REGIONS: Layout = {
   clusters: [
     { region: US, hsms: 2, certificate: 'absent' },
@@ -10,24 +13,30 @@ export const TWO_REGIONS: Layout = {
   ],
 }
 
-/** The short run takes every seventh call, so that it still reaches each part of a rotation. */
+/**
+ * The distance between the calls that are tested. `npm test` takes every seventh, which still
+ * reaches each part of a rotation.
+ */
 const STRIDE = TEST_ALL ? 1 : 7
 
 /**
- * Plays a scene once for each call that a calm rotation makes, each time in a new world that has
- * been rotated once.
- * @param scene gets the number of the call, counted from 1
+ * Calls `play` for each of the `callNumbers` of a rotation without faults, each time with a new
+ * world that has been rotated once.
+ * @param play gets the number of the call, counted from 1
  */
 export async function atEachCall(
   layout: Layout,
-  scene: (world: World, nth: number) => Promise<void>,
+  play: (world: World, nth: number) => Promise<void>,
 ): Promise<void> {
   const calm = await rotated(layout)
   await calm.change('rotate')
-  for (const nth of callNumbers(calm)) await scene(await rotated(layout), nth)
+  for (const nth of callNumbers(calm)) await play(await rotated(layout), nth)
 }
 
-/** Numbers the calls that were made in a world, from 1. `npm test` gets only some of the numbers. */
+/**
+ * Returns the numbers of the calls made in a world, counted from 1. `npm test` gets only every
+ * seventh.
+ */
 export function callNumbers(world: World): number[] {
   return world.calls.all.flatMap((_, index) => (index % STRIDE === 0 ? [index + 1] : []))
 }

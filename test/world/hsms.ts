@@ -9,7 +9,7 @@ import { HsmFactory } from '../../src/simulator/server/hsm-factory.js'
 import { USER } from './layout.js'
 import { BEGINNING } from './virtual-time.js'
 
-/** One of the simulator's HSMs, with its place. */
+/** One of the simulator's HSMs, with its cluster, Region and address. */
 export interface PlacedHsm {
   readonly hsmId: HsmId
   readonly clusterId: ClusterId
@@ -17,17 +17,20 @@ export interface PlacedHsm {
   readonly address: string
   readonly hsm: SimulatedHsm
   zone: string
-  /** What AWS lists. Only an ACTIVE one accepts connections. */
+  /** The state that AWS lists. Only an ACTIVE HSM accepts connections. */
   state: string
   isReachable: boolean
 }
 
 const DAY_SECONDS = 86_400
 
-/** The fleet's HSMs and backups. A `place` is a Region, a cluster's ID or an HSM's ID; by default all. */
+/**
+ * The fleet's HSMs and backups, which a test can inspect and change directly. A `place` is a
+ * Region, a cluster's ID or an HSM's ID. If it's left out, a method applies to all HSMs.
+ */
 export class Hsms implements CloudHsmState {
   all: readonly PlacedHsm[] = []
-  /** The backups are a day old when the world begins. */
+  /** The backups of all Regions, which are a day old when the world begins. */
   allBackups: readonly ReportedBackup[]
   /** The state that AWS lists for a cluster, if it differs from the fleet's. */
   readonly clusterStates = new Map<string, string>()
@@ -51,12 +54,14 @@ export class Hsms implements CloudHsmState {
   /** Returns the HSMs of a place. */
   in(place?: string): readonly PlacedHsm[] {
     if (place === undefined) return this.all
-    return this.all.filter((one) =>
-      [one.region, one.clusterId, one.hsmId].some((id) => id === place),
+    return this.all.filter((hsm) =>
+      [hsm.region, hsm.clusterId, hsm.hsmId].some((id) => id === place),
     )
   }
 
-  /** Tells whether a place has HSMs, and all would accept this login. It doesn't count as a login. */
+  /**
+   * Tells whether a place has HSMs, and all would accept this login. It doesn't count as a login.
+   */
   accept(name: string, password: Secret, place?: string): boolean {
     const users = this.in(place).map(({ hsm }) => hsm.findByName(name))
     return (
@@ -100,7 +105,9 @@ export class Hsms implements CloudHsmState {
         hsm.keys.set(reference, { ...key, attributes: { ...key.attributes, ...changes } })
   }
 
-  /** Makes an AES key, or both halves of a pair, on every HSM of a place, as an application does. */
+  /**
+   * Makes an AES key, or both halves of a pair, on every HSM of a place, as an application does.
+   */
   makeKey(
     place: string,
     label: string,
@@ -137,7 +144,7 @@ export class Hsms implements CloudHsmState {
 
   /** Cuts the route to a place's HSMs, or restores it. */
   setReachable(place: string, isReachable: boolean): void {
-    for (const one of this.in(place)) one.isReachable = isReachable
+    for (const hsm of this.in(place)) hsm.isReachable = isReachable
   }
 
   /** Adds a copy of a cluster's first HSM. A cold cluster starts with its original users. */
@@ -157,9 +164,10 @@ export class Hsms implements CloudHsmState {
   remove(place: string): void {
     const removed = this.in(place)
     this.setReachable(place, false)
-    this.all = this.all.filter((one) => !removed.includes(one))
+    this.all = this.all.filter((hsm) => !removed.includes(hsm))
   }
 
+  /** Returns the clusters with their present HSMs, for `DescribeClusters`. */
   clusters(): ReturnType<CloudHsmState['clusters']> {
     return this.fleet.clusters.map((cluster) => ({
       ...cluster,
@@ -171,22 +179,26 @@ export class Hsms implements CloudHsmState {
     }))
   }
 
+  /** Returns the backups, for `DescribeBackups`. */
   backups(): readonly ReportedBackup[] {
     return this.allBackups
   }
 
-  /** An HSM's ID repeats its cluster's letter, and ends with a letter of its own. */
-  #create(cluster: FleetCluster, described: FleetHsm): PlacedHsm {
+  /**
+   * Creates an HSM, and adds it to `all`. Its ID repeats its cluster's letter, and ends with a
+   * letter of its own.
+   */
+  #create(cluster: FleetCluster, fleetHsm: FleetHsm): PlacedHsm {
     const letter = String.fromCharCode('a'.charCodeAt(0) + this.#created)
     this.#created += 1
     const created = {
       hsmId: `hsm-${cluster.clusterId.slice(-10)}${letter}` as HsmId,
       clusterId: cluster.clusterId as ClusterId,
       region: cluster.region as RegionName,
-      address: described.eniIp ?? `10.0.0.${this.#created}`,
-      hsm: this.#factory.create(cluster, described),
+      address: fleetHsm.eniIp ?? `10.0.0.${this.#created}`,
+      hsm: this.#factory.create(cluster, fleetHsm),
       zone: `${cluster.region}a`,
-      state: described.state,
+      state: fleetHsm.state,
       isReachable: true,
     }
     this.all = [...this.all, created]

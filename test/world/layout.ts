@@ -7,24 +7,27 @@ import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
 import type { Fleet } from '../../src/simulator/fleet/fleet.js'
 import { fleetFile } from '../../src/simulator/fleet/schema.js'
 import type { Switches } from '../../src/simulator/switches.js'
-import { APPROVERS, keysOf, signerOf } from './signers.js'
+import { APPROVERS, keyPairOf, signerOf } from './signers.js'
 
 type FileFamily = z.input<typeof fleetFile>['families'][number]
 
 /** What a world begins with. Its family is `payments`, and its states are empty. */
 export interface Layout {
-  /** By default it's CloudHSM CLI. */
+  /** The utility that the clusters need. The default is CloudHSM CLI. */
   readonly utility?: UtilityName
   /**
-   * As in a fleet file. They are named `A`, `B`, `C` and so on, and are clones of the first. One with
-   * `hsms: 0` is cold. By default there are `US` with two HSMs, and `EU` and `AP` with one.
+   * The clusters, as in a fleet file. Their IDs are `A`, `B`, `C` and so on, and all are clones of
+   * the first. One with `hsms: 0` is cold, and one that is `unlisted` is missing from
+   * lockstep.yaml. By default there are `US` with two HSMs, and `EU` and `AP` with one.
    */
   readonly clusters?: readonly (FileFamily['clusters'][number] & { readonly unlisted?: true })[]
   /** Cold Regions that have only a copy of the source's backup. */
   readonly backupRegions?: readonly RegionName[]
-  /** The family's crypto users. By default there is `USER`, and with `alternate` also `INACTIVE`. */
+  /**
+   * The family's crypto users. By default there is `USER`, and with `alternate` also `INACTIVE`.
+   */
   readonly users?: readonly [string, ...string[]]
-  /** As in a fleet file. */
+  /** The keys that every cluster begins with, as in a fleet file. */
   readonly keys?: FileFamily['keys']
   readonly alternate?: boolean
   /** What applications read. By default each Region has its own secrets, with `FIRST_PASSWORD`. */
@@ -35,11 +38,13 @@ export interface Layout {
    */
   readonly hooks?: boolean | 'only-after'
   /**
-   * Sets `second-admin` and `admin-state`. The HSMs lack that admin, unless it's `existing`: then it
-   * has a password that lockstep doesn't know.
+   * Whether `second-admin` and `admin-state` are set. With `true`, the HSMs lack that admin. With
+   * `existing`, they have it, with a password that lockstep doesn't know.
    */
   readonly secondAdmin?: boolean | 'existing'
-  /** How many of the three `APPROVERS` must sign a write, on each cluster without its own `quorum`. */
+  /**
+   * How many of the three `APPROVERS` must sign a write, on each cluster without its own `quorum`.
+   */
   readonly quorum?: number
   /** Whether `ADMIN` has MFA, and a signer for it. */
   readonly mfa?: boolean
@@ -47,23 +52,35 @@ export interface Layout {
   readonly switches?: Partial<Switches>
 }
 
+/** The Region of the source, `A`, in the default layout. */
 export const US = 'us-east-1' as RegionName
+/** The Region of `B` in the default layout. */
 export const EU = 'eu-west-1' as RegionName
+/** The Region of `C` in the default layout. */
 export const AP = 'ap-southeast-2' as RegionName
+/** The ID of a layout's first cluster, which is the source. */
 export const A = clusterIdAt(0)
+/** The ID of a layout's second cluster. */
 export const B = clusterIdAt(1)
+/** The ID of a layout's third cluster. */
 export const C = clusterIdAt(2)
+/** The crypto user as which applications first log in. */
 export const USER = 'app_crypto'
+/** The second crypto user of a layout with `alternate`, which is inactive at first. */
 export const INACTIVE = 'app_standby'
+/** The admin that lockstep.yaml names for every cluster. */
 export const ADMIN = 'admin'
+/** The admin that `second-admin` names in a layout with `secondAdmin`. */
 export const SECOND_ADMIN = 'second_admin'
-/** Every crypto user begins with this password. */
+/** The password that every crypto user begins with. */
 export const FIRST_PASSWORD = new Secret('first-password')
+/** The password that `ADMIN` begins with. */
 export const ADMIN_PASSWORD = new Secret('password-of-admin')
-/** Each Region has these two secrets. */
+/** The name of the secret that holds the users' state in each Region. */
 export const STATE = 'lockstep/payments'
+/** The name of the secret that `admin-password` refers to in each Region. */
 export const ADMIN_SECRET = 'hsm-admin/payments'
-/** With `secondAdmin`, each Region has this one too. */
+/** The name of the secret that holds the admins' state, in a layout with `secondAdmin`. */
 export const ADMIN_STATE = 'lockstep-admins/payments'
 
 const DEFAULT_CLUSTERS: NonNullable<Layout['clusters']> = [
@@ -78,12 +95,12 @@ export function fleetOf(layout: Layout): Fleet {
   // The simulator copies a backup only for a clone, so a Region with only backups briefly has one.
   const placeholders: typeof clusters = backupRegions.map((region) => ({ region, hsms: 0 }))
   const secondAdmin = { type: 'CO', name: SECOND_ADMIN, password: 'password-of-second' }
-  const mfaKey = layout.mfa ? keysOf(ADMIN).publicKey : undefined
+  const mfaKey = layout.mfa ? keyPairOf(ADMIN).publicKey : undefined
   const approvers = (layout.quorum ? APPROVERS : []).map((name) => ({
     type: 'CO',
     name,
     password: `password-of-${name}`,
-    quorumKey: keysOf(name).publicKey,
+    quorumKey: keyPairOf(name).publicKey,
   }))
   const family = {
     name: 'payments',
@@ -158,7 +175,7 @@ export function settingsOf(layout: Layout): FamilySettings {
   }
 }
 
-/** Tells whether lockstep may act as this user. */
+/** Tells whether a name is that of one of the two admins as which lockstep logs in. */
 export function isAdminName(name: string | undefined): boolean {
   return name === ADMIN || name === SECOND_ADMIN
 }

@@ -13,15 +13,20 @@ import { World } from './world.js'
 
 const DAY_MS = 86_400_000
 
-/** Each family has a user of its name, and some of five clusters. Only `manual` lacks `every`. */
+/**
+ * Creates a world with several families. Each has one user, which is named after it. All have the
+ * setting `every`, except a family named `manual`.
+ * @param clustersOf the indexes of each family's clusters: 0 to 3 are in `US`, and 4 is in `EU`
+ * @returns the world, `open`, which opens some of the families, and `run`, which rotates them
+ */
 export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layout = {}) {
-  const all = Object.keys(clustersOf)
+  const familyNames = Object.keys(clustersOf)
   const clusters = [US, US, US, US, EU].map((region) => ({ region, hsms: 1 }))
-  const world = new World({ clusters, users: [USER, ...all], secrets: 'none', ...layout })
+  const world = new World({ clusters, users: [USER, ...familyNames], secrets: 'none', ...layout })
   // The world's applications would use every family's user.
   world.calls.onArrived = () => [US, EU].map((region) => world.applications.stop(region))
   for (const region of [US, EU]) {
-    for (const Name of all) world.cloud.send(region, 'CreateSecret', { Name })
+    for (const Name of familyNames) world.cloud.send(region, 'CreateSecret', { Name })
   }
 
   function settingsOf(name: string): FamilySettings {
@@ -39,32 +44,35 @@ export function manyFamilies(clustersOf: Record<string, number[]>, layout: Layou
   }
 
   function open(
-    whole: FamilyContext,
+    worldFamily: FamilyContext,
     names: readonly string[],
     skip?: Skip,
     options?: OpenOptions,
   ) {
     async function openOne(name: string, shared: OpenOptions) {
       const services = {
-        aws: whole.aws,
-        clock: whole.clock,
-        runShell: whole.runCommand.bind(whole),
+        aws: worldFamily.aws,
+        clock: worldFamily.clock,
+        runShell: worldFamily.runCommand.bind(worldFamily),
       }
-      const neighbors = all.filter((other) => other !== name).map(settingsOf)
-      const family = openFamily({ ...settingsOf(name), neighbors }, whole.io, {
+      const neighbors = familyNames.filter((other) => other !== name).map(settingsOf)
+      const family = openFamily({ ...settingsOf(name), neighbors }, worldFamily.io, {
         services,
         ...options,
         ...shared,
       })
-      family.openClient = (listed) => whole.openClient(listed)
+      family.openClient = (listed) => worldFamily.openClient(listed)
       return family
     }
     return Families.open(names, openOne, skip)
   }
 
-  function run(request: Partial<AllRequest> & { skip?: Skip } = {}, names = all) {
-    return world.run(async (whole) =>
-      rotateAll(await open(whole, names, request.skip), { confirm: world.confirm, ...request }),
+  function run(request: Partial<AllRequest> & { skip?: Skip } = {}, names = familyNames) {
+    return world.run(async (worldFamily) =>
+      rotateAll(await open(worldFamily, names, request.skip), {
+        confirm: world.confirm,
+        ...request,
+      }),
     )
   }
   return { world, run, open }

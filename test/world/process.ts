@@ -3,7 +3,7 @@ import { LockstepError } from '../../src/core/errors/errors.js'
 import type { Clock } from '../../src/core/io/clock.js'
 import type { Io, RunEvent } from '../../src/core/io/io.js'
 import type { Secret } from '../../src/core/text/secret.js'
-import type { Call, Calls, Subject } from './calls.js'
+import type { Call, CallDetails, Calls } from './calls.js'
 import type { VirtualTime } from './virtual-time.js'
 
 /** What a run knows of its session with some HSMs. */
@@ -13,13 +13,16 @@ interface OpenSession {
   drop(isUnreachable: boolean): void
 }
 
-/** One run of lockstep on some host. All its calls and waits go through here, and meet their faults. */
+/**
+ * One run of lockstep on some host. All its calls and waits go through this class, which applies
+ * the injected faults.
+ */
 export class Process<Result = unknown> implements Clock, Io {
   state: 'running' | 'suspended' | 'killed' | 'ended' = 'running'
   /** What the command has returned or thrown, once it has ended. */
   end: { readonly value: Result } | { readonly error: unknown } | null = null
   readonly events: RunEvent[] = []
-  /** Gets each event, as the run reports it. */
+  /** A callback that gets each event as the run reports it. */
   onEvent = (_event: RunEvent): void => undefined
   /** The open sessions with HSMs, which a kill closes. */
   readonly sessions = new Set<OpenSession>()
@@ -27,9 +30,10 @@ export class Process<Result = unknown> implements Clock, Io {
   readonly signal: AbortSignal = this.#interrupt.signal
   /** Whether it has waited its full half hour for a signer. */
   hasMissedSigner = false
-  readonly #frozen: (() => void)[] = []
+  readonly #resumeCallbacks: (() => void)[] = []
 
   /**
+   * Creates a run. Tests call `World.start` instead.
    * @param skewMs how far its host's clock is ahead
    * @param typed what a person types at the next prompts
    */
@@ -43,13 +47,13 @@ export class Process<Result = unknown> implements Clock, Io {
     setMaxListeners(0, this.signal)
   }
 
-  /** Lets time pass until it has ended, is killed or is suspended. */
+  /** Lets time pass until the run has ended, is killed or is suspended. */
   async stopped(): Promise<this> {
     await this.time.passUntil(() => this.state !== 'running')
     return this
   }
 
-  /** Lets time pass until it has ended, and returns or throws what the command did. */
+  /** Lets time pass until the run has ended, and returns or throws what its command did. */
   async result(): Promise<Result> {
     await this.stopped()
     if (this.end === null) throw new Error(`run ${this.pid} has no result: it's ${this.state}`)
@@ -68,7 +72,8 @@ export class Process<Result = unknown> implements Clock, Io {
   }
 
   /**
-   * Breaks its connections to the HSMs, as a firewall does with idle ones, perhaps without a word.
+   * Breaks the run's connections to the HSMs, as a firewall does with idle ones.
+   * @param isUnreachable whether packets are dropped silently, so that the next command times out
    * @param isHit chooses the sessions, if only some are to break
    */
   dropConnections(isUnreachable = false, isHit = (_session: OpenSession) => true): void {
@@ -86,11 +91,11 @@ export class Process<Result = unknown> implements Clock, Io {
   resume(): this {
     if (this.state !== 'suspended') return this
     this.state = 'running'
-    for (const thaw of this.#frozen.splice(0)) thaw()
+    for (const callback of this.#resumeCallbacks.splice(0)) callback()
     return this
   }
 
-  /** Ends the run when its command does. */
+  /** Waits for the command, and stores its result in `end`, unless the run has been killed. */
   async follow(command: Promise<Result>): Promise<void> {
     const end = await command.then(
       (value) => ({ value }),
@@ -101,20 +106,27 @@ export class Process<Result = unknown> implements Clock, Io {
     this.state = 'ended'
   }
 
+  /** Returns the time on the host's clock, in milliseconds since 1970. */
   now(): number {
     return this.time.now() + this.skewMs
   }
 
+  /** Waits in virtual time. It never returns if the run is killed meanwhile. */
   async wait(ms: number, signal?: AbortSignal): Promise<void> {
     await this.time.wait(ms, signal)
-    await this.#whileStopped()
+    await this.#waitUntilRunning()
   }
 
+  /** Records an event, and passes it to `onEvent`. */
   report(event: RunEvent): void {
     this.events.push(event)
     this.onEvent(event)
   }
 
+  /**
+   * Returns the next password that the test has queued in `World.typed`.
+   * @throws {LockstepError} `USAGE` if none is left, as if there were no terminal
+   */
   async askSecret(question: string): Promise<Secret> {
     const answer = this.typed.shift()
     if (answer !== undefined) return answer
@@ -122,19 +134,19 @@ export class Process<Result = unknown> implements Clock, Io {
   }
 
   /**
-   * Makes a call.
+   * Makes a call: records it, waits for its latency, and applies its fault, if it has one.
    * @param effect runs when the call arrives, and returns the answer, or null if there is none
-   * @param unsure is the answer at the fault `unsure-late`
-   * @returns null if the connection broke
+   * @param unsureAnswer the answer to give at the fault `unsure-late`
+   * @returns the answer, or null if the connection broke
    */
   async call<Answer>(
-    subject: Subject,
+    details: CallDetails,
     effect: (call: Call) => Answer,
-    unsure: Answer | null = null,
+    unsureAnswer: Answer | null = null,
   ): Promise<Answer | null> {
-    if (this.state !== 'running') await this.#whileStopped()
+    if (this.state !== 'running') await this.#waitUntilRunning()
     const { calls, time } = this
-    const call: Call = { ...subject, pid: this.pid, sentAt: time.now(), isAnswered: null }
+    const call: Call = { ...details, pid: this.pid, sentAt: time.now(), isAnswered: null }
     this.calls.add(call)
     const { fault = '' } = call
     function arrive(): Answer {
@@ -151,15 +163,16 @@ export class Process<Result = unknown> implements Clock, Io {
     if (fault !== 'kill-after') await time.wait(calls.latencyMs(call))
     const answer = /before|late/.test(fault) ? null : arrive()
     if (fault === 'suspend' && this.state === 'running') this.state = 'suspended'
-    if (this.state !== 'running') await this.#whileStopped()
+    if (this.state !== 'running') await this.#waitUntilRunning()
     call.endedAt = time.now()
     call.isAnswered = answer !== null && !fault.startsWith('drop')
-    if (fault === 'unsure-late') return unsure
+    if (fault === 'unsure-late') return unsureAnswer
     return call.isAnswered ? answer : null
   }
 
   /** Waits while the run is suspended, and forever if it has been killed or has ended. */
-  async #whileStopped(): Promise<void> {
-    if (this.state !== 'running') await new Promise<void>((thaw) => this.#frozen.push(thaw))
+  async #waitUntilRunning(): Promise<void> {
+    if (this.state !== 'running')
+      await new Promise<void>((resolve) => this.#resumeCallbacks.push(resolve))
   }
 }

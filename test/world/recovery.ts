@@ -17,7 +17,7 @@ export async function failOverOne(
   flags: FailoverRequest,
 ): Promise<FailoverResult> {
   const skip = (flags.skip ?? Skip.NOTHING).withRegions(flags.lost)
-  return onlyResult(await failOver(await alone(family, skip), flags))
+  return onlyResult(await failOver(await asFamilies(family, skip), flags))
 }
 
 /** Fails one family back as the command does, and throws its error. */
@@ -26,16 +26,19 @@ export async function failBackOne(
   flags: Omit<FailbackRequest, 'confirmKeys'> & Partial<FailbackRequest>,
 ): Promise<FailbackResult> {
   return onlyResult(
-    await failBack(await alone(family, flags.skip), { confirmKeys: async () => true, ...flags }),
+    await failBack(await asFamilies(family, flags.skip), {
+      confirmKeys: async () => true,
+      ...flags,
+    }),
   )
 }
 
-/** Opens one family, as a command without `--all` does. */
-export function alone(family: FamilyContext, skip?: Skip): Promise<Families> {
+/** Wraps one family in a `Families`, as a command without `--all` does. */
+export function asFamilies(family: FamilyContext, skip?: Skip): Promise<Families> {
   return Families.open([family.settings.name], async () => family, skip)
 }
 
-function onlyResult<Result>([ending]: readonly (Result | FailedResult)[]): Result {
-  if (ending instanceof FailedResult) throw ending.error
-  return ending as Result
+function onlyResult<Result>([result]: readonly (Result | FailedResult)[]): Result {
+  if (result instanceof FailedResult) throw result.error
+  return result as Result
 }

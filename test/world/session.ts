@@ -24,7 +24,7 @@ import { type HsmReply, refused, STATUS } from '../../src/simulator/hsm/status.j
 import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import type { Session } from '../../src/simulator/hsm/user.js'
 import { loginAnswer, mergeKeyListings, mergeUserListings, writeAnswer } from './answers.js'
-import type { Call, Subject } from './calls.js'
+import type { Call, CallDetails } from './calls.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 import type { Process } from './process.js'
 
@@ -36,16 +36,22 @@ interface Connection {
   readonly session: Session
 }
 
-/** A running utility and its driver in one, which sends requests straight to the simulator's HSMs. */
+/**
+ * A session that stands in for both a utility and its driver, and sends requests straight to the
+ * simulator's HSMs. `UtilitySession` documents its commands.
+ */
 export class MemorySession implements UtilitySession {
   readonly keys?: KeyCommands
   readonly #connections = new Map<string, readonly Connection[]>()
-  /** The simulator's tokens expire in real time, so this has their ends in the run's time. */
+  /**
+   * When each connection's quorum token expires, by the run's clock. The simulator's own expiry is
+   * of no use here, since it's in real time.
+   */
   readonly #tokenEnds = new Map<Connection, number>()
   readonly #isCmu: boolean
   #queue: Promise<unknown> = Promise.resolve()
   #isBroken = false
-  /** Set once the connections are gone: how long the utility takes to notice that. */
+  /** How long the utility takes to notice that its connections are gone, or null if they aren't. */
   #noticeMs: number | null = null
   readonly #closed = new AbortController()
 
@@ -106,29 +112,35 @@ export class MemorySession implements UtilitySession {
   login(target: Target, user: HsmUserRef, password: Secret, options: LoginOptions) {
     const { switches } = this.hsms.fleet
     const request = { op: 'login', ...user, password: password.reveal() } as const
-    const all = this.#connectionsOf(target)
+    const allConnections = this.#connectionsOf(target)
     let signatures: string[] = []
     async function beforeSend(): Promise<void> {
       if (options.signMfa) {
-        const digests = all.map((one) => bytesOf(send(one, { op: 'challenge' }), 'digest'))
+        const digests = allConnections.map((connection) =>
+          bytesOf(send(connection, { op: 'challenge' }), 'digest'),
+        )
         signatures = (await options.signMfa({ file: Buffer.concat(digests), digests })).map(base64)
       }
       await options.beforeSend()
     }
     function logIn(connection: Connection): HsmReply {
-      return send(connection, { ...request, signature: signatures[all.indexOf(connection)] })
+      return send(connection, {
+        ...request,
+        signature: signatures[allConnections.indexOf(connection)],
+      })
     }
-    const subject = { name: 'login', user: user.name, password, beforeSend }
-    return this.#run(target, subject, (connections, call) => {
+    const details = { name: 'login', user: user.name, password, beforeSend }
+    return this.#run(target, details, (connections, call) => {
       if (connections.some(({ session }) => session.user !== null))
         throw new Error(`a second login on ${target.id} without a logout`)
-      if (call.fault === 'deny') return noted(call, loginAnswer([refused(STATUS.busy)], switches))
+      if (call.fault === 'deny')
+        return recordOutcome(call, loginAnswer([refused(STATUS.busy)], switches))
       const replies = connections.slice(0, 1).map(logIn)
       if (replies[0]?.ok || switches.cliWrongPasswordCounts === 'every-hsm')
         replies.push(...connections.slice(1).map(logIn))
       const answer = loginAnswer(replies, switches)
       if (answer.kind !== 'done') sendAll(connections, { op: 'logout' })
-      return noted(call, answer)
+      return recordOutcome(call, answer)
     })
   }
 
@@ -180,10 +192,10 @@ export class MemorySession implements UtilitySession {
       { name: 'replicate', user: user.name, beforeSend },
       (connections, call) => {
         if (extracted === null) return null
-        if (!extracted.ok) return noted(call, writeAnswer([extracted], switches))
+        if (!extracted.ok) return recordOutcome(call, writeAnswer([extracted], switches))
         const adminsDiffer = source.session.user?.name !== connections[0]?.session.user?.name
         if (this.#isCmu && adminsDiffer && switches.syncUserOfficers === 'same')
-          return noted(call, writeAnswer([refused(STATUS.otherAdmin)], switches))
+          return recordOutcome(call, writeAnswer([refused(STATUS.otherAdmin)], switches))
         const { object } = extracted
         const request: HsmRequest = this.#isCmu
           ? { op: 'insert', object }
@@ -200,7 +212,8 @@ export class MemorySession implements UtilitySession {
       sendAll(connections, { op: 'delete-tokens', scope: 'user' })
       const replies = sendAll(connections, { op: 'token', service })
       if (call.fault === 'deny' || replies.some(({ ok }) => !ok)) return null
-      for (const one of connections) this.#tokenEnds.set(one, this.process.now() + leftMs)
+      for (const connection of connections)
+        this.#tokenEnds.set(connection, this.process.now() + leftMs)
       const file = Buffer.concat(replies.map((reply) => bytesOf(reply, 'record')))
       return { id: 'token', file, digests: [sha256(file)], leftMs }
     })
@@ -217,7 +230,7 @@ export class MemorySession implements UtilitySession {
     )
   }
 
-  /** Whether somebody is logged in. Between two commands, that can only be an admin. */
+  /** Whether a user is logged in. Between two commands, that can only be an admin. */
   get isLoggedIn(): boolean {
     return [...this.#connections.values()].flat().some(({ session }) => session.user)
   }
@@ -259,17 +272,17 @@ export class MemorySession implements UtilitySession {
       const filter = [`key-reference=${key.reference}`]
       if (source.to.isReachable) extracted = send(source, { op: 'extract-keys', filter })
     }
-    const subject = { name: 'replicateKey', key: key.reference, beforeSend }
-    return this.#run(to, subject, (connections, call) => {
+    const details = { name: 'replicateKey', key: key.reference, beforeSend }
+    return this.#run(to, details, (connections, call) => {
       if (extracted === null) return null
       const [found] = extracted.ok ? extracted.keys : []
       if (found) return this.#deliver(connections, { op: 'insert-key', key: found }, call)
       const refusal = extracted.ok ? refused(STATUS.noSuchKey) : extracted
-      return noted(call, writeAnswer([refusal], this.hsms.fleet.switches))
+      return recordOutcome(call, writeAnswer([refusal], this.hsms.fleet.switches))
     })
   }
 
-  /** A connection that fails is a call too, so that tests can see it. */
+  /** Connects to a target's HSMs, and records a failure as a call, so that tests can see it. */
   async #connectOrRecord(target: Target): Promise<Connection[]> {
     try {
       return this.#connectTo(target)
@@ -279,7 +292,11 @@ export class MemorySession implements UtilitySession {
     }
   }
 
-  /** CloudHSM CLI also finds the running HSMs that its config lacks. */
+  /**
+   * Opens a connection to each HSM of a target. CloudHSM CLI also finds the running HSMs that its
+   * config lacks.
+   * @throws {HsmFailure} if an HSM is unreachable, or the cluster has more HSMs than expected
+   */
   #connectTo(target: Target): Connection[] {
     const listed = target.hsms.map(({ hsmId }) => hsmId)
     const discovers = !this.#isCmu && this.hsms.fleet.switches.cliDiscovery
@@ -306,16 +323,17 @@ export class MemorySession implements UtilitySession {
   #write(
     target: Target,
     request: HsmRequest,
-    subject: Subject & LoginOptions,
+    details: CallDetails & LoginOptions,
   ): Promise<UtilityResult> {
     return this.#run(
       target,
-      subject,
+      details,
       (connections, call) => this.#deliver(connections, request, call),
       { kind: 'unknown', text: 'timed out' },
     )
   }
 
+  /** Sends a write to each HSM, except those that refuse it because of the call's fault. */
   #deliver(connections: readonly Connection[], request: HsmRequest, call: Call): UtilityResult {
     const replies = connections.map((connection) => {
       if (this.process.now() >= (this.#tokenEnds.get(connection) ?? Infinity))
@@ -324,15 +342,15 @@ export class MemorySession implements UtilitySession {
       const fails = call.fault === 'deny' || (call.fault === 'partial' && isLast)
       return fails ? refused(STATUS.refusedByFault) : send(connection, request)
     })
-    return noted(call, writeAnswer(replies, this.hsms.fleet.switches))
+    return recordOutcome(call, writeAnswer(replies, this.hsms.fleet.switches))
   }
 
   /** Runs a command after all earlier ones. If an HSM is lost, the others still carry it out. */
   #run<T>(
     target: Target,
-    { beforeSend, ...subject }: Subject & Partial<LoginOptions>,
+    { beforeSend, ...details }: CallDetails & Partial<LoginOptions>,
     effect: (connections: readonly Connection[], call: Call) => T | null,
-    unsure: T | null = null,
+    unsureAnswer: T | null = null,
   ): Promise<T> {
     const result = this.#queue.then(async () => {
       if (this.#isBroken) throw failure('disconnected', target)
@@ -341,7 +359,7 @@ export class MemorySession implements UtilitySession {
       const where = { ...locationOf(target), hsmIds: connections.map(({ to }) => to.hsmId) }
       await beforeSend?.()
       const answer = await this.process.call(
-        { ...subject, ...where, actor: connections[0]?.session.user?.name },
+        { ...details, ...where, actor: connections[0]?.session.user?.name },
         (call) => {
           const isDropped = this.#noticeMs !== null
           const reached = connections.filter(({ to }) => to.isReachable && !isDropped)
@@ -350,7 +368,7 @@ export class MemorySession implements UtilitySession {
           call.fault ??= 'drop-after'
           return null
         },
-        unsure,
+        unsureAnswer,
       )
       if (answer !== null) return answer
       if (this.#noticeMs) await this.process.wait(this.#noticeMs, this.#closed.signal)
@@ -384,8 +402,8 @@ function quorumOf(connections: readonly Connection[], service: number): number {
   return Math.max(...connections.map(({ to }) => requiredApprovals(to.hsm, service)))
 }
 
-/** Records an answer as the call's outcome. */
-function noted(call: Call, answer: UtilityResult): UtilityResult {
+/** Records an answer as the call's outcome, and returns it. */
+function recordOutcome(call: Call, answer: UtilityResult): UtilityResult {
   call.outcome = answer.kind === 'refused' ? answer.reason : answer.kind
   return answer
 }

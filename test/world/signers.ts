@@ -5,13 +5,13 @@ import { signDigest } from '../../src/hsm/approvals/rsa.js'
 import type { Signer } from '../../src/hsm/approvals/signers.js'
 import type { Process } from './process.js'
 
-/** These admins have a quorum key in a layout with `quorum`. */
+/** The admins that have a quorum key in a layout with `quorum`. */
 export const APPROVERS = ['alice', 'bob', 'carol']
 
 const keyPairs = new Map<string, { privateKey: KeyObject; publicKey: string }>()
 
-/** Returns an admin's keys. All worlds share them, since they take long to generate. */
-export function keysOf(name: string) {
+/** Returns an admin's RSA key pair. All worlds share the pairs, which are slow to generate. */
+export function keyPairOf(name: string) {
   return getOrCreate(keyPairs, name, () => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     return { privateKey, publicKey: publicKey.export({ type: 'spki', format: 'pem' }).toString() }
@@ -20,10 +20,12 @@ export function keysOf(name: string) {
 
 /** Returns an admin's entry in lockstep.yaml, whose command is `sign NAME`. */
 export function signerOf(name: string): Signer {
-  return { name, publicKey: keysOf(name).publicKey, kind: 'command', value: `sign ${name}` }
+  return { name, publicKey: keyPairOf(name).publicKey, kind: 'command', value: `sign ${name}` }
 }
 
-/** Runs `sign NAME`: it waits, and then makes the call `sign`, which fails at `deny` and `drop-…`. */
+/**
+ * Runs `sign NAME`: it waits, and then makes the call `sign`, which fails at `deny` and `drop-…`.
+ */
 export async function runSigner(
   process: Process,
   user: string,
@@ -38,7 +40,7 @@ export async function runSigner(
     if (call.fault === 'deny') return null
     call.outcome = 'done'
     const digest = call.fault === 'partial' ? Buffer.alloc(32) : (input as Uint8Array)
-    return signDigest(keysOf(user).privateKey, digest)
+    return signDigest(keyPairOf(user).privateKey, digest)
   })
   return output ? { error: null, output } : { error: 'exited with code 1', output: Buffer.alloc(0) }
 }

@@ -1,22 +1,32 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../src/core/io/clock.js'
 
-/** Every world begins at this time, in milliseconds since 1970. */
+/** The time at which every world begins, in milliseconds since 1970. */
 export const BEGINNING = Date.UTC(2026, 11, 2, 3, 15)
 
-/** Loading a module takes real time. A command that waits for longer than this is stuck. */
+/**
+ * How much real time may pass without a timer before a command counts as stuck. Some has to be
+ * allowed, since loading a module takes real time.
+ */
 const MAX_REAL_WAIT_MS = 20_000
 
-/** Time that passes only while everything waits. The same waits always end in the same order. */
+/**
+ * A clock that jumps to the next timer whenever everything waits. The same waits always end in the
+ * same order.
+ */
 export class VirtualTime implements Clock {
   #now = BEGINNING
-  /** The next one is last. */
+  /** The pending timers, sorted so that the next to fire is last. */
   readonly #timers: { readonly at: number; readonly run: () => void }[] = []
 
+  /** Returns the virtual time, in milliseconds since 1970. */
   now(): number {
     return this.#now
   }
 
+  /**
+   * Waits until `ms` have passed or the signal aborts. Unlike `pass`, it doesn't advance the clock.
+   */
   wait(ms: number, signal?: AbortSignal): Promise<void> {
     if (signal?.aborted) return Promise.resolve()
     return new Promise((resolve) => {
@@ -40,7 +50,7 @@ export class VirtualTime implements Clock {
     }
   }
 
-  /** Lets time pass, in which running commands go on and late ones arrive. */
+  /** Advances the clock by `ms`. Meanwhile, running commands continue, and late calls arrive. */
   pass(ms: number): Promise<void> {
     let isOver = false
     this.after(ms, () => {
@@ -49,7 +59,10 @@ export class VirtualTime implements Clock {
     return this.passUntil(() => isOver)
   }
 
-  /** @throws {Error} if nothing is left that could make `isOver` true */
+  /**
+   * Advances the clock, one timer at a time, until `isOver` returns true.
+   * @throws {Error} if nothing is left that could make `isOver` true
+   */
   async passUntil(isOver: () => boolean): Promise<void> {
     // From inside a promise job, the next tick comes after all other promise jobs.
     await Promise.resolve()

@@ -32,10 +32,10 @@ import { MemorySession } from './session.js'
 import { runSigner } from './signers.js'
 import { VirtualTime } from './virtual-time.js'
 
-/** No command takes effect later than this, unless the settings have another time. */
+/** The world's default for `response-timeout`. No command takes effect later than that. */
 export const RESPONSE_TIMEOUT_MS = 60_000
 
-/** The promises assume that no read lags by more. */
+/** The longest time by which a read from AWS may lag, as the promises assume. */
 export const MAX_READ_LAG_MS = 5_000
 
 /** What a run does with its family. */
@@ -60,7 +60,7 @@ export class World {
   readonly hsms: Hsms
   readonly cloud: Cloud
   readonly applications: Applications
-  /** Replace the settings to edit lockstep.yaml. */
+  /** What lockstep.yaml says. A test replaces it to simulate an edit of that file. */
   settings: FamilySettings
   readonly processes: Process[] = []
   /** The plans that `confirm` has been shown. */
@@ -69,14 +69,17 @@ export class World {
   readonly hooks: string[] = []
   /** What a person types at the next prompts. If it's empty, there is no terminal. */
   readonly typed: Secret[] = []
-  /** How long a signer takes to answer. */
+  /** Returns how long a signer takes to answer. A test may replace it. */
   signingMs = (_name: string): number => 0
   /** What the commands of `sourceOf` print. */
-  readonly #printed = new Map<string, Secret>()
-  /** The checker looks at the same state many times. */
-  readonly #parsed = new Map<string, Stored<RegionState> | null>()
+  readonly #passwordsByCommand = new Map<string, Secret>()
+  /** A cache of the states by their JSON text, since the checker reads each many times. */
+  readonly #parsedStates = new Map<string, Stored<RegionState> | null>()
 
-  /** @param time can be that of another world, for a command that works on both */
+  /**
+   * Creates the HSMs and secrets of a layout, and starts its applications if it has hooks.
+   * @param time the clock, which two worlds must share if one command works on both
+   */
   constructor(
     layout: Layout = {},
     readonly time = new VirtualTime(),
@@ -89,10 +92,10 @@ export class World {
     this.applications = new Applications(this.hsms)
     this.#createSecrets(layout)
     if (layout.hooks)
-      for (const region of regions) this.applications.start(region, this.#firstLogins)
+      for (const region of regions) this.applications.start(region, this.#firstCredentials)
   }
 
-  /** Starts a command on some host. It goes on whenever time passes. */
+  /** Starts a command on some host, without waiting for it. It runs whenever time passes. */
   start<Result>(command: Command<Result>, options: RunOptions = {}): Process<Result> {
     const pid = this.processes.length + 1
     const process = new Process<Result>(pid, this.time, this.calls, options.skewMs ?? 0, this.typed)
@@ -138,15 +141,18 @@ export class World {
 
   /** Returns a source for a flag such as `--current-password`. */
   sourceOf(password: Secret): PasswordSource {
-    const value = `print-password-${this.#printed.size}`
-    this.#printed.set(value, password)
+    const value = `print-password-${this.#passwordsByCommand.size}`
+    this.#passwordsByCommand.set(value, password)
     return { kind: 'command', value }
   }
 
-  /** Returns what a Region's state, or its `ADMIN_STATE`, really has, with its passwords as plain text. */
+  /**
+   * Returns what a Region's state, or its `ADMIN_STATE`, really has, with its passwords as plain
+   * text.
+   */
   state(region: string, name = STATE): Stored<RegionState> | null {
     const text = this.cloud.read(region, name) ?? 'null'
-    return getOrCreate(this.#parsed, text, () => JSON.parse(text))
+    return getOrCreate(this.#parsedStates, text, () => JSON.parse(text))
   }
 
   /** Returns the name of a user's secret. */
@@ -158,14 +164,14 @@ export class World {
   published(region: string): Credential[] {
     if (this.settings.secret === undefined)
       return this.credentialsOf(region, this.state(region)?.lastPublished)
-    return this.#firstLogins.flatMap(({ user }) => {
+    return this.#firstCredentials.flatMap(({ user }) => {
       const text = this.cloud.read(region, this.secretOf(user.name))
       const { username, password } = JSON.parse(text ?? '{}')
       return password ? { user: { ...user, name: username }, password: new Secret(password) } : []
     })
   }
 
-  /** Returns the logins of a generation, as a Region's state has them. */
+  /** Returns the credentials of a generation, as a Region's state has them. */
   credentialsOf(region: string, generation: string | null | undefined): Credential[] {
     const passwords = this.state(region)?.generations.find(({ id }) => id === generation)?.passwords
     return this.settings.users.flatMap((user) => {
@@ -206,8 +212,8 @@ export class World {
     this.hsms.setReachable(region, !isLost)
   }
 
-  /** The logins that applications begin with, one for each secret. */
-  get #firstLogins(): Credential[] {
+  /** The credentials that applications begin with, one for each secret. */
+  get #firstCredentials(): Credential[] {
     const { users, alternate } = this.settings
     return (alternate ? [users[0]] : users).map((user) => ({ user, password: FIRST_PASSWORD }))
   }
@@ -224,7 +230,7 @@ export class World {
     const primaries = kind === 'replicated' ? regions.slice(0, 1) : regions
     const AddReplicaRegions = regions.slice(primaries.length).map((Region) => ({ Region }))
     for (const region of primaries) {
-      for (const { user, password } of this.#firstLogins) {
+      for (const { user, password } of this.#firstCredentials) {
         this.cloud.send(region, 'CreateSecret', {
           Name: this.secretOf(user.name),
           AddReplicaRegions,
@@ -244,11 +250,12 @@ export class World {
     }
   }
 
+  /** Simulates a shell command, which is a signer, a password source or a hook. */
   async #runShell(process: Process, name: string, options: ShellOptions): Promise<ShellResult> {
     if (options.onlyParse) return { error: null, output: Buffer.alloc(0) }
     const signer = /^sign (\w+)$/.exec(name)?.[1]
     if (signer) return runSigner(process, signer, this.signingMs(signer), options)
-    const password = this.#printed.get(name)
+    const password = this.#passwordsByCommand.get(name)
     if (password !== undefined) return { error: null, output: Buffer.from(password.reveal()) }
     const { LOCKSTEP_REGION: region = '', LOCKSTEP_GENERATION } = options.variables ?? {}
     const wasInterrupted = process.signal.aborted
@@ -270,7 +277,10 @@ export class World {
     return { error: succeeded ? null : 'exited with code 1', output: Buffer.alloc(0) }
   }
 
-  /** Without a secret, `after-change` gets its passwords as `password get` would give them. */
+  /**
+   * Stops or starts a Region's applications. Without a secret, `after-change` gets its passwords as
+   * `password get` would give them.
+   */
   #runHook(name: string, region: string, generation: string | undefined): void {
     if (name === 'before-change') this.applications.stop(region)
     else if (this.settings.secret) this.applications.start(region, this.published(region))
@@ -287,7 +297,7 @@ export async function rotated(layout?: Layout): Promise<World> {
   return world
 }
 
-/** A value as its JSON has it. */
+/** The type of a value after a round trip through JSON, in which passwords are plain strings. */
 type Stored<T> = T extends Secret | UntrustedText | string
   ? string
   : { [Key in keyof T]: Stored<T[Key]> }

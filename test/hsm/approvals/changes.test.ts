@@ -23,7 +23,7 @@ import {
   USER,
 } from '../../world/layout.js'
 import { failOverOne } from '../../world/recovery.js'
-import { keysOf, signerOf } from '../../world/signers.js'
+import { keyPairOf, signerOf } from '../../world/signers.js'
 import { rotated, World } from '../../world/world.js'
 
 const MINUTE = 60_000
@@ -111,7 +111,7 @@ test.each<[string, (world: World) => unknown]>([
     'has another key',
     (world) =>
       replaceSigners(world, {
-        adminMfa: [{ ...signerOf(ADMIN), publicKey: keysOf('bob').publicKey }],
+        adminMfa: [{ ...signerOf(ADMIN), publicKey: keyPairOf('bob').publicKey }],
       }),
   ],
 ])('if the MFA signer %s, no login is sent, and none counts as refused', async (_, arrange) => {

@@ -21,11 +21,11 @@ import { expectScreen } from '../../assertions/screens.js'
 import { RecordingOperator } from '../../harness/io.js'
 import { tempFolders } from '../../harness/temp-folder.js'
 import { lockstepOnScreen } from '../../harness/terminal.js'
-import { keysOf } from '../../world/signers.js'
+import { keyPairOf } from '../../world/signers.js'
 import { APP, idsOf, NEW, OLD, SEND, startFleet } from '../fleet.js'
 
 const newFolder = tempFolders()
-const { privateKey, publicKey } = keysOf('alice')
+const { privateKey, publicKey } = keyPairOf('alice')
 const RECORD = Buffer.from([0, 1, 0, 3, 7])
 const SIGNATURE = sign('sha256', RECORD, privateKey)
 const REQUEST: SigningRequest = {

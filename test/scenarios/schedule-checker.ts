@@ -6,14 +6,18 @@ import type { Claims, StartedCommand } from './commands.js'
 /** The setting `every` in the scenarios that have jobs. */
 export const EVERY_MS = 86_400_000
 
-/** The promises assume that two hosts' clocks differ by no more. */
+/** The most by which two hosts' clocks differ, as the promises assume. */
 const MAX_SKEW_MS = 10_000
+/** How long before a rotation is due a job may start it. */
 const MAX_EARLY_MS = 3_600_000
 
 type State = NonNullable<ReturnType<World['state']>>
 
-/** A job rotates only when that is due, finishes only what jobs have begun, and overrules no person. */
-export class Schedule {
+/**
+ * Checks that a job rotates only when that is due, finishes only what jobs have begun, and
+ * overrules no person.
+ */
+export class ScheduleChecker {
   /** Each Region's newest revision. */
   readonly #states = new Map<string, State>()
   /** The run that has first written each decision. */
@@ -29,7 +33,7 @@ export class Schedule {
   ) {}
 
   /** Checks a write to the users' state right after its effect. */
-  stateWritten({ region = '', pid }: Call, run: StartedCommand): void {
+  onStateWrite({ region = '', pid }: Call, run: StartedCommand): void {
     const before = this.#states.get(region)
     const after = this.world.state(region)
     if (after === null || after.revision === before?.revision) return
@@ -37,12 +41,12 @@ export class Schedule {
     this.#writes.set(region, { at: this.world.time.now(), run })
     for (const key of after.decisions.map(keyOf))
       if (!this.#deciders.has(key)) this.#deciders.set(key, run)
-    const offense = run.command === 'job' ? this.#findOffense(run, before, after) : null
-    if (offense !== null) this.fail(`run ${pid} is a job, and ${offense} in ${region}`)
+    const violation = run.command === 'job' ? this.#findViolation(run, before, after) : null
+    if (violation !== null) this.fail(`run ${pid} is a job, and ${violation} in ${region}`)
   }
 
   /** Notes the changes that a failover has interrupted, as far as it could see them. */
-  ended(run: StartedCommand, { error, working }: Claims): void {
+  onRunEnd(run: StartedCommand, { error, working }: Claims): void {
     if (run.command !== 'failover' || error || run.process.signal.aborted) return
     const calls = this.world.calls.matching({ pid: run.process.pid })
     if (calls.some(({ fault, isAnswered }) => fault || !isAnswered)) return
@@ -57,10 +61,12 @@ export class Schedule {
     }
   }
 
-  #findOffense(run: StartedCommand, before: State | undefined, after: State): string | null {
+  /** Says what a job has done wrong with a write to the state, or returns null. */
+  #findViolation(run: StartedCommand, before: State | undefined, after: State): string | null {
     const latest = this.world.time.now() + MAX_SKEW_MS
-    const taken = after.lease?.holder === before?.lease?.holder ? null : before?.lease
-    if (after.lease && taken && Date.parse(taken.until) > latest) return 'takes a running lease'
+    const replacedLease = after.lease?.holder === before?.lease?.holder ? null : before?.lease
+    if (after.lease && replacedLease && Date.parse(replacedLease.until) > latest)
+      return 'takes a running lease'
 
     const decision = after.decisions.at(-1)
     if (decision === undefined) return null
@@ -76,7 +82,10 @@ export class Schedule {
     return decider === run && isNew ? this.#findEarlyRotation(before, after) : null
   }
 
-  /** A job's new decision is checked when a Region gets it, which may be long before its stage. */
+  /**
+   * Says why a job shouldn't have begun a rotation, or returns null. A job's new decision is
+   * checked when a Region gets it, which may be long before its stage.
+   */
   #findEarlyRotation(before: State | undefined, after: State): string | null {
     const latest = this.world.time.now() + MAX_SKEW_MS
     const wasPending =

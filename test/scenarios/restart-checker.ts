@@ -6,7 +6,7 @@ import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
-import type { Failovers } from './failovers.js'
+import type { FailoverChecker } from './failover-checker.js'
 
 /** A run's stage in one Region, from the write that has marked the Region as stopped. */
 interface Stop {
@@ -23,35 +23,40 @@ interface Stop {
   readonly wasStopped: boolean
   /** Whether the stage sets the password that the Region published when it began. */
   readonly setsPublished: boolean
-  /** Whether the state has the password that the Region published, and whether its HSMs accepted it. */
+  /**
+   * Whether the state has the password that the Region published, and whether its HSMs accepted it.
+   */
   readonly isStored: boolean
   readonly worked: boolean
 }
 
-/** A fault counts as lasting if lockstep has tried this long: five minutes, less a pause and a try. */
+/**
+ * How long lockstep must have retried for a fault to count as lasting: five minutes, less a pause
+ * and a try.
+ */
 const LASTING_MS = 270_000
 
 type State = NonNullable<ReturnType<World['state']>>
 
 /**
- * Promise 9: a run that ends leaves no Region stopped that it could have started with the password
- * that this Region has published.
+ * Checks that a run leaves no Region stopped that it could have started with the password that this
+ * Region has published (promise 9).
  */
-export class Restarts {
+export class RestartChecker {
   /** The exceptions that were needed, one for each Region that a run has left stopped. */
-  readonly excused: string[] = []
+  readonly usedExceptions: string[] = []
   readonly #states = new Map<string, State>()
   readonly #stages = new Map<StartedCommand, Pick<Stop, 'stage' | 'firstCall'>>()
   #stops: Stop[] = []
 
   constructor(
     private readonly world: World,
-    private readonly failovers: Failovers,
+    private readonly failovers: FailoverChecker,
     private readonly fail: (reason: string) => void,
   ) {}
 
   /** Notes a call right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
+  onCall(call: Call, run: StartedCommand): void {
     const { region = '' } = call
     if (call.name !== 'PutSecretValue' || call.secret !== STATE) return
     const before = this.#states.get(region)
@@ -60,7 +65,7 @@ export class Restarts {
     this.#states.set(region, after)
 
     const { stage = [], firstCall = 0 } = this.#stages.get(run) ?? {}
-    if (!after.changing?.stopped) this.#stops = this.#stops.filter((one) => one.region !== region)
+    if (!after.changing?.stopped) this.#stops = this.#stops.filter((stop) => stop.region !== region)
     else if (stage.includes(region) && !this.#stopOf(run, region)) {
       const wasStopped = before?.changing?.stopped ?? false
       const stop = { run, region, stage, firstCall, undoCall: Infinity, mark: call, wasStopped }
@@ -69,7 +74,7 @@ export class Restarts {
   }
 
   /** Notes where a run's stages and undos begin. */
-  reported(event: RunEvent, run: StartedCommand): void {
+  onEvent(event: RunEvent, run: StartedCommand): void {
     if (event.type === 'stage-started')
       this.#stages.set(run, { stage: event.regions, firstCall: this.world.calls.all.length })
     if (event.type !== 'undo-started') return
@@ -78,13 +83,13 @@ export class Restarts {
   }
 
   /** Checks a run that has returned or thrown. */
-  ended(run: StartedCommand, claims: Claims | null): void {
-    for (const stop of this.#stops.filter((one) => one.run === run)) {
+  onRunEnd(run: StartedCommand, claims: Claims | null): void {
+    for (const stop of this.#stops.filter((candidate) => candidate.run === run)) {
       const exception =
         this.#findException(stop) ??
         this.#findSharedException(stop) ??
         this.#findKeyException(stop, claims)
-      if (exception) this.excused.push(exception)
+      if (exception) this.usedExceptions.push(exception)
       else
         this.fail(`run ${run.process.pid} leaves ${stop.region} stopped, but could have started it`)
     }
@@ -111,17 +116,23 @@ export class Restarts {
     if ((needsStored && !stop.isStored) || (!stop.worked && !stop.wasStopped)) return 'no-password'
     // Exception "stopped-before": an undo would only repeat the stage that has just failed.
     if (stop.wasStopped && stop.setsPublished) return 'stopped-before'
-    // Exception "undo-write": an HSM that may have the new password must get the old one back first.
+    // Exception "undo-write": an HSM that may have the new password must get the old one back
+    // first.
     return this.#hasUndoFailed(stop) ? 'undo-write' : null
   }
 
-  /** Exception "one-place": without a secret, Regions may share their password, so none goes back alone. */
+  /**
+   * Returns the exception that applies if another Region of the stage can't be undone, or null.
+   * Exception "one-place": without a secret, Regions may share their password, so none is undone
+   * alone.
+   */
   #findSharedException({ run, region, stage, undoCall }: Stop): string | null {
     if (this.world.settings.secret !== undefined || undoCall !== Infinity) return null
     const others = stage.filter((other) => other !== region)
-    // The run that has taken over may have ended that Region's stop, so its writes aren't known here.
+    // The run that has taken over may have ended that Region's stop, so its writes aren't known
+    // here.
     if (others.some((other) => this.#wasTakenOver({ run, region: other }))) return 'one-place'
-    const stops = stage.flatMap((one) => this.#stopOf(run, one) ?? [])
+    const stops = stage.flatMap((name) => this.#stopOf(run, name) ?? [])
     const isWritten = stops.some((stop) => stop.wasStopped || this.#writesOf(stop).length > 0)
     const isHeldBack = stops.some(
       (stop) => stop.region !== region && this.#findException(stop) !== null,
@@ -129,12 +140,15 @@ export class Restarts {
     return isWritten && isHeldBack ? 'one-place' : null
   }
 
-  /** Promise 9 itself excepts a returning Region that lacks keys, or whose keys couldn't be compared. */
+  /**
+   * Returns the exception for a returning Region that lacks keys, or whose keys couldn't be
+   * compared, or else null. Promise 9 itself allows both.
+   */
   #findKeyException(stop: Stop, claims: Claims | null): string | null {
     const { run, region } = stop
     if (run.command !== 'failback' || run.noKeys) return null
     if (!this.failovers.mayBeLostFor(run).includes(region)) return null
-    const left = claims?.missingKeys?.filter(
+    const unsyncedKeys = claims?.missingKeys?.filter(
       (key) => key.region === region && !['copied', 'shared'].includes(key.result),
     )
     const calls = this.world.calls.all
@@ -143,10 +157,12 @@ export class Restarts {
     const hasCopyFailed = calls.some(
       (call) => /^(replicate|share)Key/.test(call.name) && hasFailed(call),
     )
-    const isHeldBack = left?.some(({ result }) => result === 'held-back')
+    const isHeldBack = unsyncedKeys?.some(({ result }) => result === 'held-back')
     // Exception "keys-missing": a key was declined, or couldn't be copied.
-    if (left?.length && (run.declinesKeys || hasCopyFailed || isHeldBack)) return 'keys-missing'
-    // Exception "keys-unknown": the comparison needs every running cluster, and the lease of its Region.
+    if (unsyncedKeys?.length && (run.declinesKeys || hasCopyFailed || isHeldBack))
+      return 'keys-missing'
+    // Exception "keys-unknown": the comparison needs every running cluster, and the lease of its
+    // Region.
     const lastOfEachKind = [
       ...groupBy(calls, (call) =>
         [call.name, call.region, call.clusterId, call.secret].join(),
@@ -162,23 +178,26 @@ export class Restarts {
     return holder?.pid !== run.process.pid
   }
 
-  /** Only trouble with an HSM that has got a write counts, or with one that may be a copy of it. */
+  /**
+   * Tells whether an HSM or a signer has made the undo fail. An HSM counts only if it was sent a
+   * write, or may be a copy of one that was.
+   */
   #hasUndoFailed(stop: Stop): boolean {
-    const all = this.#callsSince(stop, 0)
+    const calls = this.#callsSince(stop, 0)
     const writes = this.#writesOf(stop)
     if (stop.undoCall === Infinity || (writes.length === 0 && !stop.wasStopped)) return false
-    const listed = all.filter(
-      ({ name, sentAt }) => name === 'listUsers' && sentAt < this.#timeOf(stop),
+    const listed = calls.filter(
+      ({ name, sentAt }) => name === 'listUsers' && sentAt < this.#stageStartOf(stop),
     )
     const untouched = listed
       .flatMap(({ hsmIds = [] }) => hsmIds)
       .filter((id) => !stop.wasStopped && !writes.some(({ hsmIds }) => hsmIds?.includes(id)))
     // The undo mustn't repeat a refused login, so an HSM's last answer to an admin counts too.
-    const adminCredentials = this.#callsSince(stop, stop.firstCall).filter(
+    const adminLogins = this.#callsSince(stop, stop.firstCall).filter(
       ({ name, user }) => name === 'login' && isAdminName(user),
     )
-    const refusals = [...groupBy(adminCredentials, ({ hsmIds }) => String(hsmIds)).values()]
-      .flatMap((credentials) => credentials.at(-1) ?? [])
+    const refusals = [...groupBy(adminLogins, ({ hsmIds }) => String(hsmIds)).values()]
+      .flatMap((logins) => logins.at(-1) ?? [])
       .filter(({ outcome }) => outcome === 'login-refused')
     const hasHsmFailed = [...refusals, ...this.#callsSince(stop, stop.undoCall)].some(
       (call) => hasFailed(call) && call.hsmIds?.some((id) => !untouched.includes(id)),
@@ -191,6 +210,7 @@ export class Restarts {
     return hasHsmFailed || hasMissedSigner || signing.some(({ fault }) => fault)
   }
 
+  /** Returns the fields of a `Stop` that describe the Region's published password. */
   #describePassword({ process: { pid } }: StartedCommand, region: string, state: State) {
     const { world } = this
     const published = world.published(region)
@@ -214,7 +234,10 @@ export class Restarts {
     }
   }
 
-  /** Tells whether each HSM of a Region that was in a run's plan has accepted these logins since. */
+  /**
+   * Tells whether each HSM of a Region that was in a run's plan has accepted these credentials
+   * since.
+   */
   #hasAccepted(pid: number, region: string, credentials: readonly Credential[]): boolean {
     const { calls } = this.world
     const planned = calls
@@ -233,7 +256,7 @@ export class Restarts {
     return this.#callsSince(stop, 0).filter(({ name }) => HSM_WRITES.includes(name))
   }
 
-  #timeOf({ firstCall }: Stop): number {
+  #stageStartOf({ firstCall }: Stop): number {
     return this.world.calls.all[firstCall]?.sentAt ?? 0
   }
 
@@ -247,6 +270,9 @@ export class Restarts {
   }
 }
 
+/**
+ * Tells whether the write that marked a Region as stopped got no answer, and nothing was stopped.
+ */
 function wasOnlyMarked({ mark, wasStopped }: Stop, calls: readonly Call[]): boolean {
   const hasActed = calls.some(
     (call) => isHook(call) || (HSM_WRITES.includes(call.name) && call.outcome === 'done'),
@@ -265,7 +291,7 @@ function hasLastingOutage(calls: readonly Call[]): boolean {
   let since = 0
   let last = 0
   for (const { sentAt, endedAt = sentAt } of calls.filter(
-    (one) => isRetryable(one) || one.fault === 'suspend',
+    (call) => isRetryable(call) || call.fault === 'suspend',
   )) {
     if (sentAt - last > 60_000) since = sentAt
     last = endedAt
@@ -274,7 +300,10 @@ function hasLastingOutage(calls: readonly Call[]): boolean {
   return false
 }
 
-/** Tells whether `after-change` has failed three times or for long, or the user was refused after it. */
+/**
+ * Tells whether `after-change` has failed three times or for long, or the user was refused after
+ * it.
+ */
 function hasHookKeptFailing(calls: readonly Call[]): boolean {
   const hooks = calls.filter(({ name }) => name === 'after-change')
   const last = hooks.at(-1)
@@ -286,7 +315,10 @@ function hasHookKeptFailing(calls: readonly Call[]): boolean {
   return hooks.length >= 3 || spentMs >= LASTING_MS || isRefused
 }
 
-/** A read of an empty secret is no failure, and neither is a write that repeats an earlier one. */
+/**
+ * Tells whether a call has failed. A read of an empty secret is no failure, and neither is a write
+ * that repeats an earlier one.
+ */
 function hasFailed(call: Call): boolean {
   const { isAnswered, outcome = 'done' } = call
   return (

@@ -9,30 +9,32 @@ import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
-import type { Failovers } from './failovers.js'
+import type { FailoverChecker } from './failover-checker.js'
 
 const ONLY_STAGE = 'the only one'
 
 /** What the rest of the checker knows of a Region. */
-interface Witness {
+interface RegionFacts {
   /** Returns the run that has written the newest revision of its state. */
   writerOf(region: string): number | undefined
-  /** Tells whether others have meddled with its HSMs or its secret since its last repair. */
+  /** Tells whether `Checker.excuse` was called for any of its HSMs since its last repair. */
   isExcused(region: string): boolean
 }
 
 type State = NonNullable<ReturnType<World['state']>>
 
 /**
- * Promise 8: a change stops one stage at a time. Promise 9: while a Region is stopped or lost, only a
- * person who has been told stops a Region that works.
+ * Checks that a change stops one stage at a time (promise 8). It also checks that, while a Region
+ * is stopped or lost, only a person who has been warned stops a Region that works (promise 9).
  */
-export class Stages {
-  /** Each Region's newest revision, and the one on which its lease was last taken. */
+export class StageChecker {
+  /** Each Region's newest revision. */
   readonly #states = new Map<string, State>()
+  /** The revision that each Region had before its lease was last taken. */
   readonly #beforeLease = new Map<string, State | undefined>()
-  /** Whether another tool had changed a Region's secret by then, and whether it had no password. */
+  /** Whether another tool had changed a Region's secret when its lease was last taken. */
   readonly #wasOverwritten = new Map<string, boolean>()
+  /** Whether a Region had published no password when its lease was last taken. */
   readonly #hadPublishedNothing = new Map<string, boolean>()
   /** When each Region that is stopped was marked as that, by any run. */
   readonly #stoppedAt = new Map<string, number>()
@@ -46,17 +48,17 @@ export class Stages {
 
   constructor(
     private readonly world: World,
-    private readonly witness: Witness,
-    private readonly failovers: Failovers,
+    private readonly facts: RegionFacts,
+    private readonly failovers: FailoverChecker,
     private readonly fail: (promise: 8 | 9, reason: string) => void,
   ) {}
 
   /** Checks a call right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
+  onCall(call: Call, run: StartedCommand): void {
     const { name, region = '', pid } = call
-    if (name === 'PutSecretValue' && call.secret === STATE) this.#stateWritten(call, run)
+    if (name === 'PutSecretValue' && call.secret === STATE) this.#onStateWrite(call, run)
     // Exception "late-hook": a hook of a run that was taken over can still finish.
-    if (this.witness.writerOf(region) !== pid) return
+    if (this.facts.writerOf(region) !== pid) return
     if (name === 'before-change' && !this.#stoppedAt.has(region))
       this.fail(8, `run ${pid} stops ${region}, whose state doesn't say so`)
     const isChange = isHook(call) || (HSM_WRITES.includes(name) && !isAdminName(call.user))
@@ -64,32 +66,36 @@ export class Stages {
       this.fail(9, `run ${pid} is a failback, and doesn't leave ${region} alone`)
   }
 
-  /** After a single kill, a failover with a secret waits for in-flight writes only in an undo. */
-  reported(event: RunEvent, run: StartedCommand): void {
+  /**
+   * Notes the start of a stage, and checks a failover's waits. After a single kill, a failover with
+   * a secret may wait for in-flight writes only in an undo.
+   */
+  onEvent(event: RunEvent, run: StartedCommand): void {
     const { command, process } = run
     const { settings, processes, calls, time } = this.world
     if (event.type === 'stage-started') this.#stages.set(run, { ...event, at: time.now() })
     if (command !== 'failover' || settings.secret === undefined) return
     if (event.type !== 'wait-started' || event.what !== IN_FLIGHT_WRITES) return
     if (process.events.some(({ type }) => type === 'undo-started')) return
-    const troubled = processes.filter(
+    const troubledRuns = processes.filter(
       ({ pid, state }) =>
         pid !== process.pid &&
         (state !== 'ended' || calls.all.some((call) => call.pid === pid && call.fault)),
     )
     const wasTakenOver = this.#takeovers > 1
-    // Exception "failover-waits": a Region starts to refuse while its inactive user is being changed.
+    // Exception "failover-waits": a Region starts to refuse while its inactive user is being
+    // changed.
     const isHarmed = settings.regions.some(
-      (region) => this.witness.isExcused(region) && !this.#stoppedAt.has(region),
+      (region) => this.facts.isExcused(region) && !this.#stoppedAt.has(region),
     )
-    if (troubled.length <= 1 && !wasTakenOver && !isHarmed)
+    if (troubledRuns.length <= 1 && !wasTakenOver && !isHarmed)
       this.fail(
         8,
         `run ${process.pid} is a failover, and waits although it could finish the change`,
       )
   }
 
-  #stateWritten({ region = '' }: Call, run: StartedCommand): void {
+  #onStateWrite({ region = '' }: Call, run: StartedCommand): void {
     const before = this.#states.get(region)
     const after = this.world.state(region)
     if (after === null || after.revision === before?.revision) return
@@ -111,7 +117,9 @@ export class Stages {
     }
   }
 
-  /** Tells whether applications keep running, although the state says that `after-change` is owed. */
+  /**
+   * Tells whether applications keep running, although the state says that `after-change` is owed.
+   */
   #isOnlyRestart({ restart }: StartedCommand, before: State | undefined, after: State): boolean {
     const { alternate, hooks } = this.world.settings
     return restart
@@ -122,9 +130,11 @@ export class Stages {
   #requireOneStage(region: string, { command, process: { pid } }: StartedCommand): void {
     // A returning Region can start only once the keys of all others can be listed.
     if (command === 'failover' || (command === 'failback' && !this.#works(region))) return
-    const own = [...this.#stoppedAt.keys()].filter((one) => this.witness.writerOf(one) === pid)
-    const other = own.find((one) => this.#stageOf(one) !== this.#stageOf(region))
-    if (other) this.fail(8, `run ${pid} stops ${region} while ${other} is stopped`)
+    const stoppedByRun = [...this.#stoppedAt.keys()].filter(
+      (name) => this.facts.writerOf(name) === pid,
+    )
+    const outsideStage = stoppedByRun.find((name) => this.#stageOf(name) !== this.#stageOf(region))
+    if (outsideStage) this.fail(8, `run ${pid} stops ${region} while ${outsideStage} is stopped`)
   }
 
   /** Checks the write with which a run is about to stop a Region that works. */
@@ -145,7 +155,9 @@ export class Stages {
     if (!wasTold) this.fail(9, `run ${process.pid} stops ${region} unasked, while ${down} is down`)
   }
 
-  /** Tells whether a run must know that a Region is stopped or lost, or may be since it's skipped. */
+  /**
+   * Tells whether a run must know that a Region is stopped or lost, or may be since it's skipped.
+   */
   #isDown(region: string, run: StartedCommand): boolean {
     const { calls, cloud } = this.world
     if (run.skip.includes(region)) return true
@@ -157,18 +169,21 @@ export class Stages {
     return stage > 1 && cloud.unreachable.has(region) && answers.every(({ sentAt }) => sentAt < at)
   }
 
-  /** Tells whether a Region worked, and either isn't returning or had the right password already. */
+  /**
+   * Tells whether a Region worked, and either isn't returning or had the right password already.
+   */
   #needsNoFailback(region: string, run: StartedCommand): boolean {
     const before = this.#beforeLease.get(region)
     const hsms = this.world.hsms.in(region)
-    if (!before || before.changing?.stopped || this.witness.isExcused(region)) return false
+    if (!before || before.changing?.stopped || this.facts.isExcused(region)) return false
     // Without a password, neither a login nor the keys could be tested there.
     if (this.#hadPublishedNothing.get(region)) return false
     // Only HSMs are excused, and a cold Region has none.
     if (hsms.length === 0 && this.#wasOverwritten.get(region)) return false
     const desired = this.world.state(region)?.decisions.at(-1)?.generation
     if (hsms.length > 0 && !this.failovers.mayBeLostFor(run).includes(region)) {
-      // Without stages, all Regions may get their password from one place, so they must have the same.
+      // Without stages, all Regions may get their password from one place, so they must have the
+      // same.
       const mustFollow = this.#stageOf(region) === ONLY_STAGE && before.lastPublished !== desired
       return !mustFollow && this.#hadNoRefusal(before)
     }
@@ -189,7 +204,7 @@ export class Stages {
 
   #works(region: string): boolean {
     const isReachable = this.world.hsms.in(region).every((hsm) => hsm.isReachable)
-    return isReachable && !this.witness.isExcused(region) && this.world.works(region)
+    return isReachable && !this.facts.isExcused(region) && this.world.works(region)
   }
 
   /** Names the stage that lockstep.yaml gives a Region. */

@@ -5,83 +5,95 @@ import type { PlacedHsm } from '../world/hsms.js'
 import { isAdminName, STATE, US } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
-import type { Failovers } from './failovers.js'
+import type { FailoverChecker } from './failover-checker.js'
 import type { Violation } from './violation.js'
 
 /** Some keys of each HSM, as they were at one moment. */
 type Snapshot = Map<PlacedHsm, ListedKey[]>
 
-/** Checks the keys that a sync, a check and a failback vouch for, and those that an alternating user gets. */
-export class Keys {
+/**
+ * Checks that the HSMs have the keys that a sync, a check or a failback claims, and that an
+ * alternating user sees the keys of the previous one.
+ */
+export class KeyChecker {
   /** What each run that compares keys could see when it began, and what it has copied since. */
-  readonly #visible = new Map<StartedCommand, Snapshot>()
+  readonly #visibleKeys = new Map<StartedCommand, Snapshot>()
   /** What the applications' user saw when each run last set the next user's password. */
-  readonly #needed = new Map<StartedCommand, Snapshot>()
+  readonly #neededKeys = new Map<StartedCommand, Snapshot>()
   /** The class and label of the keys that an exception has allowed a cluster to have twice. */
-  readonly #doubled = new Set<string>()
+  readonly #allowedDuplicates = new Set<string>()
   /** Each Region's lease holder after the last write there. */
   readonly #holders = new Map<string, string | undefined>()
 
-  /** @param wasMeddledIn tells whether others have changed an HSM since a run could first read it */
+  /**
+   * Creates the checker.
+   * @param wasExcusedDuring tells whether others have changed an HSM since a run could first read
+   *   it
+   */
   constructor(
     private readonly world: World,
-    private readonly failovers: Failovers,
-    private readonly wasMeddledIn: (run: StartedCommand, hsm: PlacedHsm) => boolean,
+    private readonly failovers: FailoverChecker,
+    private readonly wasExcusedDuring: (run: StartedCommand, hsm: PlacedHsm) => boolean,
     private readonly fail: (promise: Violation['promise'], reason: string) => void,
   ) {}
 
   /** Notes the keys that a run must find. */
-  started(run: StartedCommand): void {
+  onRunStart(run: StartedCommand): void {
     if (!['sync', 'check', 'failback'].includes(run.command) || run.noKeys) return
     const visible = this.#hsmsOf(run).map((hsm) => {
-      // Exception "inactive-keys": without the inactive user's password, the keys that only it sees are unknown.
+      // Exception "inactive-keys": without the inactive user's password, the keys that only it sees
+      // are unknown.
       const names = namesWithPassword(this.world, hsm)
       return [hsm, keysSeenBy(names, hsm)] as const
     })
-    this.#visible.set(run, new Map(visible))
+    this.#visibleKeys.set(run, new Map(visible))
   }
 
   /** Checks a call right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
+  onCall(call: Call, run: StartedCommand): void {
     const { name, user, pid } = call
     const { alternate, users } = this.world.settings
     if (run.command === 'sync' && this.#isChange(call))
       this.fail('of the command', `run ${pid} is a sync, and changes more than keys by ${name}`)
-    if (name === 'replicateKey') this.#replicated(call, run)
+    if (name === 'replicateKey') this.#onKeyReplicated(call, run)
     if (name === 'after-change' && run.command === 'failback') this.#requireKeysAtStart(call, run)
-    if (name === 'shareKey' && !(alternate && users.some((one) => one.name === user)))
+    if (name === 'shareKey' && !(alternate && users.some((familyUser) => familyUser.name === user)))
       this.fail(6, `run ${pid} shares a key with ${user}`)
-    if (alternate && HSM_WRITES.includes(name) && !isAdminName(user)) this.#noteNeeded(call, run)
+    if (alternate && HSM_WRITES.includes(name) && !isAdminName(user))
+      this.#recordNeededKeys(call, run)
     if (name !== 'PutSecretValue') return
     const { region = '' } = call
     this.#holders.set(region, this.world.state(region)?.lease?.holder)
     if (alternate) this.#requireShared(call, run)
   }
 
-  /** Promise 3: a failback ends the outage only once every cluster has the keys. */
-  outageEnded(run: StartedCommand): void {
-    for (const hsm of this.#visible.get(run)?.keys() ?? []) this.#requireAllKeys(run, hsm)
+  /** Checks that every cluster has the keys when a failback ends the outage (promise 3). */
+  onOutageEnd(run: StartedCommand): void {
+    for (const hsm of this.#visibleKeys.get(run)?.keys() ?? []) this.#requireAllKeys(run, hsm)
   }
 
-  /** No hook starts applications in a returning Region before its keys are there. */
+  /** Checks that a returning Region has its keys when a hook starts its applications. */
   #requireKeysAtStart({ region = '' }: Call, run: StartedCommand): void {
     if (!this.failovers.lostFor(run).includes(region)) return
-    for (const hsm of this.#visible.get(run)?.keys() ?? [])
+    for (const hsm of this.#visibleKeys.get(run)?.keys() ?? [])
       if (hsm.region === region) this.#requireAllKeys(run, hsm)
   }
 
-  /** Requires the keys that any HSM had when a failback began, except those of `--except`. */
+  /**
+   * Checks that an HSM has the keys that any HSM had when a failback began, except those of
+   * `--except`.
+   */
   #requireAllKeys(run: StartedCommand, hsm: PlacedHsm): void {
-    const keys = [...(this.#visible.get(run) ?? [])].flatMap(([other, seen]) =>
-      this.wasMeddledIn(run, other) ? [] : seen,
+    const keys = [...(this.#visibleKeys.get(run) ?? [])].flatMap(([source, sourceKeys]) =>
+      this.wasExcusedDuring(run, source) ? [] : sourceKeys,
     )
     for (const { reference } of keys)
       if (!run.except?.includes(reference)) this.#requireKey(run, hsm, reference)
   }
 
-  /** Promise 3: "copied", "done" and "ready" mean that every HSM has the keys. */
-  ended(run: StartedCommand, { sync, summary }: Claims): void {
-    const visible = this.#visible.get(run)
+  /** Checks that every HSM has the keys if a run says "copied", "done" or "ready" (promise 3). */
+  onRunEnd(run: StartedCommand, { sync, summary }: Claims): void {
+    const visible = this.#visibleKeys.get(run)
     if (visible === undefined || run.command === 'failback') return
     if (sync) this.#requireCopied(run, sync)
     if (summary !== (sync ? 'done' : 'ready')) return
@@ -93,30 +105,38 @@ export class Keys {
         !leftOut.includes(region) &&
         ((run.from ?? [US]).includes(region) || isDestination(run, region)),
     )
-    const keys = compared.flatMap(([hsm, seen]) => (this.wasMeddledIn(run, hsm) ? [] : seen))
+    const keys = compared.flatMap(([hsm, hsmKeys]) =>
+      this.wasExcusedDuring(run, hsm) ? [] : hsmKeys,
+    )
     for (const [hsm] of compared)
       for (const { reference } of keys) this.#requireKey(run, hsm, reference, alternate)
   }
 
   #requireCopied(run: StartedCommand, { keys }: KeySyncResult): void {
     for (const { to, reference } of keys.filter(({ result }) => result === 'copied')) {
-      const hsms = [...(this.#visible.get(run)?.keys() ?? [])]
+      const hsms = [...(this.#visibleKeys.get(run)?.keys() ?? [])]
       for (const hsm of hsms.filter(({ clusterId }) => to.endsWith(clusterId)))
         this.#requireKey(run, hsm, reference)
     }
   }
 
-  /** @param isUsable whether the run also vouches that the applications' user can use the key */
+  /**
+   * Checks that an HSM has a key, unless the HSM has been deleted.
+   * @param isUsable whether the run also claims that the applications' user can use the key
+   */
   #requireKey(run: StartedCommand, placed: PlacedHsm, reference: string, isUsable = false): void {
     const keys =
-      isUsable && !this.wasMeddledIn(run, placed)
+      isUsable && !this.wasExcusedDuring(run, placed)
         ? keysSeenBy(this.#publishedNames(placed.region), placed)
         : [...placed.hsm.keys.values()]
     if (this.world.hsms.all.includes(placed) && !keys.some((key) => key.reference === reference))
       this.fail(3, `run ${run.process.pid} vouches for ${reference}, which ${placed.hsmId} lacks`)
   }
 
-  /** A sync needs no admin and no lease. It writes a state only to record a refusal. */
+  /**
+   * Tells whether a call does more than a sync may. A sync needs no admin and no lease. It writes a
+   * state only to record a refusal.
+   */
   #isChange(call: Call): boolean {
     const { name, region = '', secret, user } = call
     if (name !== 'PutSecretValue')
@@ -125,7 +145,7 @@ export class Keys {
     return secret !== STATE || holder !== this.#holders.get(region)
   }
 
-  #replicated(
+  #onKeyReplicated(
     { region = '', clusterId, key: reference = '', pid }: Call,
     run: StartedCommand,
   ): void {
@@ -135,24 +155,29 @@ export class Keys {
       this.fail('of the command', `run ${pid} copies a key to ${region} unasked`)
     for (const placed of this.world.hsms.in(clusterId)) {
       const key = placed.hsm.keys.get(reference)
-      const visible = this.#visible.get(run)?.get(placed) ?? []
-      if (key === undefined || this.#doubled.has(nameOf(key))) continue
+      const visible = this.#visibleKeys.get(run)?.get(placed) ?? []
+      if (key === undefined || this.#allowedDuplicates.has(nameOf(key))) continue
       if (visible.some((other) => isTwin(key, other)))
         this.fail('of the command', `run ${pid} gives ${placed.hsmId} a second ${nameOf(key)}`)
-      // Exception "unseen-twin": a sync doesn't know of a key that was made after it has listed the keys.
+      // Exception "unseen-twin": a sync doesn't know of a key that was made after it has listed the
+      // keys.
       if ([...placed.hsm.keys.values()].some((other) => isTwin(key, other)))
-        this.#doubled.add(nameOf(key))
+        this.#allowedDuplicates.add(nameOf(key))
       visible.push(key)
     }
   }
 
-  /** The keys are compared after the last write, so a key that is made later needn't be shared. */
-  #noteNeeded({ region = '', clusterId, fault }: Call, run: StartedCommand): void {
+  /**
+   * Records the keys that the applications' user sees at a write. lockstep compares the keys after
+   * its last write, so a key that is made later needn't be shared.
+   */
+  #recordNeededKeys({ region = '', clusterId, fault }: Call, run: StartedCommand): void {
     if (fault?.endsWith('late')) return
-    const needed: Snapshot = this.#needed.get(run) ?? new Map()
-    this.#needed.set(run, needed)
+    const needed: Snapshot = this.#neededKeys.get(run) ?? new Map()
+    this.#neededKeys.set(run, needed)
     for (const hsm of this.#hsmsOf(run, clusterId)) {
-      // Exception "unshared-keys": keys aren't compared on a cluster that refuses the applications' user.
+      // Exception "unshared-keys": keys aren't compared on a cluster that refuses the applications'
+      // user.
       const names = this.#publishedNames(region).filter(
         (name) => this.world.works(region) && !hasRefusal(this.world, hsm, name),
       )
@@ -160,7 +185,7 @@ export class Keys {
     }
   }
 
-  /** Whichever user a run gives to the applications must see the keys that they saw until then. */
+  /** Checks that the user that a run publishes sees the keys that applications saw until then. */
   #requireShared({ region = '', secret, pid }: Call, run: StartedCommand): void {
     const { world } = this
     if (secret !== (world.settings.secret ?? STATE)) return
@@ -168,10 +193,10 @@ export class Keys {
     const isRotation = world.state(region)?.decisions.at(-1)?.kind === 'rotate'
     if (!isRotation || run.command === 'failover') return
     const names = this.#publishedNames(region)
-    for (const [hsm, needed] of this.#needed.get(run) ?? []) {
-      if (hsm.region !== region || this.wasMeddledIn(run, hsm)) continue
-      const seen = keysSeenBy(names, hsm).map(({ reference }) => reference)
-      const lost = needed.find(({ reference }) => !seen.includes(reference))
+    for (const [hsm, needed] of this.#neededKeys.get(run) ?? []) {
+      if (hsm.region !== region || this.wasExcusedDuring(run, hsm)) continue
+      const references = keysSeenBy(names, hsm).map(({ reference }) => reference)
+      const lost = needed.find(({ reference }) => !references.includes(reference))
       if (lost)
         this.fail(1, `run ${pid} publishes ${names}, who can't see ${nameOf(lost)} on ${hsm.hsmId}`)
     }
@@ -189,7 +214,10 @@ export class Keys {
   }
 }
 
-/** Names the published users, and the inactive one if the state has verified a password that still works. */
+/**
+ * Returns the users as which lockstep can log in: the published ones, and the inactive one if the
+ * state has verified a password that still works.
+ */
 export function namesWithPassword(world: World, hsm: PlacedHsm): string[] {
   const { region, clusterId } = hsm
   const records = world.state(region)?.clusters[clusterId]?.users
@@ -219,7 +247,7 @@ function hasRefusal(world: World, { region, clusterId }: PlacedHsm, name: string
 }
 
 function isDestination({ to = [] }: StartedCommand, region: string): boolean {
-  return to.length === 0 || to.some((one) => one === region)
+  return to.length === 0 || to.some((destination) => destination === region)
 }
 
 function nameOf({ attributes }: ListedKey): string {

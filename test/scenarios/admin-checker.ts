@@ -9,19 +9,22 @@ import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
 import type { Violation } from './violation.js'
 
-/** No HSM ever has this password. */
+/** A password that no HSM ever has. */
 export const WRONG_ADMIN_PASSWORD = new Secret('not-the-admins')
 
 const ADMINS = [ADMIN, SECOND_ADMIN]
 
-/** Checks the promises for the two admins, by `admin-state`, the admin's secret and the HSMs. */
-export class Admins {
+/**
+ * Checks the promises for the two admins, by comparing `admin-state` and the admin's secret with
+ * the HSMs.
+ */
+export class AdminChecker {
   /** The HSMs that have joined a cluster, and missed a change of its admins. */
-  readonly #strays = new Set<PlacedHsm>()
+  readonly #outdatedHsms = new Set<PlacedHsm>()
   /** When a person last put a wrong password into the admin's secret. */
-  spoiledAt = 0
+  secretCorruptedAt = 0
   /** The run of `rotate admin` that has last written to each Region. */
-  readonly #holders = new Map<string, StartedCommand>()
+  readonly #lastWriters = new Map<string, StartedCommand>()
   /** When each new HSM was added, in milliseconds since 1970. */
   readonly #addedAt = new Map<PlacedHsm, number>()
 
@@ -31,69 +34,80 @@ export class Admins {
   ) {}
 
   /** Notes an HSM that AWS has just added. */
-  added(added: PlacedHsm): void {
-    this.#addedAt.set(added, this.world.time.now())
-    const [first = added] = this.world.hsms.in(added.clusterId)
-    if (!ADMINS.every((name) => isSameHash(hashOf(first, name), hashOf(added, name))))
-      this.#strays.add(added)
+  onHsmAdded(newHsm: PlacedHsm): void {
+    this.#addedAt.set(newHsm, this.world.time.now())
+    const [first = newHsm] = this.world.hsms.in(newHsm.clusterId)
+    if (!ADMINS.every((name) => isSameHash(hashOf(first, name), hashOf(newHsm, name))))
+      this.#outdatedHsms.add(newHsm)
   }
 
   /** Checks a call about an admin, `admin-state` or the admin's secret, right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
+  onCall(call: Call, run: StartedCommand): void {
     const isHsmWrite = HSM_WRITES.includes(call.name)
-    if (isHsmWrite) this.#hsmWritten(call, run)
-    if (isHsmWrite || call.name === 'PutSecretValue') this.#inspect(call.region ?? '')
+    if (isHsmWrite) this.#onHsmWrite(call, run)
+    if (isHsmWrite || call.name === 'PutSecretValue') this.#checkInvariants(call.region ?? '')
     if (call.name === 'PutSecretValue' && call.outcome === 'done' && run.command === 'admin')
-      this.#holders.set(call.region ?? '', run)
+      this.#lastWriters.set(call.region ?? '', run)
     if (call.name !== 'login') return
-    const locked = this.#hsmsIn(call.clusterId).find(
+    const locked = this.#upToDateHsmsIn(call.clusterId).find(
       ({ hsm }) => hsm.findByName(call.user ?? '')?.locked,
     )
     if (locked) this.fail(5, `run ${call.pid} has locked ${call.user} on ${locked.hsmId}`)
   }
 
-  /** Promise 3: after `rotate admin` is done, a Region's HSMs and its secret have the new passwords. */
+  /**
+   * Checks that a Region's HSMs and its secret have the new passwords, after `rotate admin` has
+   * said that it's done (promise 3).
+   */
   requireRotated(region: string, run: StartedCommand): void {
     // What a run says can be outdated if another has taken the Region since.
-    if (this.#holders.get(region) !== run) return
+    if (this.#lastWriters.get(region) !== run) return
     const desired = this.world.state(region, ADMIN_STATE)?.decisions.at(-1)?.generation
     const hsms = this.world.hsms
       .in(region)
       .filter((hsm) => (this.#addedAt.get(hsm) ?? 0) < run.startedAt)
     for (const name of ADMINS) {
       const password = this.#passwordIn(region, desired, name)
-      if (!password || password.equals(ADMIN_PASSWORD) || !this.#accept(hsms, name, password))
+      if (!password || password.equals(ADMIN_PASSWORD) || !this.#allAccept(hsms, name, password))
         this.fail(3, `run ${run.process.pid} is done, but ${name} isn't rotated in ${region}`)
     }
     const published = this.world.cloud.read(region, ADMIN_SECRET)
-    const isSpoiled = this.spoiledAt >= run.startedAt - MAX_READ_LAG_MS
-    if (!isSpoiled && published !== this.#passwordIn(region, desired, ADMIN)?.reveal())
+    const isCorrupted = this.secretCorruptedAt >= run.startedAt - MAX_READ_LAG_MS
+    if (!isCorrupted && published !== this.#passwordIn(region, desired, ADMIN)?.reveal())
       this.fail(3, `run ${run.process.pid} is done, but the admin's secret in ${region} is old`)
   }
 
-  /** Exception "stranded-hsm": an HSM that has joined with older passwords of the admins must be replaced. */
+  /**
+   * Returns the outdated HSMs whose cluster accepts none of the stored admins' passwords.
+   * Exception "stranded-hsm": an HSM that has joined with older passwords of the admins must be
+   * replaced.
+   */
   findStranded(): PlacedHsm[] {
-    return [...this.#strays].filter(
+    return [...this.#outdatedHsms].filter(
       ({ region, clusterId }) =>
-        !this.#knownOn(region, clusterId).some(({ name, password }) =>
+        !this.#storedAdminsOf(region, clusterId).some(({ name, password }) =>
           this.world.hsms.accept(name, password, clusterId),
         ),
     )
   }
 
   /** Whether any HSM has missed a change of the admins, even if it has been replaced since. */
-  get hasHadStray(): boolean {
-    return this.#strays.size > 0
+  get hasHadOutdatedHsm(): boolean {
+    return this.#outdatedHsms.size > 0
   }
 
-  /** Exception "cold-admin": a cold cluster can't be asked, so a wrong `admin-password` is adopted for it. */
-  hasAdoptedWrong(region: string, clusterId: ClusterId): boolean {
+  /**
+   * Tells whether `admin-state` has `WRONG_ADMIN_PASSWORD` for a cluster that was cold.
+   * Exception "cold-admin": a cold cluster can't be asked, so a wrong `admin-password` is adopted
+   * for it.
+   */
+  hasAdoptedWrongPassword(region: string, clusterId: ClusterId): boolean {
     const wasCold = this.world.hsms.in(clusterId).every((hsm) => this.#addedAt.has(hsm))
-    const known = this.#knownOn(region, clusterId)
+    const known = this.#storedAdminsOf(region, clusterId)
     return wasCold && known.some(({ password }) => password.equals(WRONG_ADMIN_PASSWORD))
   }
 
-  #hsmWritten(
+  #onHsmWrite(
     { pid, user = '', actor, region = '', clusterId, hsmIds }: Call,
     run: StartedCommand,
   ): void {
@@ -101,9 +115,9 @@ export class Admins {
     if (actor === user) this.fail(5, `${user} changes its own password in run ${pid}`)
     const generations = this.world.state(region, ADMIN_STATE)?.generations ?? []
     const stored = generations.flatMap(({ passwords }) => passwords[`CO:${user}`] ?? [])
-    for (const placed of this.#hsmsIn(clusterId)) {
+    for (const placed of this.#upToDateHsmsIn(clusterId)) {
       if ((this.#addedAt.get(placed) ?? 0) >= run.startedAt && !hsmIds?.includes(placed.hsmId))
-        this.#strays.add(placed)
+        this.#outdatedHsms.add(placed)
       const admin = placed.hsm.findByName(user)
       const original = placed.hsm.originalUsers.find(({ name }) => name === user)
       if (admin === undefined || admin.password === original?.password) continue
@@ -112,30 +126,35 @@ export class Admins {
     }
   }
 
-  /** Promise 1: a Region always knows an admin of each of its clusters, and all that it knows is true. */
-  #inspect(region: string): void {
+  /**
+   * Checks that a Region has an admin's password for each of its clusters, and that the HSMs accept
+   * each password that it has for them (promise 1).
+   */
+  #checkInvariants(region: string): void {
     const { settings, cloud } = this.world
     for (const { clusterId } of settings.members.filter((member) => member.region === region)) {
-      const known = this.#knownOn(region, clusterId)
+      const known = this.#storedAdminsOf(region, clusterId)
       if (known.length === 0) {
-        // A person who has spoiled the secret puts the first password back.
+        // A person who has corrupted the secret puts the first password back.
         const password = new Secret(cloud.read(region, ADMIN_SECRET) ?? '')
-        const isSpoiled = password.equals(WRONG_ADMIN_PASSWORD)
-        known.push({ name: ADMIN, password: isSpoiled ? ADMIN_PASSWORD : password })
+        const isCorrupted = password.equals(WRONG_ADMIN_PASSWORD)
+        known.push({ name: ADMIN, password: isCorrupted ? ADMIN_PASSWORD : password })
       }
-      const hsms = this.#hsmsIn(clusterId)
-      // A cold cluster will start with the first password. All its HSMs may also have joined during a run.
+      const hsms = this.#upToDateHsmsIn(clusterId)
+      // A cold cluster will start with the first password. All its HSMs may also have joined during
+      // a run.
       const wrong = known.find(({ name, password }) =>
         hsms.length > 0
-          ? !this.#accept(hsms, name, password)
+          ? !this.#allAccept(hsms, name, password)
           : !password.equals(ADMIN_PASSWORD) && !this.world.hsms.accept(name, password, clusterId),
       )
-      if (wrong && !this.hasAdoptedWrong(region, clusterId))
+      if (wrong && !this.hasAdoptedWrongPassword(region, clusterId))
         this.fail(1, `${clusterId} refuses the password of ${wrong.name} that ${region} knows`)
     }
   }
 
-  #knownOn(region: string, clusterId: ClusterId): { name: string; password: Secret }[] {
+  /** Returns the admins' passwords that `admin-state` records for a cluster. */
+  #storedAdminsOf(region: string, clusterId: ClusterId): { name: string; password: Secret }[] {
     if (!this.world.settings.adminState) return []
     const users = this.world.state(region, ADMIN_STATE)?.clusters[clusterId]?.users
     return ADMINS.flatMap((name) => {
@@ -150,12 +169,12 @@ export class Admins {
     return password === undefined ? null : new Secret(password)
   }
 
-  #accept(hsms: readonly PlacedHsm[], name: string, password: Secret): boolean {
+  #allAccept(hsms: readonly PlacedHsm[], name: string, password: Secret): boolean {
     return hsms.every(({ hsmId }) => this.world.hsms.accept(name, password, hsmId))
   }
 
-  #hsmsIn(place: string | undefined): PlacedHsm[] {
-    return this.world.hsms.in(place).filter((hsm) => !this.#strays.has(hsm))
+  #upToDateHsmsIn(place: string | undefined): PlacedHsm[] {
+    return this.world.hsms.in(place).filter((hsm) => !this.#outdatedHsms.has(hsm))
   }
 }
 

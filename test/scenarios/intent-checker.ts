@@ -5,10 +5,11 @@ import { isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 import type { StartedCommand } from './commands.js'
-import type { Failovers } from './failovers.js'
+import type { FailoverChecker } from './failover-checker.js'
 
 /** A decision, as the checker saw it being made. */
-interface Choice {
+interface ObservedDecision {
+  /** The decision's time and generation, which identify it. */
   readonly key: string
   readonly run: StartedCommand
   readonly isRotation: boolean
@@ -20,59 +21,63 @@ interface Choice {
 }
 
 /**
- * Remembers which password each command should lead to, from the commands and what applications got.
- * The rest of the checker compares the HSMs with the state, and so can't see a wrong choice.
+ * Checks that each command leads to the password that the person intended, judging by the commands
+ * and by what applications got. The other checkers compare the HSMs with the state, and so can't
+ * see a wrong choice.
  */
-export class Intentions {
-  /** The oldest comes first. */
-  readonly #choices: Choice[] = []
+export class IntentChecker {
+  /** All decisions so far, oldest first. */
+  readonly #decisions: ObservedDecision[] = []
   /** When each Region's secret was last written by a person or another tool. */
   readonly #overwrittenAt = new Map<string, number>()
   /** The passwords that Regions had before lockstep verified any of their clusters. */
-  readonly #fromBefore: Credential[] = []
+  readonly #initialCredentials: Credential[] = []
 
   constructor(
     private readonly world: World,
-    private readonly failovers: Failovers,
+    private readonly failovers: FailoverChecker,
     private readonly fail: (reason: string) => void,
   ) {}
 
   /** Notes that a person or another tool has written a Region's secret. */
-  overwritten(region: string): void {
+  onSecretOverwritten(region: string): void {
     this.#overwrittenAt.set(region, this.world.time.now())
   }
 
   /** Checks a call right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
-    if (call.name === 'PutSecretValue' && call.secret === STATE) this.#noteChoices(call, run)
-    if (HSM_WRITES.includes(call.name) && !isAdminName(call.user)) this.#requireNotByHand(call, run)
+  onCall(call: Call, run: StartedCommand): void {
+    if (call.name === 'PutSecretValue' && call.secret === STATE) this.#recordDecisions(call, run)
+    if (HSM_WRITES.includes(call.name) && !isAdminName(call.user))
+      this.#requireManualPasswordKept(call, run)
   }
 
   /** Checks what a Region has published after a run has said that it's done there. */
-  repaired(region: string, run: StartedCommand): void {
+  onRepaired(region: string, run: StartedCommand): void {
     const published = this.world.published(region)
-    const wrong = this.#findMistake(region, run, published)
-    if (wrong) this.fail(`run ${run.process.pid} is a ${run.command}, but ${region} ${wrong}`)
+    const mistake = this.#findMistake(region, run, published)
+    if (mistake) this.fail(`run ${run.process.pid} is a ${run.command}, but ${region} ${mistake}`)
   }
 
+  /** Says what is wrong with the passwords that a Region has published, or returns null. */
   #findMistake(
     region: string,
     run: StartedCommand,
     published: readonly Credential[],
   ): string | null {
-    const own = this.#choices.findLast((choice) => choice.run === run)
-    if (run.command === 'rotate' || own?.isRotation) {
-      const older = this.#choices.filter(
-        (choice) => choice !== own && choice.run.startedAt <= run.startedAt,
+    const runDecision = this.#decisions.findLast((decision) => decision.run === run)
+    if (run.command === 'rotate' || runDecision?.isRotation) {
+      const older = this.#decisions.filter(
+        (decision) => decision !== runDecision && decision.run.startedAt <= run.startedAt,
       )
       const used = [
-        ...(own?.before ?? published),
+        ...(runDecision?.before ?? published),
         ...older.flatMap(({ credentials }) => credentials),
       ]
       // A person may choose the password of a Region that the run can't see.
-      const chosen = own?.isPartial ? (run.next ?? []) : []
+      const chosen = runDecision?.isPartial ? (run.next ?? []) : []
       return published.some(
-        (one) => includesCredential(used, one) && !includesCredential(chosen, one),
+        (credential) =>
+          includesCredential(used, credential) && !includesCredential(chosen, credential),
       )
         ? 'has no new password'
         : null
@@ -82,26 +87,27 @@ export class Intentions {
       return 'lacks the password that was given'
 
     // Exception "later-wins": if Regions were cut off from each other, their clocks decide.
-    const last = this.#choices.at(-1)
-    const isClear = this.#choices.every((choice) => !choice.isPartial)
-    if (!isClear || !last || !this.#keysIn(region).includes(last.key)) return null
+    const last = this.#decisions.at(-1)
+    const isClear = this.#decisions.every((decision) => !decision.isPartial)
+    if (!isClear || !last || !this.#decisionKeysIn(region).includes(last.key)) return null
     return includesCredentials(last.credentials, published)
       ? null
       : 'lacks the password that was last chosen'
   }
 
   #findRollbackMistake(region: string, published: readonly Credential[]): string | null {
-    const keys = this.#keysIn(region)
+    const keys = this.#decisionKeysIn(region)
     const rotations = keys.flatMap((key) =>
-      this.#choices.filter((one) => one.key === key && one.isRotation),
+      this.#decisions.filter((decision) => decision.key === key && decision.isRotation),
     )
     const rotation = rotations.at(-1)
     if (rotation === undefined) return 'was never rotated'
     if (published.some((credential) => includesCredential(rotation.credentials, credential)))
       return 'keeps the new password'
-    // Exception "skipped-previous": a rotation can't see what the Regions that it skips have by then.
+    // Exception "skipped-previous": a rotation can't see what the Regions that it skips have by
+    // then.
     const earlier = rotation.isPartial
-      ? this.#choices.flatMap(({ credentials }) => credentials)
+      ? this.#decisions.flatMap(({ credentials }) => credentials)
       : []
     const isOverUnfinished = rotation.run.takeOver === true
     return includesCredentials(
@@ -112,27 +118,37 @@ export class Intentions {
       : 'lacks the password from before the rotation'
   }
 
-  #noteChoices({ region = '' }: Call, run: StartedCommand): void {
+  #recordDecisions({ region = '' }: Call, run: StartedCommand): void {
     const { world } = this
     const { clusters = {}, lastPublished } = world.state(region) ?? {}
     if (!Object.values(clusters).some(({ verifiedAt }) => verifiedAt))
-      this.#fromBefore.push(...world.credentialsOf(region, lastPublished))
+      this.#initialCredentials.push(...world.credentialsOf(region, lastPublished))
     for (const { at, kind, generation } of world.state(region)?.decisions ?? []) {
       const key = `${at} ${generation}`
-      if (this.#choices.some((choice) => choice.key === key)) continue
+      if (this.#decisions.some((decision) => decision.key === key)) continue
       const isRotation = kind === 'rotate'
       if (isRotation && run.command !== 'rotate' && run.command !== 'job')
         this.fail(`run ${run.process.pid} is a ${run.command}, but rotates`)
       const credentials = world.credentialsOf(region, generation)
       const isPartial = this.failovers.leftOutBy(run).length > 0
-      this.#choices.push({ key, run, isRotation, isPartial, credentials, before: this.#inUse() })
+      this.#decisions.push({
+        key,
+        run,
+        isRotation,
+        isPartial,
+        credentials,
+        before: this.#credentialsInUse(),
+      })
     }
   }
 
-  /** Returns what any Region has published, and what people have named as current since the last rotation. */
-  #inUse(): Credential[] {
+  /**
+   * Returns what any Region has published, and what people have named as current since the last
+   * rotation.
+   */
+  #credentialsInUse(): Credential[] {
     const { world } = this
-    const named = this.#choices.filter(({ run }) => run.command !== 'rollback')
+    const named = this.#decisions.filter(({ run }) => run.command !== 'rollback')
     const sinceRotation = named.slice(named.findLastIndex(({ isRotation }) => isRotation) + 1)
     return [
       ...world.settings.regions.flatMap((region) => [
@@ -143,10 +159,15 @@ export class Intentions {
     ]
   }
 
-  /** Only a rotation, or a person who names the right password, may replace one that was set by hand. */
-  #requireNotByHand({ region = '', user, pid }: Call, run: StartedCommand): void {
+  /**
+   * Checks that a write doesn't replace a password that was set by hand. Only a rotation may do
+   * that, or a person who gives the right password.
+   */
+  #requireManualPasswordKept({ region = '', user, pid }: Call, run: StartedCommand): void {
     const { world } = this
-    const isRotation = this.#choices.some((choice) => choice.run === run && choice.isRotation)
+    const isRotation = this.#decisions.some(
+      (decision) => decision.run === run && decision.isRotation,
+    )
     const isNamed = run.current?.some(
       (credential) => world.settings.alternate || credential.user.name === user,
     )
@@ -157,7 +178,10 @@ export class Intentions {
       ({ verifiedAt }) => verifiedAt && Date.parse(verifiedAt) < run.startedAt - MAX_READ_LAG_MS,
     )
     if (isRotation || isNamed || !wasSeen || !wasVerified) return
-    const chosen = [...this.#fromBefore, ...this.#choices.flatMap(({ credentials }) => credentials)]
+    const chosen = [
+      ...this.#initialCredentials,
+      ...this.#decisions.flatMap(({ credentials }) => credentials),
+    ]
     const byHand = world
       .published(region)
       .find(
@@ -169,7 +193,7 @@ export class Intentions {
       )
   }
 
-  #keysIn(region: string): string[] {
+  #decisionKeysIn(region: string): string[] {
     const decisions = this.world.state(region)?.decisions ?? []
     return decisions.map(({ at, generation }) => `${at} ${generation}`)
   }

@@ -2,22 +2,26 @@ import type { Call } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
-import { keysSeenBy } from './keys.js'
+import { keysSeenBy } from './key-checker.js'
 
-/** The keys that a Region's applications saw as their former user, until they were restarted. */
-interface Switch {
+/** A switch from one alternating user to the other, in one Region. */
+interface UserSwitch {
   readonly former: string
   /** The run that has published the next user. */
   readonly run: StartedCommand
+  /** The references of the keys that applications saw as the former user, until their restart. */
   keys: Map<PlacedHsm, string[]>
 }
 
-/** Promise 3: a run that finishes a switch of alternating users has shared the keys, or says otherwise. */
-export class UserSwitches {
+/**
+ * Checks that a run that finishes a switch of alternating users has shared the keys, or says that
+ * it hasn't (promise 3).
+ */
+export class UserSwitchChecker {
   /** The user that each Region has published, after lockstep's last write there. */
   readonly #users = new Map<string, string | undefined>()
-  readonly #open = new Map<string, Switch>()
-  readonly #finished: (Switch & { region: string; next: string; by: StartedCommand })[] = []
+  readonly #open = new Map<string, UserSwitch>()
+  readonly #finished: (UserSwitch & { region: string; next: string; by: StartedCommand })[] = []
   /** When the shares of a cluster were last removed by hand. */
   readonly unsharedAt = new Map<string, number>()
 
@@ -27,38 +31,42 @@ export class UserSwitches {
   ) {}
 
   /** Notes a call right after its effect. */
-  arrived({ name, region = '' }: Call, run: StartedCommand): void {
+  onCall({ name, region = '' }: Call, run: StartedCommand): void {
     const { world } = this
     if (!world.settings.alternate || (name !== 'PutSecretValue' && name !== 'after-change')) return
     const former = this.#users.get(region)
     const next = world.published(region)[0]?.user.name
     this.#users.set(region, next)
     if (former && next !== former)
-      this.#open.set(region, { former, run, keys: this.#seenBy(former, region) })
+      this.#open.set(region, { former, run, keys: this.#referencesSeenBy(former, region) })
 
     const open = this.#open.get(region)
     if (open === undefined || next === undefined) return
     if (name === 'after-change' && run.process.state === 'running')
-      open.keys = this.#seenBy(open.former, region)
+      open.keys = this.#referencesSeenBy(open.former, region)
     if (world.state(region)?.changing) return
     this.#open.delete(region)
     this.#finished.push({ ...open, region, next, by: run })
   }
 
-  /** Checks the Regions about whose keys a run has no complaint. */
-  ended(run: StartedCommand, { withKeys, summary }: Claims): void {
+  /** Checks the switches that a run has finished without reporting a problem with keys. */
+  onRunEnd(run: StartedCommand, { withKeys, summary }: Claims): void {
     if (summary === 'not done') return
-    const own = this.#finished.filter(({ by, region }) => by === run && withKeys.includes(region))
-    // Exception "inactive-keys": if a rotation had no password to adopt, a run that finishes it can't
-    // log in as the former user.
-    const sharable = own.filter(({ region, run: first }) => {
+    const finishedByRun = this.#finished.filter(
+      ({ by, region }) => by === run && withKeys.includes(region),
+    )
+    // Exception "inactive-keys": if a rotation had no password to adopt, a run that finishes it
+    // can't log in as the former user.
+    const sharable = finishedByRun.filter(({ region, run: first }) => {
       const last = this.world.state(region)?.decisions.at(-1)
       return first === run || last?.kind !== 'rotate' || last.previous !== undefined
     })
     for (const { region, next, keys, run: first } of sharable) {
-      for (const [hsm, seen] of this.#seenBy(next, region)) {
+      for (const [hsm, references] of this.#referencesSeenBy(next, region)) {
         const wasUnshared = (this.unsharedAt.get(hsm.clusterId) ?? 0) >= first.startedAt
-        const lost = keys.get(hsm)?.find((one) => !seen.includes(one) && hsm.hsm.keys.has(one))
+        const lost = keys
+          .get(hsm)
+          ?.find((reference) => !references.includes(reference) && hsm.hsm.keys.has(reference))
         if (lost && !wasUnshared && !run.skip.includes(hsm.hsmId))
           this.fail(
             `run ${run.process.pid} doesn't say that ${next} can't see ${lost} on ${hsm.hsmId}`,
@@ -67,7 +75,7 @@ export class UserSwitches {
     }
   }
 
-  #seenBy(name: string, region: string): Map<PlacedHsm, string[]> {
+  #referencesSeenBy(name: string, region: string): Map<PlacedHsm, string[]> {
     const active = this.world.hsms.in(region).filter(({ state }) => state === 'ACTIVE')
     return new Map(
       active.map((hsm) => [hsm, keysSeenBy([name], hsm).map(({ reference }) => reference)]),

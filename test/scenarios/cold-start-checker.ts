@@ -3,11 +3,16 @@ import type { PlacedHsm } from '../world/hsms.js'
 import type { World } from '../world/world.js'
 import type { Claims, StartedCommand } from './commands.js'
 
-/** Exception "third-hsm": lockstep assumes that AWS lists an HSM this soon after `CreateHsm` was sent. */
+/**
+ * The longest time from sending `CreateHsm` until AWS lists the HSM.
+ * Exception "third-hsm": lockstep assumes this limit, so the scenarios stay within it.
+ */
 export const MAX_CREATE_LAG_MS = 15_000
 
-/** Checks `dr failover --start`: a cold cluster gets two HSMs, and only if a person asks for them. */
-export class Starts {
+/**
+ * Checks `dr failover --start`: a cold cluster gets two HSMs, and only if a person asks for them.
+ */
+export class ColdStartChecker {
   /** Each `CreateHsm` that has made an HSM. */
   readonly #created = new Map<PlacedHsm, { call: Call; run: StartedCommand }>()
   /** When others last added an HSM to each cluster. */
@@ -19,7 +24,7 @@ export class Starts {
   ) {}
 
   /** Notes an HSM that others have added. */
-  added({ clusterId }: PlacedHsm): void {
+  onHsmAdded({ clusterId }: PlacedHsm): void {
     this.#addedAt.set(clusterId, this.world.time.now())
   }
 
@@ -29,7 +34,7 @@ export class Starts {
   }
 
   /** Checks a call right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
+  onCall(call: Call, run: StartedCommand): void {
     if (call.name !== 'CreateHsm' || call.outcome !== 'done') return
     const hsm = this.world.hsms.all.at(-1) as PlacedHsm
     const { clusterId } = hsm
@@ -40,23 +45,27 @@ export class Starts {
       this.fail(`run ${call.pid} gives ${clusterId} more than two HSMs`)
   }
 
-  /** Checks what a run has said in the end. */
-  ended(run: StartedCommand, { summary }: Claims): void {
-    const small = this.#clustersOf(run).find((id) => this.world.hsms.in(id).length < 2)
-    if (summary === 'done' && small)
-      this.fail(`run ${run.process.pid} is done, but ${small} has fewer than two HSMs`)
+  /** Checks that each cluster of `--start` has two HSMs if the run says that it's done. */
+  onRunEnd(run: StartedCommand, { summary }: Claims): void {
+    const smallCluster = this.#clustersOf(run).find((id) => this.world.hsms.in(id).length < 2)
+    if (summary === 'done' && smallCluster)
+      this.fail(`run ${run.process.pid} is done, but ${smallCluster} has fewer than two HSMs`)
   }
 
-  /** Exception "third-hsm": `CreateHsm` has no idempotency token, so a run can only count what AWS lists. */
+  /**
+   * Tells whether a run may have missed an HSM that was being added.
+   * Exception "third-hsm": `CreateHsm` has no idempotency token, so a run can only count what AWS
+   * lists.
+   */
   #mayMiscount(
     clusterId: string,
     { pid, region = '', sentAt }: Call,
     run: StartedCommand,
   ): boolean {
-    const look = this.world.calls
+    const lastListing = this.world.calls
       .matching({ pid, region, name: 'DescribeClusters' })
-      .findLast((one) => one.sentAt < sentAt)
-    if ((this.#addedAt.get(clusterId) ?? -1) >= (look?.sentAt ?? 0)) return true
+      .findLast((call) => call.sentAt < sentAt)
+    if ((this.#addedAt.get(clusterId) ?? -1) >= (lastListing?.sentAt ?? 0)) return true
     const creations = this.world.hsms.in(clusterId).flatMap((hsm) => this.#created.get(hsm) ?? [])
     if (creations.some((other) => other.run !== run && this.#overlap(run, other.run))) return true
     const late = creations.map(({ call }) => call).filter(({ fault }) => fault?.endsWith('late'))

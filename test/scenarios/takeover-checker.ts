@@ -3,17 +3,19 @@ import { ADMIN_STATE, isAdminName, STATE } from '../world/layout.js'
 import type { World } from '../world/world.js'
 import { MAX_READ_LAG_MS } from '../world/world.js'
 
-/** A run may trust what it has read of its leases for 5 s. */
+/** How long a run may miss a takeover: it trusts a read of its lease for 5 s, and reads can lag. */
 const MAX_UNAWARE_MS = 5_000 + MAX_READ_LAG_MS
 
 /**
- * Promise 1 rests on two runs never writing to HSMs at once. Few such scenarios would end with a wrong
- * password, so this checks the order of the writes.
+ * Checks that two runs never write to HSMs at once, on which promise 1 rests. It looks at the order
+ * of the writes, since few such scenarios would end with a wrong password.
  */
-export class Takeovers {
+export class TakeoverChecker {
   /** The last lease of each state in each Region. */
   readonly #leases = new Map<string, { holder: string; pid: number }>()
-  /** When each run lost its lease in each Region. A stage may end although another Region's is gone. */
+  /**
+   * When each run lost its lease in each Region. A stage may end although another Region's is gone.
+   */
   readonly #lostAt = new Map<string, number>()
   /** Every name under which a lease was taken, each with its Region. */
   readonly #holders = new Set<string>()
@@ -26,8 +28,8 @@ export class Takeovers {
   ) {}
 
   /** Checks a call right after its effect. */
-  arrived(call: Call): void {
-    if (call.name === 'PutSecretValue') this.#noteLease(call)
+  onCall(call: Call): void {
+    if (call.name === 'PutSecretValue') this.#recordLease(call)
     if (!HSM_WRITES.includes(call.name)) return
     const { pid, sentAt, region, clusterId, user } = call
     if (sentAt > (this.#lostAt.get(`${pid} ${region}`) ?? Infinity) + MAX_UNAWARE_MS)
@@ -39,14 +41,15 @@ export class Takeovers {
     this.#adminWrites.set(clusterId, call)
   }
 
-  #noteLease({ pid, region = '', secret }: Call): void {
+  #recordLease({ pid, region = '', secret }: Call): void {
     if (secret !== STATE && secret !== ADMIN_STATE) return
     const key = `${region} ${secret}`
     const last = this.#leases.get(key)
     const holder = this.world.state(region, secret)?.lease?.holder
     if (holder === undefined || holder === last?.holder) return
     if (last) this.#lostAt.set(`${last.pid} ${region}`, this.world.time.now())
-    // For the clusters that it has started, a failover plans again, and takes a lease under a new name.
+    // For the clusters that it has started, a failover plans again, and takes a lease under a new
+    // name.
     if (!this.#holders.has(`${holder} ${region}`)) this.#lostAt.delete(`${pid} ${region}`)
     this.#holders.add(`${holder} ${region}`)
     this.#leases.set(key, { holder, pid })

@@ -6,18 +6,21 @@ import type { StartedCommand } from './commands.js'
 
 interface Refusal {
   readonly call: Call
-  /** Runs that begin after this time must know of it. */
+  /** The time after which any new run must know of the refusal. */
   knownAt: number
   /** The run that has made it known, and so must know of it at once. */
   recordedBy?: number
-  /** Whether it was the one more try of a failover or failback. */
+  /** Whether it was the single retry that a failover or failback is allowed. */
   wasRetry?: boolean
 }
 
-/** Promise 5: lockstep neither repeats a refused login, nor tries enough passwords to lock a user. */
-export class Refusals {
+/**
+ * Checks that lockstep neither repeats a refused login, nor tries enough passwords to lock a user
+ * (promise 5).
+ */
+export class RefusalChecker {
   /** The refused logins since the user was last set on those HSMs. */
-  #open: Refusal[] = []
+  #refusals: Refusal[] = []
 
   constructor(
     private readonly world: World,
@@ -25,20 +28,24 @@ export class Refusals {
   ) {}
 
   /** Checks a call right after its effect. */
-  arrived(call: Call, run: StartedCommand): void {
-    if (call.outcome === 'login-refused') this.#refused(call, run)
+  onCall(call: Call, run: StartedCommand): void {
+    if (call.outcome === 'login-refused') this.#onLoginRefused(call, run)
     if (call.outcome !== 'done') return
     if (call.name === 'setPassword') this.forget(call)
-    if (call.name === 'login') this.#accepted(call, run)
+    if (call.name === 'login') this.#onLoginAccepted(call, run)
     if (call.name === 'PutSecretValue' && (call.secret === STATE || call.secret === ADMIN_STATE))
       this.#markKnown(call.pid, (refused) => this.#isInState(refused))
   }
 
-  /** Exception "forgotten-refusal": a run that is killed, suspended, taken over or cut off at a refused login forgets it. */
-  ended(run: StartedCommand): void {
+  /**
+   * Notes that later runs must know of the refusals that this run has seen.
+   * Exception "forgotten-refusal": a run that is killed, suspended, taken over or cut off at a
+   * refused login forgets it.
+   */
+  onRunEnd(run: StartedCommand): void {
     const { pid } = run.process
     // Exception "typo": a typed password that no HSM accepts is taken out of the state again.
-    this.#open = this.#open.filter(
+    this.#refusals = this.#refusals.filter(
       ({ call }) => call.pid !== pid || !wasTyped(call, run) || this.#isInState(call),
     )
     const wasHindered = this.world.calls.all.some(
@@ -51,36 +58,46 @@ export class Refusals {
 
   /** Forgets a user's refusals on the HSMs where this call has set or verified it. */
   forget(call: Call): void {
-    this.#open = this.#open.filter((one) => !isSameUser(one.call, call))
+    this.#refusals = this.#refusals.filter((refusal) => !isSameUser(refusal.call, call))
   }
 
-  /** Exception "skipped-refusal": a skipped HSM's refusal is forgotten once the rest of its cluster accepts that password. */
-  #accepted(call: Call, { skip }: StartedCommand): void {
+  /**
+   * Forgets the refusals of a password that has now been accepted.
+   * Exception "skipped-refusal": a skipped HSM's refusal is forgotten once the rest of its cluster
+   * accepts that password.
+   */
+  #onLoginAccepted(call: Call, { skip }: StartedCommand): void {
     const siblings = this.world.hsms.in(call.clusterId).map(({ hsmId }) => hsmId)
     const hsmIds = siblings.filter((id) => call.hsmIds?.includes(id) || skip.includes(id))
-    this.#open = this.#open.filter((one) => !this.#isSameCredential(one.call, { ...call, hsmIds }))
+    this.#refusals = this.#refusals.filter(
+      (refusal) => !this.#isSameCredential(refusal.call, { ...call, hsmIds }),
+    )
   }
 
-  #refused(call: Call, run: StartedCommand): void {
+  #onLoginRefused(call: Call, run: StartedCommand): void {
     const refusal: Refusal = { call, knownAt: Infinity }
-    this.#open.push(refusal)
+    this.#refusals.push(refusal)
     if (run.retry || wasTyped(call, run)) return
     // Exception "simultaneous-logins": runs at the same moment each cost a refused login.
-    const known = this.#open
-      .filter((one) => isSameUser(one.call, call))
+    const known = this.#refusals
+      .filter((earlier) => isSameUser(earlier.call, call))
       .filter(
         ({ knownAt, recordedBy, call: { pid } }) =>
           knownAt < run.startedAt || (pid === call.pid && recordedBy === pid),
       )
-    // A login that arrives late was sent before the refusal that has overtaken it, so it repeats nothing.
+    // A login that arrives late was sent before the refusal that has overtaken it, so it repeats
+    // nothing.
     const repeated = known.find(
-      (one) => one.call.sentAt < call.sentAt && this.#isSameCredential(one.call, call),
+      (earlier) => earlier.call.sentAt < call.sentAt && this.#isSameCredential(earlier.call, call),
     )
-    // One failover or failback may try a user's password again, before it would stop applications for it.
+    // One failover or failback may try a user's password again, before it would stop applications
+    // for it.
     const mayRetry =
       (run.command === 'failover' || run.command === 'failback') && !isAdminName(call.user)
-    const isSpent = this.#open.some((one) => one.wasRetry && this.#isSameCredential(one.call, call))
-    refusal.wasRetry = repeated !== undefined && mayRetry && !isSpent
+    const wasRetried = this.#refusals.some(
+      (earlier) => earlier.wasRetry && this.#isSameCredential(earlier.call, call),
+    )
+    refusal.wasRetry = repeated !== undefined && mayRetry && !wasRetried
     if (repeated && !refusal.wasRetry)
       this.fail(`run ${call.pid} repeats a login that run ${repeated.call.pid} saw refused`)
     if (known.length + 1 >= this.world.hsms.fleet.lockoutLimit)
@@ -88,7 +105,7 @@ export class Refusals {
   }
 
   #markKnown(pid: number, isKnown: (refused: Call) => boolean): void {
-    for (const refusal of this.#open) {
+    for (const refusal of this.#refusals) {
       if (refusal.knownAt !== Infinity || !isKnown(refusal.call)) continue
       refusal.knownAt = this.world.time.now() + MAX_READ_LAG_MS
       refusal.recordedBy = pid
@@ -101,7 +118,7 @@ export class Refusals {
     const record = users?.[`${isAdminName(user) ? 'CO' : 'CU'}:${user}`]
     const refusal = this.#isUnstored(user)
       ? record?.refusedAsAdmin
-      : record?.refused.find((one) => one.password === password?.reveal())
+      : record?.refused.find((entry) => entry.password === password?.reveal())
     return refusal !== undefined && (refusal.hsms?.some((id) => hsmIds.includes(id)) ?? true)
   }
 
@@ -112,7 +129,10 @@ export class Refusals {
     )
   }
 
-  /** The users' state never has an admin's password, so without `admin-state` all of those count as one. */
+  /**
+   * Tells whether a user is an admin whose passwords no state stores. Without `admin-state`,
+   * lockstep can't tell an admin's passwords apart, so they all count as one.
+   */
   #isUnstored(user: string | undefined): boolean {
     return isAdminName(user) && !this.world.settings.adminState
   }
