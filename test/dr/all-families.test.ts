@@ -14,7 +14,10 @@ import { manyFamilies } from '../world/many-families.js'
 const NAMES = ['a', 'b', 'c']
 const CLUSTERS = [US, EU, AP].map((region) => ({ region, hsms: 1 }))
 
-/** `a` and `b` have their standby in `EU`, and `c` in `AP`. It records the questions by their families. */
+/**
+ * Creates and rotates three families: `a` and `b` have their standby in `EU`, and `c` in `AP`. For
+ * each confirmation, `questions` gets the names of the families that it covers.
+ */
 async function rotatedFamilies(clusters = CLUSTERS, keys?: Layout['keys']) {
   const { world, run, open } = manyFamilies({ a: [0, 1], b: [0, 1], c: [0, 2] }, { clusters, keys })
   for (const Name of NAMES) world.cloud.send(AP, 'CreateSecret', { Name })
@@ -27,8 +30,8 @@ async function rotatedFamilies(clusters = CLUSTERS, keys?: Layout['keys']) {
     confirm: async (plans, starts = []) => ask([...plans, ...starts]),
   }
   function failOverAll(flags: Partial<FailoverRequest> = {}) {
-    return world.run(async (whole) =>
-      failOver(await open(whole, NAMES, skipping(US)), {
+    return world.run(async (worldFamily) =>
+      failOver(await open(worldFamily, NAMES, skipping(US)), {
         ...request,
         lost: [US],
         all: true,
@@ -54,17 +57,19 @@ test('a no changes no family, and the table still says where each works', async 
   const { world, failOverAll } = await rotatedFamilies()
   world.hsms.lock('b', EU)
   world.calls.all.length = 0
-  const ends = await failOverAll({ confirm: async () => false })
+  const results = await failOverAll({ confirm: async () => false })
   expect(world.calls.hsmWrites).toEqual([])
-  expectScreen('failover-all.txt', renderResults(ends, failoverView()))
+  expectScreen('failover-all.txt', renderResults(results, failoverView()))
 })
 
 test('no session is open while a person reads the plans of several families', async () => {
   const { world, failOverAll } = await rotatedFamilies()
   for (const name of NAMES) world.hsms.lock(name)
-  const open: unknown[] = []
-  await failOverAll({ confirm: async () => open.push(world.processes.at(-1)?.sessions.size) > 0 })
-  expect(open).toEqual([0])
+  const openSessions: unknown[] = []
+  await failOverAll({
+    confirm: async () => openSessions.push(world.processes.at(-1)?.sessions.size) > 0,
+  })
+  expect(openSessions).toEqual([0])
 })
 
 test('a family whose plan has changed since the question is asked about again', async () => {
@@ -81,7 +86,7 @@ test('a family whose plan has changed since the question is asked about again', 
 })
 
 test('families that share a cold cluster start it once, and one step names every Region to start', async () => {
-  const cold = CLUSTERS.map((cluster, at) => ({ ...cluster, hsms: at === 0 ? 1 : 0 }))
+  const cold = CLUSTERS.map((cluster, index) => ({ ...cluster, hsms: index === 0 ? 1 : 0 }))
   const { world, questions, failOverAll } = await rotatedFamilies(
     cold,
     NAMES.map((owner) => ({ label: owner, owner })),
@@ -90,41 +95,46 @@ test('families that share a cold cluster start it once, and one step names every
   expect(commandsIn(first?.next ?? [])).toEqual([
     expect.stringContaining(`--start ${EU} --start ${AP}`),
   ])
-  const ends = await failOverAll({ start: [EU, AP] })
-  expect(ends).toMatchObject(NAMES.map(() => ({ outcome: 'done' })))
-  expect([questions, world.hsms.in(EU).length, world.hsms.in(AP).length]).toEqual([[NAMES], 2, 2])
+  const results = await failOverAll({ start: [EU, AP] })
+  expect(results).toMatchObject(NAMES.map(() => ({ outcome: 'done' })))
+  expect(questions).toEqual([NAMES])
+  expect(world.hsms.in(EU).length).toBe(2)
+  expect(world.hsms.in(AP).length).toBe(2)
 })
 
 test("a failback copies each family's keys, and leaves one alone that isn't failed over", async () => {
   const { world, open, request, questions } = await rotatedFamilies()
-  await world.run(async (whole) =>
-    failOver(await open(whole, ['a', 'c']), { ...request, lost: [US] }),
+  await world.run(async (worldFamily) =>
+    failOver(await open(worldFamily, ['a', 'c']), { ...request, lost: [US] }),
   )
   world.hsms.makeKey(EU, 'of a', { owner: 'a' })
   world.hsms.makeKey(EU, 'of b', { owner: 'b' })
   world.hsms.makeKey(AP, 'of c', { owner: 'c' })
-  const ends = await world.run(async (whole) =>
-    failBack(await open(whole, NAMES), { ...request, confirmKeys: async () => true }),
+  const results = await world.run(async (worldFamily) =>
+    failBack(await open(worldFamily, NAMES), { ...request, confirmKeys: async () => true }),
   )
-  expect(ends.map(({ outcome }) => outcome)).toEqual(['done', 'up-to-date', 'done'])
-  expect([questions, world.hsms.labelsIn(US)]).toEqual([[['a', 'c']], ['of a', 'of c']])
+  expect(results.map(({ outcome }) => outcome)).toEqual(['done', 'up-to-date', 'done'])
+  expect(questions).toEqual([['a', 'c']])
+  expect(world.hsms.labelsIn(US)).toEqual(['of a', 'of c'])
 })
 
 test('a resume of all families leaves out those that are up to date', async () => {
   const { world, run, open, request, questions } = await rotatedFamilies()
   await run({ skip: skipping(EU) }, ['a', 'b'])
-  const ends = await world.run(async (whole) => resumeAll(await open(whole, NAMES), request))
-  expect(ends.map(({ outcome }) => outcome)).toEqual(['done', 'done', 'up-to-date'])
+  const results = await world.run(async (worldFamily) =>
+    resumeAll(await open(worldFamily, NAMES), request),
+  )
+  expect(results.map(({ outcome }) => outcome)).toEqual(['done', 'done', 'up-to-date'])
   expect(questions).toEqual([['a', 'b']])
 })
 
 test("a resume of all families doesn't call a skipped Region up to date", async () => {
   const { world, open, request } = await rotatedFamilies()
-  const ends = await world.run(async (whole) =>
-    resumeAll(await open(whole, NAMES, skipping(EU)), request),
+  const results = await world.run(async (worldFamily) =>
+    resumeAll(await open(worldFamily, NAMES, skipping(EU)), request),
   )
-  expect(ends.map(({ outcome }) => outcome)).toEqual(['partial', 'partial', 'up-to-date'])
-  expect(ends.flatMap(({ next }) => commandsIn(next)).slice(0, 1)).toEqual(['lockstep repair a'])
+  expect(results.map(({ outcome }) => outcome)).toEqual(['partial', 'partial', 'up-to-date'])
+  expect(results.flatMap(({ next }) => commandsIn(next)).slice(0, 1)).toEqual(['lockstep repair a'])
 })
 
 test('a resume of all families is blocked for the others while one is left stopped', async () => {
@@ -132,8 +142,8 @@ test('a resume of all families is blocked for the others while one is left stopp
   await run()
   await run({ skip: skipping(EU) })
   world.calls.at({ name: 'after-change' }, 'deny', 'always')
-  const ends = await world.run(async (whole) =>
-    resumeAll(await open(whole, ['a', 'b']), { confirm: world.confirm }),
+  const results = await world.run(async (worldFamily) =>
+    resumeAll(await open(worldFamily, ['a', 'b']), { confirm: world.confirm }),
   )
-  expect(ends.map(({ outcome }) => outcome)).toEqual(['paused', 'blocked'])
+  expect(results.map(({ outcome }) => outcome)).toEqual(['paused', 'blocked'])
 })

@@ -35,7 +35,7 @@ import { rotated, World } from '../world/world.js'
 
 const DAY_MS = 86_400_000
 const FAILBACK = 'lockstep dr failback payments'
-const BY_HAND = new Secret('changed-by-hand')
+const MANUAL_PASSWORD = new Secret('changed-by-hand')
 const COLD_STANDBY = [
   { region: US, hsms: 1 },
   { region: EU, hsms: 0 },
@@ -57,42 +57,49 @@ function startJob(world: World) {
   return world.start((family) => rotateIfDue(family, { confirm: world.confirm }))
 }
 
-async function lostOf(world: World) {
+/** Returns the Regions that `status` calls lost, or null if there is no outage. */
+async function readLostRegions(world: World) {
   return (await world.run(readStatus)).outage?.lost ?? null
 }
 
-/** Returns a family that has failed over from `US`, and whose standby has made the key `new` since. */
-async function failedOver(layout: Layout = {}): Promise<World> {
+/**
+ * Returns a world that has failed over from `US`, and whose standby has made the key `new` since.
+ */
+async function failedOverWorld(layout: Layout = {}): Promise<World> {
   const world = await rotated({ hooks: true, settings: { everyMs: DAY_MS }, ...layout })
   await failOverFrom(world, [US], { reason: 'INC-4411' })
   world.hsms.makeKey(EU, 'new', { owner: world.published(EU)[0]?.user.name ?? USER })
   return world
 }
 
-/** The same, but `US` has missed a rotation. `started` gets its keys whenever its applications start. */
+/**
+ * Returns a `failedOverWorld` in which `US` has also missed a rotation. Each time that applications
+ * start in `US`, `keysAtStarts` gets the labels of the keys there.
+ */
 async function failedOverAndBehind(layout?: Layout) {
-  const world = await failedOver(layout)
+  const world = await failedOverWorld(layout)
   await world.change('rotate', { skip: skipping(US) })
-  const started: string[][] = []
+  const keysAtStarts: string[][] = []
   world.calls.at(
     { name: 'after-change', region: US },
-    () => started.push(world.hsms.labelsIn(US)),
+    () => keysAtStarts.push(world.hsms.labelsIn(US)),
     'always',
   )
   world.hooks.length = 0
   world.calls.all.length = 0
-  return { world, started }
+  return { world, keysAtStarts }
 }
 
 describe('while a family is failed over', () => {
   test('a job that is due does nothing, even once the lost Region answers', async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     await world.time.pass(5 * DAY_MS)
     for (const isLost of [true, false]) {
       world.setLost(US, isLost)
       expect(exitCodeFor(await startJob(world).result())).toBe(0)
     }
-    expect([world.hooks, world.calls.hsmWrites]).toEqual([[], []])
+    expect(world.hooks).toEqual([])
+    expect(world.calls.hsmWrites).toEqual([])
 
     expect(await runFailback(world)).toMatchObject({ outcome: 'done', next: null })
     expect((await startJob(world).result()).outcome).toBe('done')
@@ -120,46 +127,50 @@ describe('while a family is failed over', () => {
     expectScreen('status-failed-over.txt', renderStatus([status]))
 
     const { state, needsAttention, next } = await world.run(checkFamily)
-    expect([state, needsAttention, commandsIn(next)]).toEqual(['not-ready', false, [FAILBACK]])
+    expect(state).toBe('not-ready')
+    expect(needsAttention).toBe(false)
+    expect(commandsIn(next)).toEqual([FAILBACK])
   })
 
   test('an overdue password still needs attention', async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     await world.time.pass(5 * DAY_MS)
     const { needsAttention, next, outage } = await world.run(checkFamily)
-    expect([needsAttention, commandsIn(next), outage?.answering]).toEqual([true, [FAILBACK], [US]])
+    expect(needsAttention).toBe(true)
+    expect(commandsIn(next)).toEqual([FAILBACK])
+    expect(outage?.answering).toEqual([US])
   })
 
   test('--yes rotates only if --skip names the lost Region, but a person needs no --skip', async () => {
-    const world = await failedOver()
-    expect([(await errorOf(world.change('rotate'))).code, world.hooks]).toEqual([
-      'APPROVAL_NEEDED',
-      [],
-    ])
+    const world = await failedOverWorld()
+    expect((await errorOf(world.change('rotate'))).code).toBe('APPROVAL_NEEDED')
+    expect(world.hooks).toEqual([])
     for (const flags of [{ isInteractive: true }, { skip: skipping(US) }]) {
       const { outcome, next } = await world.change('rotate', flags)
-      expect([outcome, commandsIn(next)]).toEqual(['partial', [FAILBACK]])
+      expect(outcome).toBe('partial')
+      expect(commandsIn(next)).toEqual([FAILBACK])
     }
     expect(world.calls.hsmWrites.filter(({ region }) => region === US)).toEqual([])
   })
 
   test("the admins can't be rotated", async () => {
-    const world = await failedOver({ secondAdmin: true })
+    const world = await failedOverWorld({ secondAdmin: true })
     const { remedy } = await errorOf(
       world.run((family) => rotateAdmins(family, { confirm: world.confirm })),
     )
-    expect([commandsIn(remedy), world.calls.hsmWrites]).toEqual([[FAILBACK], []])
+    expect(commandsIn(remedy)).toEqual([FAILBACK])
+    expect(world.calls.hsmWrites).toEqual([])
   })
 
   test('a sync copies from the first Region that is left, and not to the lost one', async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     const request = { from: [], to: [], dryRun: false, confirm: async () => true }
     await world.run(async (family) => syncKeys(await asFamilies(family), request))
     expect([US, AP].map((region) => world.hsms.labelsIn(region))).toEqual([[], ['new']])
   })
 
   test('a printed --lost repeats the Region that is lost already', async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     world.setLost(AP)
     expect(commandsIn((await world.run(readStatus)).next)).toEqual([
       `lockstep dr failover payments --lost ${US} --lost ${AP}`,
@@ -172,12 +183,13 @@ describe('while a family is failed over', () => {
     const [source, standby] = world.settings.members
     world.settings = { ...world.settings, regions: [US, EU], members: [source, standby ?? source] }
     expect(commandsIn((await world.run(checkFamily)).next)).toEqual([FAILBACK])
-    expect([(await runFailback(world)).outcome, await lostOf(world)]).toEqual(['done', null])
+    expect((await runFailback(world)).outcome).toBe('done')
+    expect(await readLostRegions(world)).toBeNull()
   })
 })
 
 describe('a failover', () => {
-  test('needs --lost only the first time, and a dry run is not that', async () => {
+  test('needs --lost only the first time, and a dry run does not count', async () => {
     const world = await rotated()
     await failOverFrom(world, [US], { dryRun: true })
     expect((await errorOf(failOverFrom(world, []))).code).toBe('USAGE')
@@ -190,10 +202,10 @@ describe('a failover', () => {
     const world = await rotated(TWO_REGIONS)
     for (const region of [US, EU, US]) {
       await failOverFrom(world, [region])
-      expect(await lostOf(world)).toEqual([region])
+      expect(await readLostRegions(world)).toEqual([region])
     }
     await runFailback(world)
-    expect(await lostOf(world)).toBeNull()
+    expect(await readLostRegions(world)).toBeNull()
   })
 
   test('refuses to start a Region that it remembers as lost', async () => {
@@ -203,7 +215,7 @@ describe('a failover', () => {
   })
 
   test("warns of a Region that it no longer calls lost, and that wasn't failed back", async () => {
-    const { findings } = await failOverFrom(await failedOver(), [EU])
+    const { findings } = await failOverFrom(await failedOverWorld(), [EU])
     expect(findings.map(({ message }) => message).join()).toContain(`${US} wasn't failed back`)
   })
 
@@ -211,22 +223,24 @@ describe('a failover', () => {
     const world = await rotated()
     world.calls.at({ name: 'PutSecretValue' }, 'deny', 'always')
     const { outcome, findings } = await failOverFrom(world, [US])
-    expect([outcome, world.calls.matching({ name: 'login' })]).toEqual(['partial', []])
+    expect(outcome).toBe('partial')
+    expect(world.calls.matching({ name: 'login' })).toEqual([])
     expect(findings.at(-1)?.message.headline).toContain("aren't held")
   })
 
   test('tries a remembered refusal once more, and stops nothing if the password works', async () => {
     const world = await rotated({ hooks: true })
-    const [{ password } = { password: BY_HAND }] = world.published(EU)
-    world.hsms.setPassword(USER, BY_HAND, EU)
+    const [{ password } = { password: MANUAL_PASSWORD }] = world.published(EU)
+    world.hsms.setPassword(USER, MANUAL_PASSWORD, EU)
     expect((await world.run(checkFamily)).state).toBe('not-ready')
     world.hsms.setPassword(USER, password, EU)
-    expect([(await failOverFrom(world, [US])).outcome, world.hooks]).toEqual(['done', []])
+    expect((await failOverFrom(world, [US])).outcome).toBe('done')
+    expect(world.hooks).toEqual([])
   })
 
   test('and its failback try a refused password only once more, however often they fail', async () => {
-    const world = await failedOver()
-    world.hsms.setPassword(USER, BY_HAND, EU)
+    const world = await failedOverWorld()
+    world.hsms.setPassword(USER, MANUAL_PASSWORD, EU)
     world.calls.at({ name: 'login', user: ADMIN, region: EU }, 'drop-before', 'always')
     for (let run = 0; run < 4; run++) {
       await failOverFrom(world, [US])
@@ -238,24 +252,23 @@ describe('a failover', () => {
   test.each([
     ['a second one', (world: World) => failOverFrom(world, [US])],
     ['the failback', (world: World) => runFailback(world)],
-  ])('is followed by a passing refusal, for which %s stops nothing', async (_, recover) => {
-    const world = await failedOver()
-    const [{ password } = { password: BY_HAND }] = world.published(EU)
-    world.hsms.setPassword(USER, BY_HAND, EU)
+  ])('is followed by a temporary refusal, for which %s stops nothing', async (_, recover) => {
+    const world = await failedOverWorld()
+    const [{ password } = { password: MANUAL_PASSWORD }] = world.published(EU)
+    world.hsms.setPassword(USER, MANUAL_PASSWORD, EU)
     await world.run(checkFamily)
     world.hsms.setPassword(USER, password, EU)
-    expect([(await recover(world)).outcome, world.hooks]).toEqual(['done', []])
+    expect((await recover(world)).outcome).toBe('done')
+    expect(world.hooks).toEqual([])
   })
 
   test("with CMU doesn't say that a user works which it has just created", async () => {
     const world = await rotated({ clusters: COLD_STANDBY, utility: 'cmu' })
     world.cloud.onHsmChanged = () => world.hsms.deleteUser(USER, EU)
     const { outcome, regions } = await failOverFrom(world, [US], { start: [EU] })
-    expect([outcome, regions[0]?.condition, world.works(EU)]).toEqual([
-      'partial',
-      'without-keys',
-      true,
-    ])
+    expect(outcome).toBe('partial')
+    expect(regions[0]?.condition).toBe('without-keys')
+    expect(world.works(EU)).toBe(true)
   })
 
   test("doesn't say that a started cluster works whose user has no key", async () => {
@@ -263,7 +276,9 @@ describe('a failover', () => {
     world.hsms.makeKey(US, 'newer than the backup')
     for (const start of [[EU], []]) {
       const { outcome, regions, next } = await failOverFrom(world, [US], { start })
-      expect([outcome, regions[0]?.works, commandsIn(next)]).toEqual(['partial', false, [FAILBACK]])
+      expect(outcome).toBe('partial')
+      expect(regions[0]?.works).toBe(false)
+      expect(commandsIn(next)).toEqual([FAILBACK])
     }
     expect((await runFailback(world)).outcome).toBe('done')
     expect(world.hsms.hasKey(USER, EU)).toBe(true)
@@ -273,9 +288,9 @@ describe('a failover', () => {
     const world = await rotated({ clusters: COLD_STANDBY, keys: [{ label: 'old', owner: USER }] })
     world.setLost(US)
     world.hsms.add(B)
-    const ends = [await failOverFrom(world, [US]), await world.run(readStatus)]
+    const results = [await failOverFrom(world, [US]), await world.run(readStatus)]
     const start = `lockstep dr failover payments --lost ${US} --start ${EU}`
-    expect(ends.flatMap(({ next }) => commandsIn(next))).toEqual([start, start])
+    expect(results.flatMap(({ next }) => commandsIn(next))).toEqual([start, start])
   })
 })
 
@@ -284,47 +299,58 @@ describe('a failback', () => {
     false,
     true,
   ])('copies the keys before it starts applications (alternate: %s)', async (alternate) => {
-    const { world, started } = await failedOverAndBehind({ alternate })
+    const { world, keysAtStarts } = await failedOverAndBehind({ alternate })
     let questions = 0
     const { outcome } = await runFailback(world, { confirmKeys: async () => ++questions > 0 })
-    expect([outcome, started, questions, world.runs(US)]).toEqual(['done', [['new']], 1, true])
+    expect(outcome).toBe('done')
+    expect(keysAtStarts).toEqual([['new']])
+    expect(questions).toBe(1)
+    expect(world.runs(US)).toBe(true)
     expect((await world.run(checkFamily)).state).toBe('ready')
   })
 
-  test('copies them before the restart of an undo too', async () => {
-    const { world, started } = await failedOverAndBehind()
+  test('copies the keys before the restart of an undo too', async () => {
+    const { world, keysAtStarts } = await failedOverAndBehind()
     world.calls.at({ name: 'setPassword' }, 'deny')
-    expect([(await runFailback(world)).change?.undone, started]).toEqual([[US], [['new']]])
-    expect(await lostOf(world)).toEqual([US])
+    expect((await runFailback(world)).change?.undone).toEqual([US])
+    expect(keysAtStarts).toEqual([['new']])
+    expect(await readLostRegions(world)).toEqual([US])
   })
 
   test('first repairs a remaining Region that is down, so that it can list its keys', async () => {
-    const { world, started } = await failedOverAndBehind()
+    const { world, keysAtStarts } = await failedOverAndBehind()
     for (const region of [US, EU]) world.hsms.lock(USER, region)
-    expect([(await runFailback(world)).outcome, started]).toEqual(['done', [['new']]])
+    expect((await runFailback(world)).outcome).toBe('done')
+    expect(keysAtStarts).toEqual([['new']])
   })
 
   test("pauses for a key that can't be copied, and --except gets past it", async () => {
-    const { world, started } = await failedOverAndBehind()
+    const { world, keysAtStarts } = await failedOverAndBehind()
     world.calls.at({ name: 'replicateKey' }, 'deny', 'always')
     const { outcome, next, keys } = await runFailback(world)
     const reference = keys[0]?.reference ?? ''
-    expect([outcome, started, await lostOf(world)]).toEqual(['paused', [], [US]])
+    expect(outcome).toBe('paused')
+    expect(keysAtStarts).toEqual([])
+    expect(await readLostRegions(world)).toEqual([US])
     expect(commandsIn(next)).toEqual([FAILBACK, `${FAILBACK} --except ${reference}`])
 
     await runFailback(world, { except: [reference] })
-    expect([started, await lostOf(world)]).toEqual([[[]], null])
+    expect(keysAtStarts).toEqual([[]])
+    expect(await readLostRegions(world)).toBeNull()
   })
 
   test('names every key that was declined, and lets the person choose which to leave out', async () => {
-    const { world, started } = await failedOverAndBehind()
+    const { world, keysAtStarts } = await failedOverAndBehind()
     world.hsms.makeKey(US, 'leaked')
     const { outcome, error, next } = await runFailback(world, { confirmKeys: async () => false })
-    expect([outcome, started, commandsIn(next)]).toEqual(['paused', [], [FAILBACK]])
+    expect(outcome).toBe('paused')
+    expect(keysAtStarts).toEqual([])
+    expect(commandsIn(next)).toEqual([FAILBACK])
     expect(error?.message).toContain('leaked')
 
     await runFailback(world, { except: ['leaked'] })
-    expect([started, world.hsms.labelsIn(EU)]).toEqual([[['leaked', 'new']], ['new']])
+    expect(keysAtStarts).toEqual([['leaked', 'new']])
+    expect(world.hsms.labelsIn(EU)).toEqual(['new'])
   })
 
   test("isn't done if a Region that had the traffic is cold again, since keys may be there", async () => {
@@ -334,39 +360,37 @@ describe('a failback', () => {
     await failOverFrom(world, [US, AP])
     for (const { hsmId } of world.hsms.in(EU)) world.hsms.remove(hsmId)
     const { outcome, findings } = await runFailback(world)
-    expect([outcome, findings[0]?.code, await lostOf(world)]).toEqual([
-      'partial',
-      'NOT_CHECKED',
-      null,
-    ])
+    expect(outcome).toBe('partial')
+    expect(findings[0]?.code).toBe('NOT_CHECKED')
+    expect(await readLostRegions(world)).toBeNull()
   })
 
   test('advises restoring a damaged state that may be the only one to know of the outage', async () => {
-    const world = await failedOver(TWO_REGIONS)
+    const world = await failedOverWorld(TWO_REGIONS)
     world.cloud.write(EU, STATE, 'damaged')
     const { code, remedy } = await errorOf(runFailback(world))
-    expect([code, remedy?.instruction]).toEqual([
-      'STATE_UNUSABLE',
-      expect.stringContaining('restore'),
-    ])
+    expect(code).toBe('STATE_UNUSABLE')
+    expect(remedy?.instruction).toEqual(expect.stringContaining('restore'))
   })
 
   test.each([
     US,
     EU,
   ])("names the rotation if a key's inactive owner is locked in %s", async (region) => {
-    const { world, started } = await failedOverAndBehind({ alternate: true })
+    const { world, keysAtStarts } = await failedOverAndBehind({ alternate: true })
     world.hsms.lock(INACTIVE, region)
     expect(commandsIn((await runFailback(world)).next)[0]).toBe('lockstep rotate start payments')
     await world.change('rotate', { isInteractive: true })
-    expect([(await runFailback(world)).outcome, started]).toEqual(['done', [['new']]])
+    expect((await runFailback(world)).outcome).toBe('done')
+    expect(keysAtStarts).toEqual([['new']])
   })
 
   test("says what a key's owner must do, if another failback alone wouldn't help", async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     world.hsms.makeKey(US, 'new', { seed: 'another key' })
     const { outcome, error } = await runFailback(world)
-    expect([outcome, error?.remedy?.instruction]).toEqual(['paused', COPY_BY_HAND])
+    expect(outcome).toBe('paused')
+    expect(error?.remedy?.instruction).toEqual(COPY_BY_HAND)
   })
 
   test('lists the keys of a family that had published no password', async () => {
@@ -380,23 +404,24 @@ describe('a failback', () => {
 
   test("isn't held up by the admin's refusal in a Region that it leaves alone", async () => {
     const { world } = await failedOverAndBehind()
-    world.cloud.write(EU, ADMIN_SECRET, BY_HAND.reveal())
+    world.cloud.write(EU, ADMIN_SECRET, MANUAL_PASSWORD.reveal())
     await world.run((family) => checkFamily(family, { adminLogin: true }))
     expect(world.calls.matching({ outcome: 'login-refused', region: EU })).toHaveLength(1)
     expect((await runFailback(world)).outcome).toBe('done')
   })
 
   test("doesn't say that a Region works whose connection has broken at the keys", async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     world.calls.at({ name: 'listKeys' }, 'drop-before', 'always')
     expect((await runFailback(world)).change?.working).toEqual([])
   })
 
   test('copies nothing if --except has a typo', async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     const { error, next } = await runFailback(world, { except: ['nwe'] })
     expect(commandsIn(next)).toEqual([FAILBACK])
-    expect([error?.code, world.hsms.labelsIn(US)]).toEqual(['USAGE', []])
+    expect(error?.code).toBe('USAGE')
+    expect(world.hsms.labelsIn(US)).toEqual([])
   })
 
   test.each([
@@ -405,14 +430,17 @@ describe('a failback', () => {
   ] as const)('with %s says that it has compared no keys', async (_, layout, flags) => {
     const { world } = await failedOverAndBehind(layout)
     const { outcome, findings } = await runFailback(world, flags)
-    expect([outcome, findings[0]?.code, world.runs(US)]).toEqual(['done', 'NOT_CHECKED', true])
+    expect(outcome).toBe('done')
+    expect(findings[0]?.code).toBe('NOT_CHECKED')
+    expect(world.runs(US)).toBe(true)
   })
 
   test('ends the outage although applications keep making keys, and names the sync', async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     world.calls.at({ name: 'replicateKey' }, () => world.hsms.makeKey(EU, 'newer'))
     const { outcome, next } = await runFailback(world)
-    expect([outcome, await lostOf(world)]).toEqual(['partial', null])
+    expect(outcome).toBe('partial')
+    expect(await readLostRegions(world)).toBeNull()
     expect(commandsIn(next)[0]).toContain('keys sync')
   })
 
@@ -427,35 +455,38 @@ describe('a failback', () => {
   })
 
   test('is finished by running it again, wherever it was killed', async () => {
-    const calm = await failedOverAndBehind(TWO_REGIONS)
-    await runFailback(calm.world)
-    for (const nth of callNumbers(calm.world)) {
-      const { world, started } = await failedOverAndBehind(TWO_REGIONS)
+    const baseline = await failedOverAndBehind(TWO_REGIONS)
+    await runFailback(baseline.world)
+    for (const nth of callNumbers(baseline.world)) {
+      const { world, keysAtStarts } = await failedOverAndBehind(TWO_REGIONS)
       world.calls.at({}, 'kill-after', nth)
       await startFailback(world).stopped()
       await runFailback(world, { takeOver: true })
-      expect([world.runs(US), started[0], await lostOf(world)]).toEqual([true, ['new'], null])
+      expect(world.runs(US)).toBe(true)
+      expect(keysAtStarts[0]).toEqual(['new'])
+      expect(await readLostRegions(world)).toBeNull()
     }
   })
 
   test('takes a password that was set by hand in the returning Region', async () => {
-    const world = await failedOver()
-    world.hsms.setPassword(USER, BY_HAND, US)
-    world.overwriteSecret(US, BY_HAND)
+    const world = await failedOverWorld()
+    world.hsms.setPassword(USER, MANUAL_PASSWORD, US)
+    world.overwriteSecret(US, MANUAL_PASSWORD)
     const steps = [(await world.run(checkFamily)).next, (await errorOf(runFailback(world))).remedy]
     expect(steps.flatMap(commandsIn)).toEqual(
       steps.map(() => `${FAILBACK} --current-password prompt`),
     )
 
-    const currentPasswords = [{ user: null, source: world.sourceOf(BY_HAND) }]
+    const currentPasswords = [{ user: null, source: world.sourceOf(MANUAL_PASSWORD) }]
     const { next } = await runFailback(world, { currentPasswords })
-    expect([await lostOf(world), commandsIn(next)]).toEqual([null, ['lockstep repair payments']])
+    expect(await readLostRegions(world)).toBeNull()
+    expect(commandsIn(next)).toEqual(['lockstep repair payments'])
     await world.change('repair')
-    expect(world.hsms.accept(USER, BY_HAND)).toBe(true)
+    expect(world.hsms.accept(USER, MANUAL_PASSWORD)).toBe(true)
   })
 
   test("rebuilds a returning Region's damaged state with --take-over", async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     world.cloud.write(US, STATE, 'damaged')
     expect(commandsIn((await errorOf(runFailback(world))).remedy)).toEqual([
       `${FAILBACK} --take-over`,
@@ -464,16 +495,19 @@ describe('a failback', () => {
   })
 
   test("leaves the Regions lost that it skips, and can't skip all lost ones", async () => {
-    const world = await failedOver()
+    const world = await failedOverWorld()
     expect((await errorOf(runFailback(world, { skip: skipping(US) }))).code).toBe('USAGE')
     const { outcome, next } = await runFailback(world, { skip: skipping(AP) })
-    expect([outcome, await lostOf(world), commandsIn(next)]).toEqual(['partial', [AP], [FAILBACK]])
+    expect(outcome).toBe('partial')
+    expect(await readLostRegions(world)).toEqual([AP])
+    expect(commandsIn(next)).toEqual([FAILBACK])
     await runFailback(world)
-    expect([await lostOf(world), world.hsms.labelsIn(AP)]).toEqual([null, ['new']])
+    expect(await readLostRegions(world)).toBeNull()
+    expect(world.hsms.labelsIn(AP)).toEqual(['new'])
   })
 
   test("doesn't say that there is no outage if the Region that would know is unreachable", async () => {
-    const world = await failedOver(TWO_REGIONS)
+    const world = await failedOverWorld(TWO_REGIONS)
     world.setLost(EU)
     expect((await errorOf(runFailback(world))).code).toBe('AWS_UNREACHABLE')
     expect((await errorOf(runFailback(world, { skip: skipping(EU) }))).code).toBe('USAGE')

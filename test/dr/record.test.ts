@@ -14,7 +14,7 @@ const RECOVERED = `payments recovered from the loss of ${US}`
 afterAll(runUtilitiesInProcess())
 
 test('a record says "recovered" only after the failback, whatever its reason, and keeps the bad news', async () => {
-  await using drill = await openDrill()
+  await using drill = await startDrill()
   await drill.run(`rotate:start payments --yes --pause-before ${EU}`)
   await drill.run(`${FAILOVER} --reason DR-1`)
   await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
@@ -33,7 +33,7 @@ test('a record says "recovered" only after the failback, whatever its reason, an
 })
 
 test("a record names a key that was left out, and doesn't hide a family that failed", async () => {
-  await using drill = await openDrill()
+  await using drill = await startDrill()
   await drill.run(FAILOVER.replace('payments', '--all'))
   await drill.fault('extra-key', '--region', EU, '--user', 'CU:app_crypto')
   const label = drill.keys().flat().at(-1)?.attributes['label']
@@ -44,7 +44,7 @@ test("a record names a key that was left out, and doesn't hide a family that fai
 })
 
 test('the file of an outage that has ended is refused, and both commands are led to the same new one', async () => {
-  await using drill = await openDrill()
+  await using drill = await startDrill()
   await drill.run(FAILOVER)
   await drill.run(FAILBACK)
   const ended = await drill.read()
@@ -60,7 +60,7 @@ test('the file of an outage that has ended is refused, and both commands are led
 })
 
 test('a dry run is not recorded, and a simulated run is not added to a real record', async () => {
-  await using drill = await openDrill()
+  await using drill = await startDrill()
   await drill.run(FAILOVER)
   const page = await drill.read()
   await drill.run(`${FAILBACK} --dry-run`)
@@ -73,7 +73,7 @@ test('a dry run is not recorded, and a simulated run is not added to a real reco
 })
 
 test('a failover without --lost records the Region that the state calls lost', async () => {
-  await using drill = await openDrill()
+  await using drill = await startDrill()
   await drill.run(FAILOVER)
   expect(JSON.parse((await drill.run('dr:failover payments --json')).stdout)).toMatchObject({
     families: [{ lost: [US] }],
@@ -82,7 +82,7 @@ test('a failover without --lost records the Region that the state calls lost', a
 })
 
 /** Starts a simulator for `payments`. The settings also have a family with a mistake. */
-async function openDrill() {
+async function startDrill() {
   const fleet = await simulate(fleetFixture('drill.yaml'))
   const payments = {
     source: `${US}/${A}`,

@@ -30,7 +30,7 @@ import { failOverOne } from '../world/recovery.js'
 import { rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
-const OTHER = new Secret('another-password')
+const OTHER_PASSWORD = new Secret('another-password')
 const MINUTE = 60_000
 
 type ClusterLayout = NonNullable<Layout['clusters']>[number]
@@ -46,11 +46,12 @@ function withClone(clone: Partial<ClusterLayout>, layout: Layout = {}): Layout {
   }
 }
 
-function working(world: World): string[] {
+function workingRegions(world: World): string[] {
   return world.settings.regions.filter((region) => world.works(region))
 }
 
-function commandsOf(world: World): string[] {
+/** Returns the writes that the last run has reported, such as `us-east-1 changePswd`. */
+function writeCommandsOf(world: World): string[] {
   return world.events.flatMap((event) =>
     event.type === 'write' ? `${event.region} ${event.command}` : [],
   )
@@ -60,20 +61,23 @@ function failedLogins(world: World): number {
   return world.calls.matching({ name: 'login', outcome: 'login-refused' }).length
 }
 
-async function refusedIn(world: World): Promise<string[]> {
+async function readRefusedUsers(world: World): Promise<string[]> {
   const { regions } = await world.run(readStatus)
   return regions.flatMap(({ clusters }) => clusters).flatMap(({ refused }) => refused)
 }
 
-function withCurrent(world: World, password: Secret): Partial<ChangeOptions> {
+function withCurrentPassword(world: World, password: Secret): Partial<ChangeOptions> {
   return { currentPasswords: [{ user: null, source: world.sourceOf(password) }] }
 }
 
-/** Returns a world in which a person has replaced a leaked password on every HSM and in every secret. */
-async function changedByHand(layout: Layout = {}): Promise<World> {
+/**
+ * Returns a world in which a person has replaced a leaked password on every HSM and in every
+ * secret.
+ */
+async function worldChangedByHand(layout: Layout = {}): Promise<World> {
   const world = await rotated({ hooks: true, ...layout })
-  world.hsms.setPassword(USER, OTHER)
-  if (world.settings.secret) for (const region of ALL) world.overwriteSecret(region, OTHER)
+  world.hsms.setPassword(USER, OTHER_PASSWORD)
+  if (world.settings.secret) for (const region of ALL) world.overwriteSecret(region, OTHER_PASSWORD)
   return world
 }
 
@@ -84,7 +88,7 @@ describe('a rotation', () => {
 
     expect(result).toMatchObject({ outcome: 'done', status: { state: 'current' } })
     expect(result.status.history).toMatchObject([{ kind: 'rotate', reason: 'CHG-1' }])
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
     expect(world.hsms.accept(USER, FIRST_PASSWORD, US)).toBe(false)
     expect([...world.applications.running.keys()]).toEqual(ALL)
     expect(failedLogins(world)).toBe(0)
@@ -119,14 +123,18 @@ describe('a rotation', () => {
 
   test('sets the password of --new-password, and fills empty secrets', async () => {
     const world = new World({ secrets: 'empty' })
-    await world.change('rotate', { newPasswords: [{ user: null, source: world.sourceOf(OTHER) }] })
-    expect(world.hsms.accept(USER, OTHER)).toBe(true)
-    expect(working(world)).toEqual(ALL)
+    await world.change('rotate', {
+      newPasswords: [{ user: null, source: world.sourceOf(OTHER_PASSWORD) }],
+    })
+    expect(world.hsms.accept(USER, OTHER_PASSWORD)).toBe(true)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('refuses one password for two users', async () => {
     const world = new World({ users: [USER, 'second'] })
-    expect((await errorOf(world.change('rotate', withCurrent(world, OTHER)))).code).toBe('USAGE')
+    expect(
+      (await errorOf(world.change('rotate', withCurrentPassword(world, OTHER_PASSWORD)))).code,
+    ).toBe('USAGE')
   })
 
   test("starts no application while the secret doesn't show the new password", async () => {
@@ -135,7 +143,8 @@ describe('a rotation', () => {
       if (name === 'PutSecretValue') world.overwriteSecret(US, FIRST_PASSWORD)
     }
     const { error } = await world.change('rotate')
-    expect([error?.code, world.hooks]).toEqual(['SECRET_UNUSABLE', [`before-change ${US}`]])
+    expect(error?.code).toBe('SECRET_UNUSABLE')
+    expect(world.hooks).toEqual([`before-change ${US}`])
   })
 
   test('waits for a logged-in application as long as wait-for-logout allows', async () => {
@@ -145,7 +154,7 @@ describe('a rotation', () => {
 
     world.time.after(MINUTE / 2, () => world.applications.stop(EU))
     await world.change('repair')
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
     expect(failedLogins(world)).toBe(0)
   })
 
@@ -181,7 +190,7 @@ describe('a rotation', () => {
     world.calls.at({ name: 'DescribeClusters', region: EU }, () => world.hsms.add(B), 2)
     await world.change('rotate')
     expect(world.hsms.in(EU)).toHaveLength(2)
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('creates the user on an HSM that lacks it, and the plan says so', async () => {
@@ -189,7 +198,7 @@ describe('a rotation', () => {
     world.hsms.deleteUser(USER, world.hsms.in(EU)[1]?.hsmId)
     await world.change('rotate')
     expect(world.plans[0]?.notes).toContainEqual(expect.stringContaining(`create ${USER} on ${B}`))
-    expect(working(world)).toEqual([US, EU])
+    expect(workingRegions(world)).toEqual([US, EU])
   })
 
   test("publishes a cold Region's secret, and a repair sets its cluster once that has started", async () => {
@@ -203,7 +212,7 @@ describe('a rotation', () => {
         ?.stages.flat()
         .flatMap(({ publishes }) => publishes),
     ).toEqual([])
-    expect(working(world)).toEqual([US, EU])
+    expect(workingRegions(world)).toEqual([US, EU])
   })
 })
 
@@ -233,22 +242,27 @@ describe('with CMU', () => {
   test('one HSM gets changePswd, and all others syncUser, also in later stages', async () => {
     const world = new World(withClone({}, { utility: 'cmu' }))
     await world.change('rotate')
-    expect(commandsOf(world)).toEqual([
+    expect(writeCommandsOf(world)).toEqual([
       `${US} changePswd`,
       `${US} syncUser 3 1`,
       `${EU} syncUser 3 1`,
       `${EU} syncUser 3 2`,
     ])
-    expect(working(world)).toEqual([US, EU])
+    expect(workingRegions(world)).toEqual([US, EU])
   })
 
   test("syncUser doesn't overwrite another user who has the same ID", async () => {
-    const stranger = { type: 'CU', name: 'stranger', id: 3, password: OTHER.reveal() } as const
+    const stranger = {
+      type: 'CU',
+      name: 'stranger',
+      id: 3,
+      password: OTHER_PASSWORD.reveal(),
+    } as const
     const users = [{ type: 'CU', name: USER, absent: true } as const, stranger]
     const world = new World(withClone({ users }, { utility: 'cmu' }))
     await world.change('rotate')
-    expect(world.hsms.accept('stranger', OTHER, EU)).toBe(true)
-    expect(working(world)).toEqual([US, EU])
+    expect(world.hsms.accept('stranger', OTHER_PASSWORD, EU)).toBe(true)
+    expect(workingRegions(world)).toEqual([US, EU])
   })
 
   test.each([
@@ -257,18 +271,23 @@ describe('with CMU', () => {
   ])('a repair %s writes only to the HSM that refuses, and applications stay logged in on the others', async (_, checks) => {
     const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
     const { hsmId } = world.hsms.add(B)
-    world.hsms.setPassword(USER, OTHER, hsmId)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, hsmId)
     if (checks) for (const _ of [1, 2]) await world.run(checkFamily)
     expect((await world.change('repair')).outcome).toBe('done')
     expect(world.calls.hsmWrites.map(({ hsmIds }) => hsmIds)).toEqual([[hsmId]])
-    expect([world.hooks, failedLogins(world), working(world)]).toEqual([[], 1, [US, EU]])
+    expect(world.hooks).toEqual([])
+    expect(failedLogins(world)).toBe(1)
+    expect(workingRegions(world)).toEqual([US, EU])
   })
 
   test('a cluster that loses its password during a repair costs at most one failed login on each HSM', async () => {
     const world = await rotated({ utility: 'cmu' })
-    world.calls.at({ name: 'login', user: ADMIN }, () => world.hsms.setPassword(USER, OTHER, US))
+    world.calls.at({ name: 'login', user: ADMIN }, () =>
+      world.hsms.setPassword(USER, OTHER_PASSWORD, US),
+    )
     await world.change('repair')
-    expect([failedLogins(world), working(world)]).toEqual([2, ALL])
+    expect(failedLogins(world)).toBe(2)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test.each([
@@ -276,7 +295,7 @@ describe('with CMU', () => {
     ADMIN,
   ])("checks don't lock %s on a series of new HSMs that all refuse", async (user) => {
     const world = await rotated(withClone({ hsms: 1 }, { utility: 'cmu' }))
-    world.hsms.setPassword(user, OTHER, EU)
+    world.hsms.setPassword(user, OTHER_PASSWORD, EU)
     for (const _ of [1, 2, 3, 4, 5]) {
       await world.run((family) => checkFamily(family, { adminLogin: true }))
       const [{ hsmId = '' } = {}] = world.hsms.in(EU)
@@ -289,16 +308,18 @@ describe('with CMU', () => {
   test("an HSM's replacement doesn't inherit its refusal of the applications' password", async () => {
     const world = await rotated({ utility: 'cmu', hooks: true })
     const { hsmId } = world.hsms.add(B)
-    world.hsms.setPassword(USER, OTHER, hsmId)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, hsmId)
     await world.run(checkFamily)
-    expect(await refusedIn(world)).toEqual([`CU:${USER}`])
+    expect(await readRefusedUsers(world)).toEqual([`CU:${USER}`])
     world.hsms.add(B)
     world.hsms.remove(hsmId)
-    expect(await refusedIn(world)).toEqual([])
+    expect(await readRefusedUsers(world)).toEqual([])
     const { outcome } = await world.run((family) =>
       failOverOne(family, { lost: [US], confirm: world.confirm }),
     )
-    expect([outcome, world.calls.hsmWrites, world.hooks]).toEqual(['done', [], []])
+    expect(outcome).toBe('done')
+    expect(world.calls.hsmWrites).toEqual([])
+    expect(world.hooks).toEqual([])
   })
 
   test.each([
@@ -307,20 +328,22 @@ describe('with CMU', () => {
   ])("an HSM's replacement doesn't inherit its refusal of the admin (admin-state: %s)", async (secondAdmin) => {
     const world = await rotated({ utility: 'cmu', secondAdmin })
     const { hsmId } = world.hsms.add(B)
-    world.hsms.setPassword(ADMIN, OTHER, hsmId)
+    world.hsms.setPassword(ADMIN, OTHER_PASSWORD, hsmId)
     for (const _ of [1, 2])
       expect((await errorOf(world.change('repair'))).code).toBe('ADMIN_REFUSED')
     world.hsms.add(B)
     world.hsms.remove(hsmId)
-    expect([(await world.change('repair')).outcome, failedLogins(world)]).toEqual(['done', 1])
+    expect((await world.change('repair')).outcome).toBe('done')
+    expect(failedLogins(world)).toBe(1)
   })
 
   test('a large cluster that refuses a password costs the state one version', async () => {
     const world = await rotated(withClone({ hsms: 6 }, { utility: 'cmu' }))
-    world.hsms.setPassword(USER, OTHER, EU)
+    world.hsms.setPassword(USER, OTHER_PASSWORD, EU)
     const before = world.state(EU)?.revision ?? 0
     for (const _ of [1, 2]) await world.run(checkFamily)
-    expect([world.state(EU)?.revision, failedLogins(world)]).toEqual([before + 1, 6])
+    expect(world.state(EU)?.revision).toBe(before + 1)
+    expect(failedLogins(world)).toBe(6)
   })
 
   test("a repair stops the applications after all if they're still logged in on the HSM that refuses", async () => {
@@ -328,20 +351,18 @@ describe('with CMU', () => {
     world.hsms.lock(USER, world.hsms.in(EU)[1]?.hsmId)
     expect((await world.change('repair')).outcome).toBe('done')
     expect(world.hooks).toEqual([`before-change ${EU}`, `after-change ${EU}`])
-    expect(working(world)).toEqual([US, EU])
+    expect(workingRegions(world)).toEqual([US, EU])
   })
 
-  test("applications that were stopped for one HSM start again if it still can't be cured", async () => {
+  test("applications that were stopped for one HSM start again if it still can't be repaired", async () => {
     const world = await rotated(withClone({}, { utility: 'cmu', hooks: true }))
     const hsmId = world.hsms.in(EU)[1]?.hsmId ?? ''
     world.applications.startStray(hsmId, world.published(EU))
     world.hsms.lock(USER, hsmId)
     const { error, stopped } = await world.change('repair')
-    expect([error?.code, stopped, world.hooks.at(-1)]).toEqual([
-      'USER_LOGGED_IN',
-      [],
-      `after-change ${EU}`,
-    ])
+    expect(error?.code).toBe('USER_LOGGED_IN')
+    expect(stopped).toEqual([])
+    expect(world.hooks.at(-1)).toBe(`after-change ${EU}`)
   })
 
   test('a syncUser that copies nothing costs one failed login in each cluster', async () => {
@@ -349,7 +370,7 @@ describe('with CMU', () => {
       withClone({ hsms: 3 }, { utility: 'cmu', switches: { syncUserExisting: 'ignore' } }),
     )
     await world.change('rotate')
-    expect(working(world)).toEqual([US, EU])
+    expect(workingRegions(world)).toEqual([US, EU])
     expect(failedLogins(world)).toBe(2)
   })
 })
@@ -360,11 +381,11 @@ describe('skipping', () => {
     expect((await world.change('rotate', { skip: skipping(EU) })).outcome).toBe('partial')
     expect(world.calls.matching({ region: EU })).toEqual([])
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
 
     const { status } = await world.change('repair')
     expect(status.state).toBe('current')
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
     expect(world.hooks.slice(4)).toEqual([`before-change ${EU}`, `after-change ${EU}`])
   })
 
@@ -395,7 +416,11 @@ describe('skipping', () => {
 })
 
 describe('a blocker comes before any hook or write', () => {
-  async function blockerOf(world: World): Promise<string> {
+  /**
+   * Expects a rotation to fail without a hook, a write or a leftover lease, and returns the error's
+   * code.
+   */
+  async function rotateUntilBlocked(world: World): Promise<string> {
     const { code } = await errorOf(world.change('rotate'))
     expect(world.hooks).toEqual([])
     expect(world.calls.hsmWrites).toEqual([])
@@ -414,7 +439,7 @@ describe('a blocker comes before any hook or write', () => {
     ['a joining HSM', { hsms: [{}, { state: 'CREATE_IN_PROGRESS' }] }, 'CLUSTER_UNUSABLE'],
     ['a migration', { state: 'MODIFY_IN_PROGRESS' }, 'CLUSTER_UNUSABLE'],
   ])('a clone with %s', async (_, clone, code) => {
-    expect(await blockerOf(new World(withClone(clone, { hooks: true })))).toBe(code)
+    expect(await rotateUntilBlocked(new World(withClone(clone, { hooks: true })))).toBe(code)
   })
 
   const SecretId = `hsm/payments/${USER}`
@@ -476,7 +501,7 @@ describe('a blocker comes before any hook or write', () => {
   ])('%s', async (_, arrange, code) => {
     const world = new World({ hooks: true })
     arrange(world)
-    expect(await blockerOf(world)).toBe(code)
+    expect(await rotateUntilBlocked(world)).toBe(code)
   })
 
   test.each([
@@ -489,27 +514,28 @@ describe('a blocker comes before any hook or write', () => {
     expect(commandsIn(error.remedy)).toContainEqual(
       expect.stringContaining(`stop-replication-to-replica --region ${EU}`),
     )
-    expect([...world.hooks, ...world.calls.hsmWrites]).toEqual([])
+    expect(world.hooks).toEqual([])
+    expect(world.calls.hsmWrites).toEqual([])
   })
 
   test('an empty secret that may not be written', async () => {
     const world = new World({ secrets: 'empty', hooks: true })
     world.calls.at({ name: 'PutSecretValue', secret: SecretId }, 'deny')
-    expect(await blockerOf(world)).toBe('AWS_DENIED')
+    expect(await rotateUntilBlocked(world)).toBe('AWS_DENIED')
   })
 
   test("a wrong admin's password costs one failed login until a person adds --retry", async () => {
     const world = new World({ utility: 'cmu', hooks: true })
-    for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, OTHER.reveal())
-    for (let run = 0; run < 3; run++) expect(await blockerOf(world)).toBe('ADMIN_REFUSED')
+    for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, OTHER_PASSWORD.reveal())
+    for (let run = 0; run < 3; run++) expect(await rotateUntilBlocked(world)).toBe('ADMIN_REFUSED')
     expect(failedLogins(world)).toBe(1)
     expect(world.state(US)?.clusters[A]?.users[`CO:${ADMIN}`]).toEqual({
       generation: null,
       refused: [],
       refusedAsAdmin: { hsms: [world.hsms.in(A)[0]?.hsmId] },
     })
-    expect(world.cloud.read(US, STATE)?.includes(OTHER.reveal())).toBe(false)
-    expect(await refusedIn(world)).toEqual([`CO:${ADMIN}`])
+    expect(world.cloud.read(US, STATE)?.includes(OTHER_PASSWORD.reveal())).toBe(false)
+    expect(await readRefusedUsers(world)).toEqual([`CO:${ADMIN}`])
 
     for (const region of ALL) world.cloud.write(region, ADMIN_SECRET, ADMIN_PASSWORD.reveal())
     await world.change('rotate', { retry: true })
@@ -523,7 +549,7 @@ describe('a rollback', () => {
     await world.change('rollback')
     await world.change('rollback')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('after a rotation that replaced one which no Region got, returns to what applications had', async () => {
@@ -556,25 +582,28 @@ describe('a rollback', () => {
   })
 
   test("doesn't replace a password that a person has set since the rotation", async () => {
-    const world = await changedByHand()
+    const world = await worldChangedByHand()
     expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
-    expect([world.hsms.accept(USER, OTHER), world.hooks]).toEqual([true, []])
+    expect(world.hsms.accept(USER, OTHER_PASSWORD)).toBe(true)
+    expect(world.hooks).toEqual([])
   })
 
   test("doesn't go back past a password that a person has set, and that couldn't be adopted", async () => {
-    const world = await changedByHand()
+    const world = await worldChangedByHand()
     world.hsms.lock(USER, US)
     await world.change('rotate')
     expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
   })
 
   test('needs --current-password in a first rotation without a secret', async () => {
-    const without = await rotated({ secrets: 'none' })
-    expect(without.plans[0]?.notes).toContainEqual(expect.stringContaining('able to roll back'))
-    expect((await errorOf(without.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
+    const worldWithoutFlag = await rotated({ secrets: 'none' })
+    expect(worldWithoutFlag.plans[0]?.notes).toContainEqual(
+      expect.stringContaining('able to roll back'),
+    )
+    expect((await errorOf(worldWithoutFlag.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
 
     const world = new World({ secrets: 'none' })
-    await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
+    await world.change('rotate', withCurrentPassword(world, FIRST_PASSWORD))
     await world.change('rollback')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   })
@@ -603,52 +632,54 @@ describe('a repair', () => {
   test("puts the state's password back into an overwritten secret, once a person has chosen it", async () => {
     const world = await rotated()
     const [{ password }] = world.published(EU) as [Credential]
-    world.overwriteSecret(EU, OTHER)
+    world.overwriteSecret(EU, OTHER_PASSWORD)
     expect((await errorOf(world.change('repair'))).code).toBe('PASSWORD_UNKNOWN')
-    await world.change('repair', withCurrent(world, password))
-    expect(working(world)).toEqual(ALL)
+    await world.change('repair', withCurrentPassword(world, password))
+    expect(workingRegions(world)).toEqual(ALL)
     expect(world.hsms.accept(USER, password)).toBe(true)
   })
 
   test("doesn't bring a leaked password back, even with --take-over and a locked user", async () => {
-    const world = await changedByHand()
+    const world = await worldChangedByHand()
     world.hsms.lock(USER)
     expect((await errorOf(world.change('repair', { takeOver: true }))).code).toBe(
       'PASSWORD_UNKNOWN',
     )
     expect(world.calls.matching({ name: 'login' })).toEqual([])
 
-    await world.change('repair', withCurrent(world, OTHER))
-    expect(world.hsms.accept(USER, OTHER)).toBe(true)
+    await world.change('repair', withCurrentPassword(world, OTHER_PASSWORD))
+    expect(world.hsms.accept(USER, OTHER_PASSWORD)).toBe(true)
   })
 
   test('runs no hook for applications that work with a password that a person has set', async () => {
-    const world = await changedByHand()
-    expect((await world.change('repair', withCurrent(world, OTHER))).status.state).toBe('current')
+    const world = await worldChangedByHand()
+    expect(
+      (await world.change('repair', withCurrentPassword(world, OTHER_PASSWORD))).status.state,
+    ).toBe('current')
     expect(world.hooks).toEqual([])
   })
 
   test('without a secret, lets the hooks deliver a password that a person has set', async () => {
-    const world = await changedByHand({ secrets: 'none' })
-    await world.change('repair', withCurrent(world, OTHER))
-    expect(world.applications.running.get(EU)?.[0]?.password.equals(OTHER)).toBe(true)
+    const world = await worldChangedByHand({ secrets: 'none' })
+    await world.change('repair', withCurrentPassword(world, OTHER_PASSWORD))
+    expect(world.applications.running.get(EU)?.[0]?.password.equals(OTHER_PASSWORD)).toBe(true)
   })
 
   test('finishes a first rotation that has paused before it replaced a placeholder', async () => {
     const world = new World()
-    for (const region of ALL) world.overwriteSecret(region, OTHER)
+    for (const region of ALL) world.overwriteSecret(region, OTHER_PASSWORD)
     world.calls.at({ name: 'PutSecretValue', secret: world.secretOf(), region: US }, 'deny', 2)
     expect((await world.change('rotate')).outcome).toBe('paused')
     await world.change('repair')
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('unlocks a user everywhere without a state, if a person gives the published password', async () => {
     const world = new World()
     world.hsms.lock(USER)
     expect((await errorOf(world.change('repair'))).code).toBe('LOGIN_REFUSED')
-    await world.change('repair', withCurrent(world, FIRST_PASSWORD))
-    expect(working(world)).toEqual(ALL)
+    await world.change('repair', withCurrentPassword(world, FIRST_PASSWORD))
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test.each([
@@ -656,9 +687,9 @@ describe('a repair', () => {
     'rotate',
   ] as const)('a mistyped --current-password stops a %s', async (action) => {
     const world = await rotated()
-    expect((await errorOf(world.change(action, withCurrent(world, OTHER)))).code).toBe(
-      'LOGIN_REFUSED',
-    )
+    expect(
+      (await errorOf(world.change(action, withCurrentPassword(world, OTHER_PASSWORD)))).code,
+    ).toBe('LOGIN_REFUSED')
     expect(world.calls.hsmWrites).toEqual([])
   })
 
@@ -672,7 +703,7 @@ describe('a repair', () => {
 
   test("keeps the admin's password out of the state if it's given as the user's", async () => {
     const world = new World()
-    const error = await errorOf(world.change('repair', withCurrent(world, ADMIN_PASSWORD)))
+    const error = await errorOf(world.change('repair', withCurrentPassword(world, ADMIN_PASSWORD)))
     expect(error.code).toBe('PASSWORD_UNUSABLE')
     expect(world.state(US)).toBeNull()
   })
@@ -681,14 +712,14 @@ describe('a repair', () => {
     const world = await rotated({ hooks: true, switches: { cliLoginRefusedByOne: 'success' } })
     world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
     await world.change('repair')
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('ignores a user that only the state names', async () => {
     const world = await rotated()
     const forged = world.state(US)
     for (const { passwords } of forged?.generations ?? [])
-      Object.assign(passwords, { 'CO:admin': OTHER.reveal() })
+      Object.assign(passwords, { 'CO:admin': OTHER_PASSWORD.reveal() })
     for (const region of ALL) world.cloud.write(region, STATE, JSON.stringify(forged))
     await world.change('repair')
     expect(new Set(world.calls.hsmWrites.map(({ user }) => user))).toEqual(new Set([USER]))
@@ -720,7 +751,7 @@ describe('leases', () => {
     await world.change('repair', { isInteractive: true })
     expect(world.plans.at(-1)?.takesOver).toHaveLength(1)
     expect(world.events.filter(({ type }) => type === 'wait-started')).toEqual([])
-    expect(working(world)).toEqual(ALL)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('a long run renews its leases, and writes nothing more after one was taken', async () => {
@@ -751,7 +782,7 @@ describe('with alternate', () => {
     for (const user of [INACTIVE, USER]) {
       await world.change('rotate')
       expect(world.applications.running.get(EU)?.[0]?.user.name).toBe(user)
-      expect(working(world)).toEqual(ALL)
+      expect(workingRegions(world)).toEqual(ALL)
     }
     expect(world.hooks).toEqual([...ALL, ...ALL].map((region) => `after-change ${region}`))
   })
@@ -775,28 +806,30 @@ describe('with alternate', () => {
   })
 
   test("a key of a third user stops the stage, so the inactive user isn't published", async () => {
-    const theirs = { label: 'theirs', owner: 'third', sharedWith: [USER] }
+    const thirdUsersKey = { label: 'theirs', owner: 'third', sharedWith: [USER] }
     const users = [USER, INACTIVE].map((name) => ({ type: 'CU' as const, name }))
     const world = new World({
       alternate: true,
       users: [USER, INACTIVE, 'third'],
-      keys: [theirs, { label: 'signing', owner: USER }],
+      keys: [thirdUsersKey, { label: 'signing', owner: USER }],
       settings: { users: users as [HsmUserRef, HsmUserRef] },
     })
     const { error } = await world.change('rotate')
-    expect([error?.code, error?.message.includes('signing')]).toEqual(['KEYS_MISSING', false])
+    expect(error?.code).toBe('KEYS_MISSING')
+    expect(error?.message.includes('signing')).toBe(false)
     expect(error?.message).toContain('of third')
     expect((await world.change('repair')).error?.code).toBe('KEYS_MISSING')
-    expect([world.published(US)[0]?.user.name, working(world)]).toEqual([USER, ALL])
+    expect(world.published(US)[0]?.user.name).toBe(USER)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
-  test('the standby gets the keys before it is published to an empty secret too', async () => {
+  test('the inactive user gets the keys before it is published, even to an empty secret', async () => {
     const world = new World({
       alternate: true,
       secrets: 'empty',
       keys: [{ label: 'signing', owner: USER }],
     })
-    await world.change('rotate', withCurrent(world, FIRST_PASSWORD))
+    await world.change('rotate', withCurrentPassword(world, FIRST_PASSWORD))
     expect(ALL.map((region) => world.hsms.hasKey(INACTIVE, region))).toEqual([true, true, true])
   })
 
@@ -816,26 +849,29 @@ describe('with alternate', () => {
     const world = new World({ alternate: true, hooks: true })
     world.calls.at({ name: 'after-change' }, 'hangup', 3)
     const { outcome, next } = await world.change('rotate')
-    expect([outcome, commandsIn(next)[0]]).toEqual(['paused', 'lockstep check payments'])
+    expect(outcome).toBe('paused')
+    expect(commandsIn(next)[0]).toBe('lockstep check payments')
   })
 
   test("a password that is refused for a listing of keys isn't tried again, and blocks no repair", async () => {
     const world = new World({ alternate: true, keys })
     const listing = { name: 'login', user: USER, region: EU }
-    world.calls.at(listing, () => world.hsms.setPassword(USER, OTHER, EU), 2)
+    world.calls.at(listing, () => world.hsms.setPassword(USER, OTHER_PASSWORD, EU), 2)
     expect((await world.change('rotate')).outcome).toBe('partial')
     expect((await world.change('repair')).outcome).toBe('done')
-    expect([failedLogins(world), working(world)]).toEqual([1, ALL])
+    expect(failedLogins(world)).toBe(1)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
-  test('that also holds for a password that the same run had verified', async () => {
+  test('a password that is verified, and then refused for a listing of keys, is not tried again', async () => {
     const world = await rotated({ alternate: true, keys })
     // The first login tries the password, and the second verifies it.
     const listing = { name: 'login', user: INACTIVE, region: EU }
-    world.calls.at(listing, () => world.hsms.setPassword(INACTIVE, OTHER, EU), 3)
+    world.calls.at(listing, () => world.hsms.setPassword(INACTIVE, OTHER_PASSWORD, EU), 3)
     expect((await world.change('repair')).error?.code).toBe('LOGIN_REFUSED')
     expect((await world.change('repair')).outcome).toBe('done')
-    expect([failedLogins(world), working(world)]).toEqual([1, ALL])
+    expect(failedLogins(world)).toBe(1)
+    expect(workingRegions(world)).toEqual(ALL)
   })
 
   test('no rotation begins while the Regions have different users', async () => {
@@ -868,9 +904,9 @@ test("a resume that skips the source of a late syncUser doesn't wait for it", as
   const world = await rotated({ utility: 'cmu' })
   world.calls.at({ name: 'replicate', region: EU }, 'drop-late')
   await world.change('rotate')
-  world.hsms.setPassword(USER, OTHER, US)
+  world.hsms.setPassword(USER, OTHER_PASSWORD, US)
   await world.change('repair', { skip: skipping(US) })
   expect(world.events.filter(({ type }) => type === 'wait-started')).toEqual([])
   await world.time.pass(MINUTE)
-  expect(working(world)).toEqual([EU, AP])
+  expect(workingRegions(world)).toEqual([EU, AP])
 })

@@ -18,7 +18,7 @@ describe('secrets as people have them', () => {
     ['only a PIN', PIN],
     ['a PIN inside a URI', secretWith({ key_uri: `pkcs11:object=signing?pin-value=${PIN}` })],
   ])('a secret with %s gets the password that the HSMs accept, and can be rolled back', async (_, text) => {
-    const world = worldWith(text)
+    const world = worldWithSecret(text)
     await world.change('rotate')
     expect(ALL.map((region) => acceptsPinOf(world, region, world.secretOf()))).toEqual([
       true,
@@ -34,18 +34,16 @@ describe('secrets as people have them', () => {
     ['only a password', FIRST_PASSWORD.reveal()],
     ['the password inside a URL', secretWith({ url: `https://hsm?p=${FIRST_PASSWORD.reveal()}` })],
   ])('a secret with %s stops the plan, and names a recipe', async (_, text) => {
-    const world = worldWith(text)
+    const world = worldWithSecret(text)
     const { code, remedy } = await errorOf(world.change('rotate', { confirm: async () => false }))
-    expect([code, stepText(remedy)]).toEqual([
-      'SECRET_UNUSABLE',
-      expect.stringContaining('applications.md'),
-    ])
+    expect(code).toBe('SECRET_UNUSABLE')
+    expect(stepText(remedy)).toEqual(expect.stringContaining('applications.md'))
     const { findings } = await world.run((family) => checkFamily(family))
     expect(findings.map((finding) => finding.code)).toContain(code)
   })
 
   test("a placeholder gets AWS's command that empties it, and is then filled", async () => {
-    const world = worldWith('CHANGE_ME')
+    const world = worldWithSecret('CHANGE_ME')
     const { remedy } = await errorOf(world.change('rotate'))
     const [, empty = ''] =
       /put-secret-value .* --secret-string '(.*)'$/.exec(commandsIn(remedy).join()) ?? []
@@ -69,10 +67,8 @@ describe('secrets as people have them', () => {
     world.cloud.send(EU, 'CreateSecret', { Name: 'payments/eu', SecretString: PIN })
     await world.change('rotate')
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
-    expect([
-      acceptsPinOf(world, US, 'payments/us'),
-      acceptsPinOf(world, EU, 'payments/eu'),
-    ]).toEqual([true, true])
+    expect(acceptsPinOf(world, US, 'payments/us')).toBe(true)
+    expect(acceptsPinOf(world, EU, 'payments/eu')).toBe(true)
   })
 
   test("an admin's secret that is a PIN stays one", async () => {
@@ -91,7 +87,8 @@ describe('secrets as people have them', () => {
 
     world.calls.at({ name: 'PutSecretValue', region: AP, secret: world.secretOf() }, 'deny')
     expect((await errorOf(world.change('rotate'))).code).toBe('AWS_DENIED')
-    expect([world.hooks, world.calls.hsmWrites]).toEqual([[], []])
+    expect(world.hooks).toEqual([])
+    expect(world.calls.hsmWrites).toEqual([])
   })
 })
 
@@ -126,7 +123,9 @@ describe('repair --restart', () => {
     const world = await rotated({ hooks: true })
     world.calls.at({ name: 'before-change' }, 'deny')
     const { outcome, stopped } = await world.change('repair', { restart: true })
-    expect([outcome, stopped, world.hooks]).toEqual(['paused', [], [`after-change ${US}`]])
+    expect(outcome).toBe('paused')
+    expect(stopped).toEqual([])
+    expect(world.hooks).toEqual([`after-change ${US}`])
   })
 
   test("it warns of a client that before-change doesn't stop", async () => {
@@ -157,14 +156,15 @@ test("a hook that would have to ask for the state's passphrase stops the plan", 
       return change(family, 'rotate', { confirm: world.confirm })
     }),
   )
-  expect([stepText(error.remedy), world.hooks]).toEqual([expect.stringContaining('state-key'), []])
+  expect(stepText(error.remedy)).toEqual(expect.stringContaining('state-key'))
+  expect(world.hooks).toEqual([])
 })
 
 function secretWith(values: object): string {
   return JSON.stringify({ username: USER, password: FIRST_PASSWORD.reveal(), ...values })
 }
 
-function worldWith(text: string): World {
+function worldWithSecret(text: string): World {
   const world = new World()
   for (const region of ALL) world.cloud.write(region, world.secretOf(), text)
   return world

@@ -20,7 +20,7 @@ import {
 import { RESPONSE_TIMEOUT_MS, rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
-const BY_HAND = new Secret('chosen-by-hand')
+const MANUAL_PASSWORD = new Secret('chosen-by-hand')
 
 describe('the undo', () => {
   test.each([
@@ -30,8 +30,11 @@ describe('the undo', () => {
     const world = new World({ utility, hooks: true })
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))
     const { error, undone, working, status } = await world.change('rotate')
-    expect([error?.code, undone, working]).toEqual(['USER_LOGGED_IN', [US], ALL])
-    expect([status.state, running(world)]).toEqual(['pending', ALL])
+    expect(error?.code).toBe('USER_LOGGED_IN')
+    expect(undone).toEqual([US])
+    expect(working).toEqual(ALL)
+    expect(status.state).toBe('pending')
+    expect(runningRegions(world)).toEqual(ALL)
     expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
     expect(world.calls.matching({ outcome: 'login-refused' })).toEqual([])
 
@@ -43,7 +46,8 @@ describe('the undo', () => {
     const world = new World({ hooks: true })
     world.calls.at({ name: 'before-change' }, 'deny')
     expect((await world.change('rotate')).undone).toEqual([US])
-    expect([world.hooks, world.calls.hsmWrites]).toEqual([[`after-change ${US}`], []])
+    expect(world.hooks).toEqual([`after-change ${US}`])
+    expect(world.calls.hsmWrites).toEqual([])
   })
 
   test("it runs no hook in a Region that before-change hasn't reached", async () => {
@@ -51,7 +55,9 @@ describe('the undo', () => {
     for (const name of ['before-change', 'after-change'])
       world.calls.at({ name }, 'partial', 'always')
     const { stopped, working } = await world.change('rotate')
-    expect([stopped, working, running(world)]).toEqual([[US], [EU, AP], [EU, AP]])
+    expect(stopped).toEqual([US])
+    expect(working).toEqual([EU, AP])
+    expect(runningRegions(world)).toEqual([EU, AP])
   })
 
   test("if no HSM has got a write, it doesn't need the applications' secret", async () => {
@@ -60,7 +66,8 @@ describe('the undo', () => {
       call.fault = 'partial'
       world.calls.at({ secret: world.secretOf() }, 'deny', 'always')
     })
-    expect([(await world.change('rotate')).undone, running(world)]).toEqual([[US], ALL])
+    expect((await world.change('rotate')).undone).toEqual([US])
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test("if it can't confirm the lease, the pause says so", async () => {
@@ -72,7 +79,8 @@ describe('the undo', () => {
       world.calls.at({ secret: STATE, region: US }, 'deny', 'always')
     })
     const { error, stopped } = await world.change('rotate')
-    expect([error?.message, stopped]).toEqual([expect.stringContaining('tried to undo'), [US]])
+    expect(error?.message).toEqual(expect.stringContaining('tried to undo'))
+    expect(stopped).toEqual([US])
   })
 
   test('a password that was set but is then refused is never published', async () => {
@@ -81,7 +89,9 @@ describe('the undo', () => {
       world.calls.at({ name: 'login' }, () => world.hsms.lock(USER, US)),
     )
     const { error, undone } = await world.change('rotate')
-    expect([error?.code, undone, world.works(US)]).toEqual(['LOGIN_REFUSED', [US], true])
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(undone).toEqual([US])
+    expect(world.works(US)).toBe(true)
     expect(world.cloud.versionsOf(US, world.secretOf())).toHaveLength(1)
   })
 
@@ -90,7 +100,7 @@ describe('the undo', () => {
     world.applications.startStray(EU, world.applications.running.get(EU) ?? [])
     const currentPasswords = [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }]
     expect((await world.change('rotate', { currentPasswords })).undone).toEqual([EU])
-    expect(running(world)).toEqual(ALL)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test('a stage of several Regions is undone in all of them', async () => {
@@ -98,16 +108,18 @@ describe('the undo', () => {
     const [{ password }] = world.published(US) as [Credential]
     world.applications.startStray(AP, world.published(AP))
     expect((await world.change('rotate')).undone).toEqual(ALL)
-    expect([world.hsms.accept(USER, password), running(world)]).toEqual([true, ALL])
+    expect(world.hsms.accept(USER, password)).toBe(true)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test('an undo returns to a password that a person has set, and not to the leaked one', async () => {
     const world = await rotated({ hooks: true })
-    world.hsms.setPassword(USER, BY_HAND)
-    for (const region of ALL) world.overwriteSecret(region, BY_HAND)
+    world.hsms.setPassword(USER, MANUAL_PASSWORD)
+    for (const region of ALL) world.overwriteSecret(region, MANUAL_PASSWORD)
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))
     expect((await world.change('rotate')).undone).toEqual([US])
-    expect([world.hsms.accept(USER, BY_HAND), world.works(US)]).toEqual([true, true])
+    expect(world.hsms.accept(USER, MANUAL_PASSWORD)).toBe(true)
+    expect(world.works(US)).toBe(true)
   })
 
   test('if an undo fails, the Region stays stopped, and its state claims no password', async () => {
@@ -115,7 +127,8 @@ describe('the undo', () => {
     world.applications.startStray(world.hsms.in(US)[1]?.hsmId ?? '', world.published(US))
     world.calls.at({ name: 'setPassword' }, 'deny', 2)
     const { stopped, status } = await world.change('rotate')
-    expect([stopped, status.regions[0]?.clusters[0]?.verified]).toEqual([[US], null])
+    expect(stopped).toEqual([US])
+    expect(status.regions[0]?.clusters[0]?.verified).toBeNull()
     expect(world.applications.running.has(US)).toBe(false)
   })
 
@@ -145,7 +158,8 @@ describe('the undo', () => {
     world.calls.at({ name: 'setPassword' }, 'signal')
     world.calls.at({ name: 'DescribeClusters', region: US }, () => world.hsms.add(A), 2)
     expect((await world.change('rotate')).undone).toEqual([US])
-    expect([world.hsms.in(US).length, running(world)]).toEqual([3, ALL])
+    expect(world.hsms.in(US).length).toBe(3)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test.each(
@@ -154,13 +168,13 @@ describe('the undo', () => {
     const world = new World({ utility, hooks: true })
     world.calls.at({ name: 'before-change' }, () => cutOffSecondHsm(world))
     const { error, stopped, working, undone } = await world.change('rotate')
-    expect([error?.code, world.calls.hsmWrites, running(world)]).toEqual([
-      'HSM_UNREACHABLE',
-      [],
-      ALL,
-    ])
+    expect(error?.code).toBe('HSM_UNREACHABLE')
+    expect(world.calls.hsmWrites).toEqual([])
+    expect(runningRegions(world)).toEqual(ALL)
     // No login has shown that the applications work, so the change stays unfinished there.
-    expect([undone, stopped, working]).toEqual([[US], [], [EU, AP]])
+    expect(undone).toEqual([US])
+    expect(stopped).toEqual([])
+    expect(working).toEqual([EU, AP])
     expect(world.state(US)?.changing).toMatchObject({ stopped: false })
   })
 
@@ -168,14 +182,15 @@ describe('the undo', () => {
     const world = new World({ utility: 'cmu', hooks: true })
     world.calls.at({ name: 'setPassword' }, () => cutOffSecondHsm(world))
     expect((await world.change('rotate')).undone).toEqual([US])
-    expect([world.hsms.accept(USER, FIRST_PASSWORD), running(world)]).toEqual([true, ALL])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test("with a secret, a Region that can't be undone doesn't keep the stage's others stopped", async () => {
     const world = new World({ hooks: true, settings: { stages: [ALL] } })
     world.calls.at({ name: 'setPassword', region: EU }, () => world.setLost(EU))
     expect(await world.change('rotate')).toMatchObject({ undone: [US, AP], stopped: [EU] })
-    expect(running(world)).toEqual([US, AP])
+    expect(runningRegions(world)).toEqual([US, AP])
   })
 
   test('without a secret, no Region goes back unless all may', async () => {
@@ -190,7 +205,7 @@ describe('the undo', () => {
     world.hsms.lock(USER, AP)
     world.calls.at({ name: 'before-change', region: AP }, 'partial')
     expect(await world.change('rotate')).toMatchObject({ undone: [US, EU], stopped: [AP] })
-    expect(running(world)).toEqual([US, EU])
+    expect(runningRegions(world)).toEqual([US, EU])
   })
 })
 
@@ -208,9 +223,8 @@ describe('a broken connection', () => {
       'always',
     )
     expect((await rotation.result()).outcome).toBe('done')
-    expect([running(world), world.calls.hsmWrites.filter(({ isAnswered }) => !isAnswered)]).toEqual(
-      [ALL, []],
-    )
+    expect(runningRegions(world)).toEqual(ALL)
+    expect(world.calls.hsmWrites.filter(({ isAnswered }) => !isAnswered)).toEqual([])
     expect(longestDowntimeMs(world)).toBeLessThan(10_000)
   })
 
@@ -223,14 +237,15 @@ describe('a broken connection', () => {
     const drop = () => rotation.dropConnections(false, ({ isLoggedIn }) => !isLoggedIn)
     world.calls.at({ name: 'before-change' }, drop, 'always')
     expect(await rotation.result()).toMatchObject({ outcome: 'done', undone: [] })
-    expect([running(world), world.hsms.accept(USER, FIRST_PASSWORD, US)]).toEqual([ALL, false])
+    expect(runningRegions(world)).toEqual(ALL)
+    expect(world.hsms.accept(USER, FIRST_PASSWORD, US)).toBe(false)
     expect(longestDowntimeMs(world)).toBeLessThan(10_000)
   })
 
   test.each<Layout>([
     { quorum: 2 },
     { mfa: true },
-  ])('with %j, where people have to sign, that is noticed before the first write', async (layout) => {
+  ])('with %j, where people have to sign, a dropped session is noticed before the first write', async (layout) => {
     const world = new World({ ...layout, hooks: true })
     const rotation = world.startChange('rotate')
     const drop = () => rotation.dropConnections(false, ({ isLoggedIn }) => !isLoggedIn)
@@ -249,7 +264,7 @@ describe('a broken connection', () => {
     expect((await world.change('rotate')).outcome).toBe('done')
     expect(longestDowntimeMs(world)).toBeLessThan(10_000)
     await world.time.pass(RESPONSE_TIMEOUT_MS)
-    expect(running(world)).toEqual(ALL)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test("with CMU, a later stage ends although its source's HSMs are lost during syncUser", async () => {
@@ -259,7 +274,9 @@ describe('a broken connection', () => {
       world.hsms.setReachable(US, false)
     })
     const { status, working } = await world.change('rotate')
-    expect([status.regions[1]?.state, working, running(world)]).toEqual(['current', [EU, AP], ALL])
+    expect(status.regions[1]?.state).toBe('current')
+    expect(working).toEqual([EU, AP])
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test.each([
@@ -272,7 +289,9 @@ describe('a broken connection', () => {
     )
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     const { error, undone, working } = await world.change('rotate')
-    expect([error?.code, undone, working]).toEqual(['WRITE_FAILED', [EU], [EU, AP]])
+    expect(error?.code).toBe('WRITE_FAILED')
+    expect(undone).toEqual([EU])
+    expect(working).toEqual([EU, AP])
   })
 
   test('if the second write gets no answer either, the undo waits until neither can arrive', async () => {
@@ -280,7 +299,8 @@ describe('a broken connection', () => {
     for (const nth of [1, 2]) world.calls.at({ name: 'setPassword' }, 'drop-late', nth)
     expect((await world.change('rotate')).undone).toEqual([US])
     await world.time.pass(RESPONSE_TIMEOUT_MS)
-    expect([world.hsms.accept(USER, FIRST_PASSWORD), running(world)]).toEqual([true, ALL])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 })
 
@@ -309,7 +329,7 @@ describe('a signal', () => {
       world.calls.at({}, fault, nth)
       const { end } = await world.startChange('rotate').stopped()
       const stopped = [US, EU].filter(
-        (one) => !world.runs(one) || world.state(one)?.changing?.stopped,
+        (region) => !world.runs(region) || world.state(region)?.changing?.stopped,
       )
       expect({ nth, stopped }).toEqual({ nth, stopped: [] })
       if (end && 'error' in end) expect(end.error).toMatchObject({ code: 'INTERRUPTED' })
@@ -331,10 +351,8 @@ describe('a signal', () => {
     const world = new World({ hooks: true })
     world.calls.at({ name: 'after-change' }, 'signal')
     const { error, status } = await world.change('rotate')
-    expect([error?.code, world.hooks]).toEqual([
-      'INTERRUPTED',
-      [`before-change ${US}`, `after-change ${US}`],
-    ])
+    expect(error?.code).toBe('INTERRUPTED')
+    expect(world.hooks).toEqual([`before-change ${US}`, `after-change ${US}`])
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'pending'])
   })
 
@@ -346,7 +364,8 @@ describe('a signal', () => {
       world.time.after(10, () => world.processes[0]?.interrupt())
     })
     const { error } = await world.change('rotate')
-    expect([error?.code, world.runs(US)]).toEqual(['INTERRUPTED', true])
+    expect(error?.code).toBe('INTERRUPTED')
+    expect(world.runs(US)).toBe(true)
   })
 
   test('it ends the bake time, which the next run repeats', async () => {
@@ -368,7 +387,7 @@ test("one Region's failed after-change neither keeps the others stopped, nor wai
   expect(rotation.end).toMatchObject({
     value: { error: { code: 'HOOK_FAILED' }, stopped: [US], working: [EU, AP] },
   })
-  expect(running(world)).toEqual([EU, AP])
+  expect(runningRegions(world)).toEqual([EU, AP])
 })
 
 test("applications that have started aren't called stopped, although the state can't record it", async () => {
@@ -377,10 +396,12 @@ test("applications that have started aren't called stopped, although the state c
     world.calls.at({ name: 'PutSecretValue', region: US }, 'deny', 'always'),
   )
   const { outcome, stopped } = await world.change('rotate')
-  expect([outcome, stopped, running(world)]).toEqual(['paused', [], ALL])
+  expect(outcome).toBe('paused')
+  expect(stopped).toEqual([])
+  expect(runningRegions(world)).toEqual(ALL)
 })
 
-function running(world: World): string[] {
+function runningRegions(world: World): string[] {
   return ALL.filter((region) => world.runs(region))
 }
 
@@ -388,7 +409,9 @@ function cutOffSecondHsm(world: World): void {
   world.hsms.setReachable(world.hsms.in(US)[1]?.hsmId ?? '', false)
 }
 
-/** Returns the longest time from a Region's `before-change` to its `after-change`, in virtual time. */
+/**
+ * Returns the longest time from a Region's `before-change` to its `after-change`, in virtual time.
+ */
 function longestDowntimeMs({ calls }: World): number {
   const times = ALL.map((region) => {
     const [stop] = calls.matching({ name: 'before-change', region })

@@ -11,7 +11,7 @@ import { atEachCall, TWO_REGIONS } from '../world/each-call.js'
 import { AP, EU, FIRST_PASSWORD, STATE, US, USER } from '../world/layout.js'
 import { rotated, World } from '../world/world.js'
 
-const OTHER = new Secret('another-password')
+const OTHER_PASSWORD = new Secret('another-password')
 const DAY = 24 * 60 * 60_000
 
 describe('--new-password is refused without a login', () => {
@@ -29,14 +29,14 @@ describe('--new-password is refused without a login', () => {
 
   test("if it's another user's", async () => {
     const world = await rotated({ users: [USER, 'second'] })
-    await expectRefusal(world, world.published(US)[1]?.password ?? OTHER)
+    await expectRefusal(world, world.published(US)[1]?.password ?? OTHER_PASSWORD)
   })
 })
 
 test('the history says whether a password was generated or given', async () => {
   const world = await rotated()
-  await world.change('rotate', withNew(world, OTHER))
-  expect(await historyOf(world)).toEqual([
+  await world.change('rotate', withNewPassword(world, OTHER_PASSWORD))
+  expect(await readHistory(world)).toEqual([
     'rotation to a generated password, done',
     'rotation to a given password, done',
   ])
@@ -44,7 +44,7 @@ test('the history says whether a password was generated or given', async () => {
     currentPasswords: [{ user: null, source: world.sourceOf(FIRST_PASSWORD) }],
     pauseBefore: EU,
   })
-  expect((await historyOf(world)).at(-1)).toBe('adopted password, unfinished')
+  expect((await readHistory(world)).at(-1)).toBe('adopted password, unfinished')
 })
 
 test.each([
@@ -53,31 +53,31 @@ test.each([
 ] as const)('the history calls a "%s" unfinished until it has ended everywhere', async (name) => {
   const world = await rotated({ hooks: true })
   await world.change(name, { pauseBefore: EU })
-  expect((await historyOf(world)).at(-1)).toContain('unfinished')
+  expect((await readHistory(world)).at(-1)).toContain('unfinished')
   for (const next of ['resume', 'repair'] as const) {
     world.calls.failAfterChange(EU)
     await world.change(next, { restart: true })
     expect(world.state(EU)?.changing?.kind).toBe(name)
   }
   await world.change('resume')
-  expect((await historyOf(world)).join()).not.toContain('unfinished')
+  expect((await readHistory(world)).join()).not.toContain('unfinished')
 })
 
 test.each([
   'a Region',
   'an HSM',
-])('a rotation that has skipped %s ends with the repair that brings it along', async (what) => {
+])('a rotation that has skipped %s ends with the repair that updates it', async (what) => {
   const world = await rotated({ clusters: [US, EU, AP].map((region) => ({ region, hsms: 2 })) })
   const skip = skipping(what === 'a Region' ? EU : (world.hsms.in(AP)[0]?.hsmId ?? ''))
   await world.change('rotate', { skip })
   await world.change('repair', { skip })
-  expect(endsOf(world)[0]).toBeUndefined()
+  expect(endTimesOf(world)[0]).toBeUndefined()
   await world.change('repair')
-  const [endedAt] = endsOf(world)
+  const [endedAt] = endTimesOf(world)
   expect(endedAt).toBeDefined()
   await world.time.pass(DAY)
   await world.change('repair')
-  expect(endsOf(world)).toEqual([endedAt, endedAt, endedAt])
+  expect(endTimesOf(world)).toEqual([endedAt, endedAt, endedAt])
 })
 
 test('a rotation whose last stage is undone is replaced by its rollback, and never ends', async () => {
@@ -85,7 +85,7 @@ test('a rotation whose last stage is undone is replaced by its rollback, and nev
   world.calls.at({ name: 'before-change', region: AP }, 'deny')
   expect((await world.change('rotate')).undone).toEqual([AP])
   await world.change('rollback')
-  expect((await historyOf(world)).slice(1)).toEqual([
+  expect((await readHistory(world)).slice(1)).toEqual([
     'rotation to a generated password, replaced',
     'rollback, done',
   ])
@@ -122,7 +122,7 @@ test('a decision has ended if any Region says so', async () => {
     )
     world.cloud.write(region, STATE, text)
   }
-  expect(await historyOf(world)).toEqual(['rotation to a generated password, done'])
+  expect(await readHistory(world)).toEqual(['rotation to a generated password, done'])
 })
 
 test('without a rollback, the next step brings back a password that a secret still has', async () => {
@@ -145,7 +145,7 @@ test("an unfinished repair doesn't make the last rotation unfinished, or suggest
   expect(
     [result, await world.run(readStatus)].map(({ next }) => stepText(next)).join(),
   ).not.toContain('rollback')
-  expect((await historyOf(world)).join()).not.toContain('unfinished')
+  expect((await readHistory(world)).join()).not.toContain('unfinished')
 })
 
 test("a check counts the password's age from the last rotation that has reached every Region", async () => {
@@ -172,13 +172,16 @@ test.each([
 test('a dry run changes nothing, whatever the answer to its plan is', async () => {
   const world = new World()
   const { outcome, plan } = await world.change('rotate', { dryRun: true })
-  expect([outcome, plan, world.state(US)]).toEqual(['planned', world.plans[0], null])
+  expect(outcome).toBe('planned')
+  expect(plan).toEqual(world.plans[0])
+  expect(world.state(US)).toBeNull()
 })
 
-function withNew(world: World, password: Secret): Partial<ChangeOptions> {
+function withNewPassword(world: World, password: Secret): Partial<ChangeOptions> {
   return { newPasswords: [{ user: USER, source: world.sourceOf(password) }] }
 }
 
+/** Expects a rotation to refuse this new password, without a login or a change of the state. */
 async function expectRefusal(
   world: World,
   password: Secret,
@@ -186,18 +189,20 @@ async function expectRefusal(
 ): Promise<void> {
   const before = world.state(US)
   const { code } = await errorOf(
-    world.change('rotate', { ...options, ...withNew(world, password) }),
+    world.change('rotate', { ...options, ...withNewPassword(world, password) }),
   )
-  expect([code, world.calls.matching({ name: 'login' })]).toEqual(['PASSWORD_UNUSABLE', []])
+  expect(code).toBe('PASSWORD_UNUSABLE')
+  expect(world.calls.matching({ name: 'login' })).toEqual([])
   expect(world.state(US) === before).toBe(true)
 }
 
-function endsOf(world: World): unknown[] {
+/** Returns when the last decision ended, according to each Region's state. */
+function endTimesOf(world: World): unknown[] {
   return [US, EU, AP].map((region) => world.state(region)?.decisions.at(-1)?.endedAt)
 }
 
 /** Returns what was done and how it ended, oldest first. */
-async function historyOf(world: World): Promise<unknown[]> {
+async function readHistory(world: World): Promise<unknown[]> {
   const { rows } = historyTable((await world.run(readStatus)).history, true)
   return rows.map(([, what, result]) => `${what}, ${result}`).reverse()
 }

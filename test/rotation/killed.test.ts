@@ -20,7 +20,7 @@ const DAY = 24 * 60 * 60_000
 const LAYOUT = { hooks: true, settings: { everyMs: DAY } }
 
 test('status says that the run was killed, and its step needs no --take-over', async () => {
-  const world = await killedJob()
+  const world = await worldWithKilledJob()
   expect(stepText((await world.run(readStatus)).next)).toContain('--take-over')
   using _ = onSameHost()
   const status = await world.run(readStatus)
@@ -30,7 +30,7 @@ test('status says that the run was killed, and its step needs no --take-over', a
 })
 
 test("a person isn't asked to take over, but still waits for a write in flight", async () => {
-  const world = await killedJob()
+  const world = await worldWithKilledJob()
   using _ = onSameHost()
   await world.change('rollback')
   await world.time.pass(RESPONSE_TIMEOUT_MS)
@@ -42,17 +42,18 @@ test("a person isn't asked to take over, but still waits for a write in flight",
 })
 
 test('a job waits until the lease has expired', async () => {
-  const world = await killedJob()
+  const world = await worldWithKilledJob()
   using _ = onSameHost()
   const { code, message } = await errorOf(startJob(world).result())
-  expect([code, message]).toEqual(['IN_USE', expect.stringContaining('payments was killed')])
+  expect(code).toBe('IN_USE')
+  expect(message).toEqual(expect.stringContaining('payments was killed'))
   await world.time.pass(DAY)
   await startJob(world).result()
   expect(world.runs(US)).toBe(true)
 })
 
 test('a check needs attention for the stopped Region, and logs in only in the others', async () => {
-  const world = await killedJob()
+  const world = await worldWithKilledJob()
   expect((await world.run(checkFamily)).needsAttention).toBe(false)
   using _ = onSameHost()
   world.calls.all.length = 0
@@ -64,7 +65,7 @@ test('a check needs attention for the stopped Region, and logs in only in the ot
 })
 
 test("a run that ends after its lease was read doesn't look killed", async () => {
-  const world = await killedJob()
+  const world = await worldWithKilledJob()
   const { document } = await world.run((family) => readValidState(family, US))
   expect(liveLease(document, world.time.now())).not.toBeNull()
   using _ = onSameHost()
@@ -72,7 +73,7 @@ test("a run that ends after its lease was read doesn't look killed", async () =>
 })
 
 test('a failback needs no --take-over for a lease that was left in the lost Region', async () => {
-  const world = await killedJob()
+  const world = await worldWithKilledJob()
   using _ = onSameHost()
   const { confirm } = world
   await world.run((family) => failOverOne(family, { lost: [US], confirm }))
@@ -90,11 +91,12 @@ test('--all stops no other family while the killed run has a Region stopped', as
   world.hooks.length = 0
   using _ = onSameHost()
   const [cards] = await run()
-  expect([cards?.reason, world.hooks]).toEqual([expect.stringContaining('signing are stopped'), []])
+  expect(cards?.reason).toEqual(expect.stringContaining('signing are stopped'))
+  expect(world.hooks).toEqual([])
 })
 
 /** Returns a world whose job was killed while its first write was on its way. */
-async function killedJob(): Promise<World> {
+async function worldWithKilledJob(): Promise<World> {
   const world = await rotated(LAYOUT)
   await world.time.pass(DAY)
   world.calls.at({ name: 'setPassword', region: US }, 'kill-late')
@@ -106,7 +108,10 @@ function startJob(world: World) {
   return world.start((family) => rotateIfDue(family, { confirm: world.confirm }))
 }
 
-/** A world's runs all have the PID of this test. This lets the kernel say that it's gone. */
+/**
+ * Makes the holders of leases look like dead processes of this host, until it's disposed. A world's
+ * runs all have the PID of this test, so it mocks the kernel's answer for that PID.
+ */
 function onSameHost(): Disposable {
   return jest.spyOn(process, 'kill').mockImplementation(() => {
     throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' })

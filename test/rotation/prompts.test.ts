@@ -18,7 +18,7 @@ import {
 import { rotated, World } from '../world/world.js'
 
 const TYPO = new Secret('TEST-mistyped')
-const NOTHING = new Secret('')
+const EMPTY_ANSWER = new Secret('')
 const TYPED_ADMIN = { adminPasswords: [{ clusterId: null, source: PROMPT }] }
 const AT_A_TERMINAL = { asksForCurrent: true }
 
@@ -53,7 +53,8 @@ describe.each([false, true])("the admin's typed password, with admin-state: %s",
     world.hsms.setPassword(ADMIN, TYPO, EU)
     world.typed.push(ADMIN_PASSWORD, TYPO)
     expect((await errorOf(changeAtPrompt(world))).code).toBe('ADMIN_REFUSED')
-    expect([failedAdminLogins(world), world.typed.length]).toEqual([1, 1])
+    expect(failedAdminLogins(world)).toBe(1)
+    expect(world.typed.length).toBe(1)
   })
 })
 
@@ -145,22 +146,26 @@ test('a typo stays out of the state, but an earlier refusal stays in it', async 
 
 test('an empty answer rotates without a rollback', async () => {
   const world = new World({ secrets: 'none' })
-  world.typed.push(NOTHING)
+  world.typed.push(EMPTY_ANSWER)
   expect((await world.change('rotate', AT_A_TERMINAL)).outcome).toBe('done')
   expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
 })
 
 test('an empty answer changes the other alternating user, so that plan is shown too', async () => {
   const world = new World({ alternate: true, secrets: 'empty' })
-  world.typed.push(NOTHING)
+  world.typed.push(EMPTY_ANSWER)
   await world.change('rotate', AT_A_TERMINAL)
   expect(world.plans.map(({ users }) => users.join())).toEqual([`CU:${INACTIVE}`, `CU:${USER}`])
   expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(false)
 })
 
-test('that second plan gives the admin no further tries', async () => {
+test('the second plan after an empty answer gives the admin no further tries', async () => {
   const world = new World({ alternate: true, secrets: 'empty' })
-  world.typed.push(TYPO, NOTHING, ...[1, 2, 3].map((number) => new Secret(`TEST-typo-${number}`)))
+  world.typed.push(
+    TYPO,
+    EMPTY_ANSWER,
+    ...[1, 2, 3].map((number) => new Secret(`TEST-typo-${number}`)),
+  )
   await errorOf(changeAtPrompt(world, 'rotate', AT_A_TERMINAL))
   expect(failedAdminLogins(world)).toBe(2)
 })
@@ -169,6 +174,7 @@ function failedAdminLogins(world: World): number {
   return world.calls.matching({ user: ADMIN, outcome: 'login-refused' }).length
 }
 
+/** Runs a change with `--admin-password prompt`. */
 function changeAtPrompt(
   world: World,
   name: ChangeName = 'repair',

@@ -13,7 +13,7 @@ import { rotated, World } from '../world/world.js'
 
 const MINUTE = 60_000
 const HOOKS: Layout = { ...TWO_REGIONS, hooks: true }
-const OWN_PASSWORD = new Secret('only-in-europe')
+const EU_PASSWORD = new Secret('only-in-europe')
 
 describe('a fault of AWS', () => {
   test.each<['outage' | 'throttling', Layout]>([
@@ -25,20 +25,19 @@ describe('a fault of AWS', () => {
       world.calls.at({}, () => world.cloud.disturb([US, EU], kind, 4 * MINUTE), nth)
       await world.startChange('rotate').stopped()
       const stopped = [US, EU].filter(
-        (one) => !world.runs(one) || world.state(one)?.changing?.stopped,
+        (region) => !world.runs(region) || world.state(region)?.changing?.stopped,
       )
       expect({ nth, stopped }).toEqual({ nth, stopped: [] })
     })
   })
 
-  test('if it passes, the rotation goes on, with a warning for each repetition', async () => {
+  test('if it is temporary, the rotation continues, with a warning for each retry', async () => {
     const world = await rotated(HOOKS)
     world.calls.at({ name: 'before-change' }, () => world.cloud.disturb([US], 'outage', 8000))
     expect((await world.change('rotate')).outcome).toBe('done')
     const failed = world.calls.all.filter(({ isAnswered }) => !isAnswered)
-    expect([failed.length, world.events.filter(({ type }) => type === 'warning').length]).toEqual([
-      4, 4,
-    ])
+    expect(failed.length).toBe(4)
+    expect(world.events.filter(({ type }) => type === 'warning').length).toBe(4)
   })
 
   test.each([
@@ -66,7 +65,8 @@ describe('a fault of AWS', () => {
     world.calls.at({ name: 'before-change' }, () =>
       world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
     )
-    expect([(await world.change('rotate')).undone, world.runs(US)]).toEqual([[US], true])
+    expect((await world.change('rotate')).undone).toEqual([US])
+    expect(world.runs(US)).toBe(true)
     expect(world.time.now() - BEGINNING).toBeLessThan(MINUTE)
   })
 
@@ -78,22 +78,24 @@ describe('a fault of AWS', () => {
         world.calls.at({ name: 'DescribeClusters' }, 'drop-before', 'always'),
       ),
     )
-    expect([(await world.change('rotate')).outcome, world.runs(US)]).toEqual(['done', true])
+    expect((await world.change('rotate')).outcome).toBe('done')
+    expect(world.runs(US)).toBe(true)
   })
 
   test("a put that is repeated doesn't overwrite another run's rollback", async () => {
     const world = new World(HOOKS)
     const rotation = world.startChange('rotate')
     const put = { name: 'PutSecretValue', secret: world.secretOf(), pid: rotation.pid }
-    let mend = () => {}
+    let removeFault = () => {}
     world.calls.at({ name: 'before-change' }, () => {
-      mend = world.calls.at(put, 'drop-before', 'always')
+      removeFault = world.calls.at(put, 'drop-before', 'always')
     })
     await world.time.pass(MINUTE)
     await world.change('rollback', { takeOver: true })
-    mend()
+    removeFault()
     expect((await errorOf(rotation.result())).code).toBe('IN_USE')
-    expect([world.hsms.accept(USER, FIRST_PASSWORD), world.works(US)]).toEqual([true, true])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
+    expect(world.works(US)).toBe(true)
   })
 
   test('a rollback waits for a put that got no answer, although its repetition has succeeded', async () => {
@@ -117,7 +119,8 @@ test.each(
     }
     world.calls.at({}, cutOff, nth)
     await world.startChange('rotate').stopped()
-    expect([nth, world.runs(US), world.runs(EU)]).toEqual([nth, true, true])
+    const running = [US, EU].filter((region) => world.runs(region))
+    expect({ nth, running }).toEqual({ nth, running: [US, EU] })
   })
 })
 
@@ -126,19 +129,21 @@ describe('an after-change that fails', () => {
     const world = new World({ ...HOOKS, settings: { stages: [[US, EU]] } })
     world.calls.latencyMs = (call) => (isHook(call) && call.region === EU ? 6 * MINUTE : 50)
     for (const nth of [1, 2]) world.calls.at({ name: 'after-change', region: US }, 'partial', nth)
-    expect([(await world.change('rotate')).outcome, world.runs(US)]).toEqual(['done', true])
-    expect(restarts(world)).toEqual([US, EU, US, US])
+    expect((await world.change('rotate')).outcome).toBe('done')
+    expect(world.runs(US)).toBe(true)
+    expect(afterChangeRegions(world)).toEqual([US, EU, US, US])
   })
 
   test.each([
     [0, 3],
     [3, 2],
     [5, 1],
-  ])('always, after %d minutes, is called %d times', async (minutes, calls) => {
+  ])('every time, and takes %d minutes, is called %d times', async (minutes, calls) => {
     const world = new World(HOOKS)
     world.calls.latencyMs = (call) => (isHook(call) ? minutes * MINUTE : 50)
     world.calls.at({ name: 'after-change' }, 'deny', 'always')
-    expect([(await world.change('rotate')).stopped, restarts(world).length]).toEqual([[US], calls])
+    expect((await world.change('rotate')).stopped).toEqual([US])
+    expect(afterChangeRegions(world).length).toBe(calls)
   })
 
   test.each<[string, (world: World) => void, string, number]>([
@@ -160,10 +165,8 @@ describe('an after-change that fails', () => {
       call.fault = 'partial'
       trouble(world)
     })
-    expect([(await world.change('rotate')).error?.code, restarts(world).length]).toEqual([
-      code,
-      calls,
-    ])
+    expect((await world.change('rotate')).error?.code).toBe(code)
+    expect(afterChangeRegions(world).length).toBe(calls)
   })
 })
 
@@ -174,22 +177,25 @@ test('a failover repairs a Region although its before-change fails', async () =>
   const { outcome } = await world.run((family) =>
     failOverOne(family, { lost: [US], confirm: world.confirm }),
   )
-  expect([outcome, world.runs(EU)]).toEqual(['done', true])
+  expect(outcome).toBe('done')
+  expect(world.runs(EU)).toBe(true)
 })
 
 describe('a Region whose password the state lacks', () => {
   test('gets the one back that it had before lockstep', async () => {
-    const world = withOwnPassword(new World(HOOKS))
+    const world = withEuPassword(new World(HOOKS))
     world.applications.startStray(EU, world.published(EU))
     expect((await world.change('rotate')).undone).toEqual([EU])
-    expect([world.runs(EU), world.hsms.accept(USER, OWN_PASSWORD, EU)]).toEqual([true, true])
+    expect(world.runs(EU)).toBe(true)
+    expect(world.hsms.accept(USER, EU_PASSWORD, EU)).toBe(true)
   })
 
   test('starts with one that a person has set, which still stops a rollback', async () => {
-    const world = withOwnPassword(await rotated(HOOKS))
+    const world = withEuPassword(await rotated(HOOKS))
     world.calls.at({ name: 'before-change', region: EU }, 'partial')
     expect(await world.change('rotate')).toMatchObject({ undone: [EU], working: [US, EU] })
-    expect([world.runs(EU), world.hsms.accept(USER, OWN_PASSWORD, EU)]).toEqual([true, true])
+    expect(world.runs(EU)).toBe(true)
+    expect(world.hsms.accept(USER, EU_PASSWORD, EU)).toBe(true)
     expect((await errorOf(world.change('rollback'))).code).toBe('PASSWORD_UNKNOWN')
   })
 
@@ -197,19 +203,18 @@ describe('a Region whose password the state lacks', () => {
     const world = new World({ ...HOOKS, secrets: 'none' })
     world.calls.at({ name: 'before-change' }, 'signal')
     expect(await world.change('rotate')).toMatchObject({ stopped: [], working: [] })
-    expect([world.hooks, world.hsms.accept(USER, FIRST_PASSWORD)]).toEqual([
-      [`after-change ${US}`],
-      true,
-    ])
+    expect(world.hooks).toEqual([`after-change ${US}`])
+    expect(world.hsms.accept(USER, FIRST_PASSWORD)).toBe(true)
   })
 })
 
-function withOwnPassword(world: World): World {
-  world.hsms.setPassword(USER, OWN_PASSWORD, EU)
-  world.overwriteSecret(EU, OWN_PASSWORD)
+function withEuPassword(world: World): World {
+  world.hsms.setPassword(USER, EU_PASSWORD, EU)
+  world.overwriteSecret(EU, EU_PASSWORD)
   return world
 }
 
-function restarts(world: World): unknown[] {
+/** Returns the Region of each call of `after-change`, in order. */
+function afterChangeRegions(world: World): unknown[] {
   return world.calls.matching({ name: 'after-change' }).map(({ region }) => region)
 }

@@ -41,39 +41,39 @@ describe('--due', () => {
     expect(world.calls.all.filter(({ name }) => !/^(Describe|Get)/.test(name))).toEqual([])
     await world.time.pass(MINUTE)
     expect(await runJob(world)).toBe('done')
-    expect(passwordsSet(world)).toBe(1)
+    expect(countPasswordsSet(world)).toBe(1)
     expect([US, EU, AP].every((region) => world.works(region))).toBe(true)
   })
 
   test("a job doesn't rotate if another has done so since it read the state", async () => {
-    const world = await due()
+    const world = await dueWorld()
     // Each Region has a state and a secret, so this is the last read before the decision.
     world.calls.at({ name: 'GetSecretValue' }, 'suspend', 6)
     const slow = await startJob(world).stopped()
     expect(await runJob(world)).toBe('done')
     expect((await errorOf(slow.resume().result())).code).toBe('IN_USE')
-    expect(passwordsSet(world)).toBe(1)
+    expect(countPasswordsSet(world)).toBe(1)
   })
 
   test("a job resumes a killed one's rotation, but only when its lease has expired", async () => {
-    const world = await due()
+    const world = await dueWorld()
     world.calls.at({ name: 'setPassword', region: EU }, 'kill-after')
     await runJob(world)
     expect(await runJobs(world, 3)).toEqual(['IN_USE', 'done', 'not-due'])
-    expect(passwordsSet(world)).toBe(1)
+    expect(countPasswordsSet(world)).toBe(1)
   })
 
   test('a job resumes a rotation that was killed between two stages', async () => {
-    const world = await due()
+    const world = await dueWorld()
     world.calls.at({ name: 'DescribeClusters', region: EU }, 'kill-before', 2)
     expect(await runJob(world)).toBe('killed')
     expect([US, EU, AP].map((region) => world.state(region)?.changing)).toEqual([null, null, null])
     expect(await runJobs(world, 2)).toEqual(['IN_USE', 'done'])
-    expect(passwordsSet(world)).toBe(1)
+    expect(countPasswordsSet(world)).toBe(1)
   })
 
   test('jobs that a forgotten client blocks leave the applications running, and give up', async () => {
-    const world = await due({ hooks: true })
+    const world = await dueWorld({ hooks: true })
     world.applications.startStray(US, world.published(US))
     expect(await runJobs(world, 5)).toEqual([...Array(4).fill('paused'), 'blocked'])
     expect(world.hooks).toEqual(
@@ -85,15 +85,15 @@ describe('--due', () => {
   })
 
   test('a job repeats a failed after-change without another new password', async () => {
-    const world = await due({ hooks: true })
+    const world = await dueWorld({ hooks: true })
     world.calls.failAfterChange(US)
     expect(await runJobs(world, 2)).toEqual(['paused', 'done'])
     expect([...world.applications.running.keys()]).toEqual([US, EU, AP])
-    expect(passwordsSet(world)).toBe(1)
+    expect(countPasswordsSet(world)).toBe(1)
   })
 
   test('jobs never roll out a password whose canary is locked during each bake time', async () => {
-    const world = await due({ settings: { bakeTimeMs: 10 * MINUTE } })
+    const world = await dueWorld({ settings: { bakeTimeMs: 10 * MINUTE } })
     function lockSoon(): void {
       world.time.after(MINUTE, () => world.hsms.lock(USER, EU))
     }
@@ -103,23 +103,23 @@ describe('--due', () => {
   })
 
   test('jobs that fail before the change leave the family ready, and give up', async () => {
-    const world = await due({ hooks: true })
-    const heal = world.calls.at({ name: 'login', user: ADMIN }, 'drop-before', 'always')
+    const world = await dueWorld({ hooks: true })
+    const removeFault = world.calls.at({ name: 'login', user: ADMIN }, 'drop-before', 'always')
     expect(await runJobs(world, 5)).toEqual([...Array(4).fill('HSM_UNREACHABLE'), 'blocked'])
     expect(world.hooks).toEqual([])
     expect((await world.run(checkFamily)).state).toBe('ready')
-    heal()
+    removeFault()
     await world.change('repair')
     expect(await runJob(world)).toBe('done')
   })
 
   test("jobs that succeed don't count toward the limit", async () => {
-    const world = await due({ settings: { everyMs: 10 * MINUTE } })
+    const world = await dueWorld({ settings: { everyMs: 10 * MINUTE } })
     expect(await runJobs(world, 5)).toEqual(Array(5).fill('done'))
   })
 
   test('a wrong password of the admin costs one failed login, however many jobs run', async () => {
-    const world = await due()
+    const world = await dueWorld()
     world.cloud.write(US, ADMIN_SECRET, 'wrong-password')
     expect(await runJobs(world, 6)).toEqual(Array(6).fill('ADMIN_REFUSED'))
     expect(world.calls.matching({ name: 'login', user: ADMIN }).length).toBe(1)
@@ -147,7 +147,7 @@ describe('--due', () => {
     ['repair', { pauseBefore: EU }],
     ['failover', { skip: skipping(US) }],
   ] as const)("a job leaves its own rotation alone after a person's %s", async (action, request) => {
-    const world = await due()
+    const world = await dueWorld()
     world.calls.at({ name: 'setPassword', region: EU }, 'deny')
     expect(await runJob(world)).toBe('paused')
     await world.change(action, request)
@@ -168,14 +168,15 @@ describe('--due', () => {
   })
 
   test("a job changes nothing while a Region doesn't answer", async () => {
-    const world = await due({ hooks: true })
+    const world = await dueWorld({ hooks: true })
     world.setLost(US)
     expect(await runJob(world)).toBe('AWS_UNREACHABLE')
-    expect([world.hooks, world.calls.matching({ name: 'PutSecretValue' })]).toEqual([[], []])
+    expect(world.hooks).toEqual([])
+    expect(world.calls.matching({ name: 'PutSecretValue' })).toEqual([])
   })
 
   test("without a secret, a job doesn't stop the Regions that work to finish one that is stopped", async () => {
-    const world = await due({ hooks: true, secrets: 'none' })
+    const world = await dueWorld({ hooks: true, secrets: 'none' })
     world.calls.at({ name: 'before-change', region: AP }, 'deny')
     world.calls.failAfterChange(AP)
     expect(await runJobs(world, 2)).toEqual(['paused', 'blocked'])
@@ -187,7 +188,7 @@ describe('--due', () => {
   })
 
   test('no job resumes a rotation after a failover, although it had paused and left no lease', async () => {
-    const world = await due({ hooks: true })
+    const world = await dueWorld({ hooks: true })
     world.calls.at({ name: 'after-change' }, () => world.setLost(US))
     expect(await runJob(world)).toBe('paused')
     const failover = await world.run((family) =>
@@ -195,7 +196,8 @@ describe('--due', () => {
     )
     world.setLost(US, false)
     await world.time.pass(DAY)
-    expect([failover.outcome, await runJob(world)]).toEqual(['done', 'on-hold'])
+    expect(failover.outcome).toBe('done')
+    expect(await runJob(world)).toBe('on-hold')
     await world.run((family) => failBackOne(family, { confirm: world.confirm }))
     expect(await runJob(world)).toBe('blocked')
     expect(world.hooks.filter((hook) => !hook.endsWith(US))).toEqual([])
@@ -210,27 +212,29 @@ describe('--all', () => {
     const { world, run } = manyFamilies(clusters)
     await run({})
     let running = 0
-    let most = 0
+    let mostAtOnce = 0
     for (const event of world.events) {
       if (event.type === 'phase-started' && event.phase === 'prepare') running += 1
       if (event.type === 'change-ended') running -= 1
-      most = Math.max(most, running)
+      mostAtOnce = Math.max(mostAtOnce, running)
     }
-    expect(most).toBe(expected)
-    expect(passwordsSet(world)).toBe(Object.keys(clusters).length)
+    expect(mostAtOnce).toBe(expected)
+    expect(countPasswordsSet(world)).toBe(Object.keys(clusters).length)
   })
 
   test('one question covers all families, and a no changes none', async () => {
     const { world, run } = manyFamilies({ a: [0], b: [0], c: [1] })
-    const asked: (readonly PlanSummary[])[] = []
+    const questions: (readonly PlanSummary[])[] = []
     async function confirm(plans: readonly PlanSummary[]): Promise<boolean> {
-      return asked.push(plans) > 1
+      return questions.push(plans) > 1
     }
     await run({ confirm })
-    expect([asked.length, passwordsSet(world)]).toEqual([1, 0])
+    expect(questions.length).toBe(1)
+    expect(countPasswordsSet(world)).toBe(0)
     await run({ confirm })
-    expect([asked.length, passwordsSet(world)]).toEqual([2, 3])
-    expectScreen('plan-all.txt', renderPlans(asked[0] ?? []))
+    expect(questions.length).toBe(2)
+    expect(countPasswordsSet(world)).toBe(3)
+    expectScreen('plan-all.txt', renderPlans(questions[0] ?? []))
   })
 
   test('families that share a cluster cost its admin one failed login, in any order', async () => {
@@ -287,21 +291,24 @@ describe('--all', () => {
     // The second call is the other family's.
     for (const nth of [1, 3, 4]) world.calls.at({ name: 'after-change' }, 'deny', nth)
     const [a, b] = await run()
-    expect([a?.error?.code, b?.error?.code]).toEqual(['HOOK_FAILED', 'UNFINISHED_CHANGE'])
+    expect(a?.error?.code).toBe('HOOK_FAILED')
+    expect(b?.error?.code).toBe('UNFINISHED_CHANGE')
     expect(world.hsms.accept('b', FIRST_PASSWORD, EU)).toBe(true)
   })
 
   test("a family that is taken over holds the others back, but one that is merely in use doesn't", async () => {
     const { world, run, open } = manyFamilies({ a: [0, 4], b: [0] })
     world.calls.at({ name: 'setPassword', user: 'a' }, 'suspend')
-    const first = world.start(async (whole) =>
-      rotateAll(await open(whole, ['a', 'b']), { confirm: world.confirm }),
+    const first = world.start(async (worldFamily) =>
+      rotateAll(await open(worldFamily, ['a', 'b']), { confirm: world.confirm }),
     )
     await first.stopped()
     expect(outcomesOf(await run())).toEqual(['failed', 'done'])
 
     const request = { lost: [US], confirm: world.confirm }
-    await world.run(async (whole) => failOver(await open(whole, ['a'], skipping(US)), request))
+    await world.run(async (worldFamily) =>
+      failOver(await open(worldFamily, ['a'], skipping(US)), request),
+    )
     await world.time.pass(MINUTE)
     expect(outcomesOf(await first.resume().result())[1]).toBe('blocked')
   })
@@ -319,12 +326,14 @@ describe('--all', () => {
     const { world, run, open } = manyFamilies({ a: [0, 4], b: [1] })
     world.calls.at({ name: 'setPassword', user: 'b' }, 'suspend')
     await run({}, ['a'])
-    const rotation = world.start(async (whole) =>
-      rotateAll(await open(whole, ['b']), { confirm: world.confirm }),
+    const rotation = world.start(async (worldFamily) =>
+      rotateAll(await open(worldFamily, ['b']), { confirm: world.confirm }),
     )
     await rotation.stopped()
     const request = { lost: [EU], confirm: world.confirm }
-    await world.run(async (whole) => failOver(await open(whole, ['a', 'b'], skipping(EU)), request))
+    await world.run(async (worldFamily) =>
+      failOver(await open(worldFamily, ['a', 'b'], skipping(EU)), request),
+    )
     expect(await rotation.resume().result()).toMatchObject([{ outcome: 'done' }])
   })
 
@@ -343,7 +352,8 @@ describe('--all', () => {
   })
 })
 
-async function due(layout: Layout = {}): Promise<World> {
+/** Returns a world whose next scheduled rotation is due. */
+async function dueWorld(layout: Layout = {}): Promise<World> {
   const world = await rotated({ ...layout, settings: { everyMs: DAY, ...layout.settings } })
   await world.time.pass(DAY)
   return world
@@ -353,14 +363,14 @@ function startJob(world: World, request: Partial<JobRequest> = {}) {
   return world.start((family) => rotateIfDue(family, { confirm: world.confirm, ...request }))
 }
 
-/** Returns the outcome, the error's code, or `killed`. */
+/** Runs a job, and returns its outcome, its error's code, or `killed`. */
 async function runJob(world: World, request?: Partial<JobRequest>): Promise<string> {
   const job = await startJob(world, request).stopped()
   if (job.end === null) return job.state
   return 'value' in job.end ? job.end.value.outcome : (await errorOf(job.result())).code
 }
 
-/** Runs a job every half hour. */
+/** Runs a job every half hour, and returns what `runJob` does for each. */
 async function runJobs(world: World, count: number): Promise<string[]> {
   const outcomes: string[] = []
   while (outcomes.length < count) {
@@ -374,6 +384,6 @@ function outcomesOf(results: readonly CommandResult[]): string[] {
   return results.map(({ outcome }) => outcome)
 }
 
-function passwordsSet(world: World): number {
+function countPasswordsSet(world: World): number {
   return new Set(world.calls.hsmWrites.map(({ password }) => password?.reveal())).size
 }

@@ -66,5 +66,6 @@ test('failovers of five families cost their common admin one failed login for ea
   await fleet.fault('failures', '--user=CU:p2', '--count=5', `--cluster=${B}`)
   const failing = { ...families, p2: { users: ['p2'], 'admin-password': 'env:UNSET' } }
   await writeFile(LOCKSTEP_FILE, JSON.stringify({ defaults, families: failing }))
-  expect([await failOver('--all'), await failOver('--all')]).toEqual([6, 3])
+  expect(await failOver('--all')).toBe(6)
+  expect(await failOver('--all')).toBe(3)
 })

@@ -15,16 +15,16 @@ import { A, AP, EU, FIRST_PASSWORD, type Layout, US, USER } from '../world/layou
 import { rotated, World } from '../world/world.js'
 
 const ALL = [US, EU, AP]
-const BY_HAND = new Secret('chosen-by-hand')
+const MANUAL_PASSWORD = new Secret('chosen-by-hand')
 const MINUTE = 60_000
 
 /** Returns the Regions that were stopped together, stage by stage. */
-function stops(world: World): string[] {
+function stoppedStages(world: World): string[] {
   const stages = world.hooks.join().match(/(before-change [\w-]+,?)+/g) ?? []
   return stages.map((stage) => stage.replaceAll('before-change ', '').replace(/,$/, ''))
 }
 
-function running(world: World): string[] {
+function runningRegions(world: World): string[] {
   return ALL.filter((region) => world.runs(region))
 }
 
@@ -43,7 +43,8 @@ describe('the AWS credentials', () => {
       return change(family, 'rotate', { confirm: world.confirm })
     })
     expect(error?.code).toBe('AWS_SIGN_IN_FAILED')
-    expect([stops(world), running(world)]).toEqual([[US], ALL])
+    expect(stoppedStages(world)).toEqual([US])
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test.each<[number, Layout, string | undefined]>([
@@ -51,7 +52,7 @@ describe('the AWS credentials', () => {
     [14, {}, 'AWS_SIGN_IN_FAILED'],
     [16, { hooks: true }, undefined],
     [14, { hooks: true, alternate: true }, undefined],
-  ])('with %d minutes left for good, and %j, the error is %s', async (minutes, layout, code) => {
+  ])('with %d minutes left and no renewal, and %j, the error is %s', async (minutes, layout, code) => {
     const world = await rotated(layout)
     const before = world.published(EU)
     const { error } = await world.run((family) => {
@@ -59,14 +60,12 @@ describe('the AWS credentials', () => {
         region === EU ? minutes * MINUTE : Infinity
       return change(family, 'rotate', { confirm: world.confirm })
     })
-    expect([error?.code, includesCredentials(before, world.published(EU))]).toEqual([
-      code,
-      code !== undefined,
-    ])
-    if (code) expect(stops(world)).not.toContain(EU)
+    expect(error?.code).toBe(code)
+    expect(includesCredentials(before, world.published(EU))).toBe(code !== undefined)
+    if (code) expect(stoppedStages(world)).not.toContain(EU)
   })
 
-  test('a stopped Region is started with those that are left', async () => {
+  test('a stopped Region is started with the old credentials if they cannot be renewed', async () => {
     const world = await rotated({ hooks: true })
     world.calls.failAfterChange(AP)
     await world.change('rotate')
@@ -74,7 +73,7 @@ describe('the AWS credentials', () => {
       expireIn(AP, family)
       return change(family, 'repair', { confirm: world.confirm })
     })
-    expect(running(world)).toEqual(ALL)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 })
 
@@ -85,10 +84,10 @@ describe('the stages', () => {
   ] as const)('with %s, the applications of all Regions but one work at every call', async (utility) => {
     const world = new World({ utility, hooks: true })
     const counts = new Set<number>()
-    world.calls.onArrived = () => counts.add(running(world).length)
+    world.calls.onArrived = () => counts.add(runningRegions(world).length)
     await world.change('rotate')
     expect([...counts].sort()).toEqual([2, 3])
-    expect(stops(world)).toEqual(ALL)
+    expect(stoppedStages(world)).toEqual(ALL)
   })
 
   test.each<[string, Layout, string[]]>([
@@ -103,7 +102,11 @@ describe('the stages', () => {
       [EU, `${US},${AP}`],
     ],
     ['a family without a secret has one stage', { secrets: 'none' }, [`${ALL}`]],
-    ['unless it sets "stages"', { secrets: 'none', settings: { stages: [[US]] } }, ALL],
+    [
+      'a family without a secret has several stages if it sets "stages"',
+      { secrets: 'none', settings: { stages: [[US]] } },
+      ALL,
+    ],
     [
       'cold Regions share the last stage',
       {
@@ -115,7 +118,7 @@ describe('the stages', () => {
   ])('%s', async (_, layout, expected) => {
     const world = new World({ ...layout, hooks: true })
     await world.change('rotate')
-    expect(stops(world)).toEqual(expected)
+    expect(stoppedStages(world)).toEqual(expected)
     expect(world.plans[0]?.stages.map((stage) => stage.map(({ region }) => region).join())).toEqual(
       expected,
     )
@@ -128,19 +131,21 @@ describe('the stages', () => {
     world.hsms.lock(USER, EU)
     world.hooks.length = 0
     await world.change('rollback')
-    expect(stops(world)).toEqual([AP, EU, US])
+    expect(stoppedStages(world)).toEqual([AP, EU, US])
   })
 
   test('--pause-before stops nothing, and a resume sets every cluster again', async () => {
     const world = new World({ hooks: true })
     const { outcome, working, status } = await world.change('rotate', { pauseBefore: EU })
-    expect([outcome, working, running(world)]).toEqual(['paused', ALL, ALL])
+    expect(outcome).toBe('paused')
+    expect(working).toEqual(ALL)
+    expect(runningRegions(world)).toEqual(ALL)
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'pending'])
     expect((await errorOf(world.change('rotate'))).code).toBe('UNFINISHED_CHANGE')
 
-    world.hsms.setPassword(USER, BY_HAND, US)
+    world.hsms.setPassword(USER, MANUAL_PASSWORD, US)
     await world.change('repair')
-    expect(running(world)).toEqual(ALL)
+    expect(runningRegions(world)).toEqual(ALL)
   })
 
   test.each([
@@ -158,7 +163,9 @@ describe('the stages', () => {
     const world = new World({ hooks: true, settings: { bakeTimeMs: 20 * MINUTE } })
     world.calls.at({ name: 'before-change' }, () => world.setLost(AP))
     const { working, stopped, status, next } = await world.change('rotate')
-    expect([stops(world), working, stopped]).toEqual([[US], [US, EU], []])
+    expect(stoppedStages(world)).toEqual([US])
+    expect(working).toEqual([US, EU])
+    expect(stopped).toEqual([])
     expect(status.regions.map(({ state }) => state)).toEqual(['current', 'pending', 'unknown'])
     expect(commandsIn(next)[0]).toBe(`lockstep dr failover payments --lost ${AP}`)
   })
@@ -167,7 +174,9 @@ describe('the stages', () => {
     const world = new World({ hooks: true })
     world.calls.at({ name: 'after-change' }, () => world.hsms.setReachable(EU, false))
     const { error, working } = await world.change('rotate')
-    expect([error?.code, stops(world), working]).toEqual(['HSM_UNREACHABLE', [US], [US, AP]])
+    expect(error?.code).toBe('HSM_UNREACHABLE')
+    expect(stoppedStages(world)).toEqual([US])
+    expect(working).toEqual([US, AP])
   })
 
   test('a session that was dropped during an earlier stage is opened again', async () => {
@@ -188,19 +197,21 @@ describe('the canary', () => {
     }
     for (const action of ['rotate', 'repair'] as const) {
       const { error, working } = await world.change(action)
-      expect([error?.code, working]).toEqual(['LOGIN_REFUSED', [EU, AP]])
+      expect(error?.code).toBe('LOGIN_REFUSED')
+      expect(working).toEqual([EU, AP])
     }
-    expect(running(world)).toEqual([EU, AP])
+    expect(runningRegions(world)).toEqual([EU, AP])
   })
 
   test('applications run during the bake time, and pause the rotation if they lock the user', async () => {
     const world = new World({ hooks: true, settings: { bakeTimeMs: 5 * MINUTE } })
     const rotation = world.startChange('rotate')
     await world.time.pass(MINUTE)
-    expect(running(world)).toEqual(ALL)
+    expect(runningRegions(world)).toEqual(ALL)
     world.hsms.lock(USER, US)
     const { error, status } = await rotation.result()
-    expect([error?.code, status.regions[0]?.clusters[0]?.verified]).toEqual(['LOGIN_REFUSED', null])
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(status.regions[0]?.clusters[0]?.verified).toBeNull()
     expect(world.hsms.accept(USER, FIRST_PASSWORD, EU)).toBe(true)
   })
 
@@ -214,10 +225,8 @@ describe('the canary', () => {
     world.hsms.lock(USER, US)
     await world.time.pass(MINUTE + 1000)
     expect(rotation.end).toMatchObject({ value: { error: { code: 'LOGIN_REFUSED' } } })
-    expect([stops(world), world.calls.matching({ outcome: 'login-refused' }).length]).toEqual([
-      stopped,
-      1,
-    ])
+    expect(stoppedStages(world)).toEqual(stopped)
+    expect(world.calls.matching({ outcome: 'login-refused' }).length).toBe(1)
   })
 
   test("a Region that doesn't answer for a part of the bake time pauses nothing", async () => {
@@ -236,7 +245,9 @@ describe('the canary', () => {
     world.calls.latencyMs = (call) => (isHook(call) ? 2500 : 50)
     world.calls.at({ name: 'before-change' }, () => world.hsms.lock(USER, US), nth)
     const { error, working } = await world.change('rotate')
-    expect([error?.code, stops(world), working]).toEqual(['LOGIN_REFUSED', stopped, [EU, AP]])
+    expect(error?.code).toBe('LOGIN_REFUSED')
+    expect(stoppedStages(world)).toEqual(stopped)
+    expect(working).toEqual([EU, AP])
   })
 
   test('a resume repeats a bake time that was killed, and a rollback has none', async () => {
@@ -256,7 +267,7 @@ describe('the canary', () => {
   })
 })
 
-describe('the last contact', () => {
+describe('the last probe of a Region', () => {
   test("a login that is under five seconds old isn't repeated before a stage, but at the end", async () => {
     const world = await rotated({ hooks: true })
     await world.change('rotate')
@@ -274,7 +285,9 @@ describe('the last contact', () => {
     world.calls.latencyMs = (call) => (isHook(call) ? 2500 : 50)
     world.calls.at({ name: 'before-change' }, () => world.hsms.setReachable(US, false), nth)
     const { error, working, next } = await world.change('rotate')
-    expect([error?.code, stops(world), working]).toEqual(['HSM_UNREACHABLE', stopped, [EU, AP]])
+    expect(error?.code).toBe('HSM_UNREACHABLE')
+    expect(stoppedStages(world)).toEqual(stopped)
+    expect(working).toEqual([EU, AP])
     expect(commandsIn(next)[0]).toBe(`lockstep dr failover payments --lost ${US}`)
   })
 
@@ -316,7 +329,8 @@ test("the plan doesn't promise that applications keep running where one HSM refu
   world.hsms.lock(USER, world.hsms.in(US)[1]?.hsmId)
   await world.change('repair')
   const plan = textOf(renderPlan(world.plans.at(-1) as PlanSummary))
-  expect([stops(world), plan]).toEqual([[US], expect.stringMatching(/us-east-1 .* stop if needed/)])
+  expect(stoppedStages(world)).toEqual([US])
+  expect(plan).toEqual(expect.stringMatching(/us-east-1 .* stop if needed/))
 })
 
 test('without a secret, applications restart if only some HSMs have the first stored password', async () => {
@@ -327,5 +341,5 @@ test('without a secret, applications restart if only some HSMs have the first st
   await world.change('repair', {
     currentPasswords: [{ user: null, source: world.sourceOf(byHand) }],
   })
-  expect(running(world)).toEqual(ALL)
+  expect(runningRegions(world)).toEqual(ALL)
 })

@@ -14,7 +14,7 @@ import { EU, STATE, US } from '../world/layout.js'
 import type { Process } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS, rotated, type World } from '../world/world.js'
 
-/** A run trusts a confirmation of its lease for 5 s. */
+/** A little more than the 5 s for which a run trusts a confirmation of its lease. */
 const LONGER_THAN_TRUSTED_MS = 6000
 
 test.each(
@@ -25,7 +25,7 @@ test.each(
     const frozen = await world.startChange('rotate').stopped()
     await world.time.pass(LONGER_THAN_TRUSTED_MS)
     const outcome = await rollBack(world, frozen)
-    const stored = contentsOf(world)
+    const stored = hashOfContents(world)
     // Until a run has read the states, it's simply a later rotation.
     const hasRead =
       world.calls.matching({ pid: frozen.pid, name: 'GetSecretValue', secret: STATE }).length > 0
@@ -40,7 +40,7 @@ test.each(
     expect({
       nth,
       changes: changes.map(({ name }) => name),
-      stored: contentsOf(world),
+      stored: hashOfContents(world),
     }).toEqual({ nth, changes: [], stored })
   })
 })
@@ -72,7 +72,10 @@ test("a lease isn't trusted if its confirmation has grown old while another Regi
   expect((await errorOf(frozen.resume().result())).code).toBe('IN_USE')
 })
 
-/** A run that is frozen while it's logged in as the user blocks writes until its connections time out. */
+/**
+ * Takes over with a rollback, and returns its outcome. If the frozen run is logged in as the user,
+ * it blocks writes, so this drops its connections and tries again.
+ */
 async function rollBack(world: World, frozen: Process): Promise<string> {
   const { outcome, error } = await world.change('rollback', { takeOver: true })
   if (error?.code !== 'USER_LOGGED_IN') return outcome
@@ -80,8 +83,11 @@ async function rollBack(world: World, frozen: Process): Promise<string> {
   return (await world.change('rollback')).outcome
 }
 
-/** A run that has read only some states may still take and release a lease, so revisions don't count. */
-function contentsOf(world: World): string {
+/**
+ * Returns a hash of both Regions' states and secrets. A run that has read only some states may
+ * still take and release a lease, so revisions don't count.
+ */
+function hashOfContents(world: World): string {
   const contents = [US, EU].map((region) => [
     { ...world.state(region), revision: 0 },
     world.cloud.versionsOf(region, world.secretOf()),
