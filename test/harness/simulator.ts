@@ -7,15 +7,15 @@ import {
   requestFault,
   requestShell,
   requestState,
-} from '../../src/simulator/control-client.js'
+} from '../../src/simulator/control/client.js'
+import type { FleetState, PasswordCheck } from '../../src/simulator/control/protocol.js'
 import type { FaultReport } from '../../src/simulator/faults/catalog.js'
 import { parseFaultUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
+import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
-import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
-import { type Ready, runSimulator } from '../../src/simulator/run-simulator.js'
 import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
-import type { FleetState, PasswordCheck } from '../../src/simulator/server/control-server.js'
+import { type Ready, runSimulator } from '../../src/simulator/server/run-simulator.js'
 import { projectPath } from './project.js'
 
 /** A simulator in this process. End it with `await using`, or with `stop`. */

@@ -1,5 +1,5 @@
 import type { KeySyncResult } from '../../src/key-sync/sync-keys.js'
-import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
+import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import { type Call, HSM_WRITES, isHook } from '../world/calls.js'
 import type { PlacedHsm } from '../world/hsms.js'
 import { isAdminName, STATE, US } from '../world/layout.js'

@@ -1,4 +1,4 @@
-import type { Switches } from '../../src/simulator/switches.js'
+import type { Switches } from '../../src/simulator/core/switches.js'
 
 /** For a test of the selftest, the simulator's switches with which it must fail. */
 export const FAILS_WITH: Readonly<Record<string, Partial<Switches>>> = {

@@ -6,7 +6,7 @@ import type { UtilityName } from '../../src/core/model/utility.js'
 import { HsmTestbed, type TestbedDependencies } from '../../src/selftest/hsm-testbed.js'
 import { findClusters } from '../../src/selftest/plan.js'
 import { SecretTestbed } from '../../src/selftest/secret-testbed.js'
-import type { Switches } from '../../src/simulator/switches.js'
+import type { Switches } from '../../src/simulator/core/switches.js'
 import type { Moto } from '../harness/moto.js'
 import { ADMIN, ADMIN_PASSWORD, APP, startFleet } from '../hsm/fleet.js'
 

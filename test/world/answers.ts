@@ -4,11 +4,11 @@
 import { groupBy } from '../../src/core/collections.js'
 import type { HsmUser } from '../../src/core/model/hsm-user.js'
 import type { RefusalReason, TokenKey, UtilityResult } from '../../src/hsm/api/hsm-client.js'
-import { commonRefusal, refusalsIn } from '../../src/simulator/cloudhsm-cli/replies.js'
+import { commonRefusal, refusalsIn } from '../../src/simulator/cloudhsm-cli/runtime/replies.js'
+import type { Switches } from '../../src/simulator/core/switches.js'
+import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import type { ListedUser } from '../../src/simulator/hsm/protocol.js'
 import { type HsmReply, type HsmStatus, STATUS } from '../../src/simulator/hsm/status.js'
-import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
-import type { Switches } from '../../src/simulator/switches.js'
 import { errorText } from '../../src/simulator/utility/error-text.js'
 
 const REASONS = new Map<HsmStatus, RefusalReason>([

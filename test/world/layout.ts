@@ -3,10 +3,10 @@ import type { ClusterId, RegionName } from '../../src/core/ids.js'
 import type { UtilityName } from '../../src/core/model/utility.js'
 import { Secret } from '../../src/core/text/secret.js'
 import type { ClusterSettings, FamilySettings } from '../../src/family/settings/settings.js'
+import type { Switches } from '../../src/simulator/core/switches.js'
 import { buildFleet } from '../../src/simulator/fleet/build-fleet.js'
 import type { Fleet } from '../../src/simulator/fleet/fleet.js'
 import { fleetFile } from '../../src/simulator/fleet/schema.js'
-import type { Switches } from '../../src/simulator/switches.js'
 import { APPROVERS, keyPairOf, signerOf } from './signers.js'
 
 type FileFamily = z.input<typeof fleetFile>['families'][number]

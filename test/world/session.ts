@@ -17,11 +17,11 @@ import {
   type WriteOptions,
 } from '../../src/hsm/api/hsm-client.js'
 import { locationOf, type Target } from '../../src/hsm/api/target.js'
+import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import { type HsmRequest, type ListedUser, SERVICE } from '../../src/simulator/hsm/protocol.js'
 import { requiredApprovals } from '../../src/simulator/hsm/quorum.js'
 import { handleRequest } from '../../src/simulator/hsm/requests.js'
 import { type HsmReply, refused, STATUS } from '../../src/simulator/hsm/status.js'
-import type { ListedKey } from '../../src/simulator/hsm/token-key.js'
 import type { Session } from '../../src/simulator/hsm/user.js'
 import { loginAnswer, mergeKeyListings, mergeUserListings, writeAnswer } from './answers.js'
 import type { Call, CallDetails } from './calls.js'

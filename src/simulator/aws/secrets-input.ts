@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { Switches } from '../switches.js'
+import type { Switches } from '../core/switches.js'
 import { type AwsCall, optionalField, validationError } from './call.js'
 import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
 

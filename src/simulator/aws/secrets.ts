@@ -1,5 +1,5 @@
+import type { Switches } from '../core/switches.js'
 import { deriveId } from '../fleet/ids.js'
-import type { Switches } from '../switches.js'
 import { type AwsCall, AwsError, partitionOf } from './call.js'
 import { invalidParameter, invalidRequest, notFound, SecretVersions } from './secret-versions.js'
 import { Timeline } from './timeline.js'

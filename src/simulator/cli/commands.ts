@@ -8,11 +8,11 @@ import {
   requestCheck,
   requestShell,
   requestState,
-} from '../control-client.js'
-import { SimulatorError, simulatorUsageError, suggestNames } from '../errors.js'
+} from '../control/client.js'
+import { SimulatorError, simulatorUsageError, suggestNames } from '../core/errors.js'
+import { packageRoot } from '../core/package-root.js'
 import { parseFaultUser } from '../faults/options.js'
 import { type Fleet, FleetError } from '../fleet/fleet.js'
-import { packageRoot } from '../package-root.js'
 import {
   BOOLEAN,
   formatTable,
@@ -30,7 +30,7 @@ export async function start(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { fleet: TEXT })
   const dir = resolve(requiredArgument(values.dir, 'dir'))
   const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
-  const { runSimulator } = await import('../run-simulator.js')
+  const { runSimulator } = await import('../server/run-simulator.js')
   const stopped = new Promise((stop) => {
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.once(signal, stop)
   })

@@ -1,5 +1,5 @@
-import { requestFault } from '../control-client.js'
-import { didYouMean, simulatorUsageError } from '../errors.js'
+import { requestFault } from '../control/client.js'
+import { didYouMean, simulatorUsageError } from '../core/errors.js'
 import {
   FAULTS,
   type FaultDefinition,

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { type ParseArgsConfig, parseArgs } from 'node:util'
-import { SimulatorError, simulatorUsageError } from '../errors.js'
+import { SimulatorError, simulatorUsageError } from '../core/errors.js'
 
 /** A flag with a value. */
 export const TEXT = { type: 'string' } as const

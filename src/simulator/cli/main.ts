@@ -1,4 +1,4 @@
-import { simulatorUsageError, suggestNames, toSimulatorError } from '../errors.js'
+import { simulatorUsageError, suggestNames, toSimulatorError } from '../core/errors.js'
 import { check, env, start, state } from './commands.js'
 import { fault } from './fault.js'
 import { FAULT_HELP, HELP } from './help.js'

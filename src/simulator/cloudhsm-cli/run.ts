@@ -1,15 +1,15 @@
 import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host } from '../utility/host.js'
 import { UtilityTerminal } from '../utility/terminal.js'
-import { isRole, type LoggedInUser } from './cluster-connection.js'
-import { parseCommand, splitWords, type Values } from './command-line.js'
 import { INTERACTIVE, INTERACTIVE_COMMANDS, SHELL_COMMANDS } from './commands/index.js'
-import { clustersFor, readSettings, type Settings } from './config.js'
-import { CommandFailed, fatal, PlainOutput } from './errors.js'
-import { LogNoise } from './log-noise.js'
-import { type CliCommand, SimulatedCli } from './program.js'
-import { Prompts } from './prompts.js'
-import { ASSUMED_CLI_TEXTS } from './texts.js'
+import { isRole, type LoggedInUser } from './runtime/cluster-connection.js'
+import { parseCommand, splitWords, type Values } from './runtime/command-line.js'
+import { clustersFor, readSettings, type Settings } from './runtime/config.js'
+import { CommandFailed, fatal, PlainOutput } from './runtime/errors.js'
+import { LogNoise } from './runtime/log-noise.js'
+import { type CliCommand, SimulatedCli } from './runtime/program.js'
+import { Prompts } from './runtime/prompts.js'
+import { ASSUMED_CLI_TEXTS } from './runtime/texts.js'
 
 /**
  * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's

@@ -3,9 +3,9 @@ import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host, type UtilitySettings } from '../utility/host.js'
 import { UtilityTerminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
-import { SimulatedCmu, syntaxOf } from './program.js'
-import { connectServers, readServers } from './servers.js'
-import { ASSUMED_CMU_TEXTS, prompt } from './texts.js'
+import { SimulatedCmu, syntaxOf } from './runtime/program.js'
+import { connectServers, readServers } from './runtime/servers.js'
+import { ASSUMED_CMU_TEXTS, prompt } from './runtime/texts.js'
 
 /**
  * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's

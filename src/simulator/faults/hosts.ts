@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { simulatorUsageError } from '../errors.js'
+import { simulatorUsageError } from '../core/errors.js'
 
 // AWS knows a named host by its access key, and an HSM by the address that it connects from.
 

@@ -1,4 +1,4 @@
-import { simulatorUsageError, suggestNames } from '../errors.js'
+import { simulatorUsageError, suggestNames } from '../core/errors.js'
 import { OPERATIONS, type Operation } from '../hsm/protocol.js'
 import type { UserName } from '../hsm/user.js'
 

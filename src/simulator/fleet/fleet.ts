@@ -1,6 +1,6 @@
+import type { Switches } from '../core/switches.js'
 import type { Operation } from '../hsm/protocol.js'
 import type { User } from '../hsm/user.js'
-import type { Switches } from '../switches.js'
 
 /** A fleet file with all defaults filled in and all IDs derived. */
 export interface Fleet {

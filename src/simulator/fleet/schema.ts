@@ -1,8 +1,8 @@
 import * as z from 'zod'
+import { milliseconds, SWITCHES } from '../core/switches.js'
+import { MAX_SHARED_USERS } from '../hsm/key.js'
 import { OPERATIONS } from '../hsm/protocol.js'
-import { MAX_SHARED_USERS } from '../hsm/token-key.js'
 import { USER_TYPES } from '../hsm/user.js'
-import { milliseconds, SWITCHES } from '../switches.js'
 
 const clusterId = pattern(
   /^cluster-[2-7a-zA-Z]{11,16}$/,
@@ -148,7 +148,7 @@ export const fleetFile = object({
     .default([]),
   /** Consecutive failed logins that lock a user. */
   lockoutLimit: z.int().min(1).max(1000).default(5),
-  /** See `switches.ts`. */
+  /** See `core/switches.ts`. */
   behaviour: object(SWITCHES).prefault({}),
 })
 

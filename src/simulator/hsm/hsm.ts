@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto'
-import type { Switches } from '../switches.js'
+import type { Switches } from '../core/switches.js'
+import type { ListedKey } from './key.js'
 import type { LoginRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
-import type { ListedKey } from './token-key.js'
 import { isSignedBy, Tokens } from './tokens.js'
 import {
   hasPassword,

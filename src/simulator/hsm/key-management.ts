@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SimulatedHsm } from './hsm.js'
+import { type ListedKey, MAX_SHARED_USERS } from './key.js'
 import type { KeyRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
-import { type ListedKey, MAX_SHARED_USERS } from './token-key.js'
 import { isAdmin, type Session } from './user.js'
 
 /** A shared user can use a key. Only its owner can share, unshare or delete it. */

@@ -1,4 +1,4 @@
-import type { ListedKey } from './token-key.js'
+import type { ListedKey } from './key.js'
 import type { User, UserName } from './user.js'
 
 // What the simulated utilities and HSMs send each other. The real protocol isn't documented.

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
-import { listen, stopListening } from '../network.js'
+import { listen, stopListening } from '../core/network.js'
 
 /** A listener on this port of a block's first address claims the block. */
 export const CONTROL_PORT = 2220

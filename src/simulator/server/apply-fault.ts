@@ -1,5 +1,5 @@
 import type { Secrets } from '../aws/secrets.js'
-import { SimulatorError, suggestNames } from '../errors.js'
+import { SimulatorError, suggestNames } from '../core/errors.js'
 import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from '../faults/catalog.js'
 import { addressOfHost, parseHost } from '../faults/hosts.js'
 import { numberOption, parseFaultUser } from '../faults/options.js'

@@ -1,4 +1,4 @@
-import { SimulatorError } from '../errors.js'
+import { SimulatorError } from '../core/errors.js'
 import type { FaultOf } from '../faults/catalog.js'
 import { type FaultOptions, numberOption, usersOption } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'

@@ -1,59 +1,17 @@
 import { timingSafeEqual } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
-import type { SnsMessage } from '../aws/sts-and-sns.js'
-import { type SimulatorError, toSimulatorError } from '../errors.js'
-import type { FaultRequest } from '../faults/catalog.js'
-import type { LoginCounts } from '../hsm/hsm.js'
-import type { Operation } from '../hsm/protocol.js'
-import type { User, UserName } from '../hsm/user.js'
-import { readJsonLines, sendJsonLine } from '../network.js'
+import type {
+  ControlReply,
+  ControlRequest,
+  FleetState,
+  PasswordCheck,
+} from '../control/protocol.js'
+import { toSimulatorError } from '../core/errors.js'
+import { readJsonLines, sendJsonLine } from '../core/network.js'
+import type { UserName } from '../hsm/user.js'
 import { applyFault } from './apply-fault.js'
 import type { Shells } from './shells.js'
 import type { Simulator } from './simulator.js'
-
-/** What a command of `lockstep-sim` asks of the running simulator. */
-export type ControlRequest =
-  | { readonly command: 'ping' }
-  | { readonly command: 'shell'; readonly host: string | null }
-  | { readonly command: 'state'; readonly counters: boolean }
-  | { readonly command: 'check'; readonly user: UserName; readonly password: string }
-  | { readonly command: 'fault'; readonly request: FaultRequest }
-
-/** The answer to a `ControlRequest`. */
-export type ControlReply =
-  | { readonly ok: true; readonly result: unknown }
-  | {
-      readonly ok: false
-      readonly error: Pick<SimulatorError, 'code' | 'message' | 'suggestions' | 'exitCode'>
-    }
-
-/** The JSON of `lockstep-sim state`. Without counters, it changes only if the HSMs do. */
-export interface FleetState {
-  readonly hsms: readonly {
-    readonly hsmId: string
-    readonly clusterId: string
-    readonly region: string
-    readonly eniIp: string
-    readonly users: readonly (Pick<User, 'id' | 'type' | 'name' | 'failures' | 'locked'> & {
-      sessions: number
-    })[]
-    /** By `TYPE:name`; only with counters. */
-    readonly logins?: Readonly<Record<string, LoginCounts>>
-    /** Only with counters. */
-    readonly operations?: Readonly<Partial<Record<Operation, number>>>
-  }[]
-  /** Omitted if nothing was published. */
-  readonly messages?: readonly SnsMessage[]
-}
-
-/** The JSON of `lockstep-sim check`. `match` is null if the HSM doesn't have the user. */
-export interface PasswordCheck {
-  readonly hsms: readonly {
-    readonly hsmId: string
-    readonly clusterId: string
-    readonly match: boolean | null
-  }[]
-}
 
 /** What the requests act on. */
 export interface Controlled {
@@ -62,7 +20,7 @@ export interface Controlled {
 }
 
 /**
- * Creates the server for `control-client.ts`. It answers only requests with the token.
+ * Creates the server for `control/client.ts`. It answers only requests with the token.
  * @param getControlled returns null until the simulator is ready
  */
 export function createControlServer(token: string, getControlled: () => Controlled | null): Server {

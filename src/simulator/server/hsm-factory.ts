@@ -1,10 +1,10 @@
 import { createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { SimulatorError } from '../errors.js'
+import { SimulatorError } from '../core/errors.js'
 import type { Fleet, FleetCluster, FleetHsm, FleetKey, FleetUser } from '../fleet/fleet.js'
 import { SimulatedHsm } from '../hsm/hsm.js'
-import { createKey, type ListedKey } from '../hsm/token-key.js'
+import { createKey, type ListedKey } from '../hsm/key.js'
 import { hashPassword, type PasswordHash, type User } from '../hsm/user.js'
 
 /**

@@ -8,8 +8,8 @@ import {
   usersOption,
 } from '../faults/options.js'
 import { deriveId } from '../fleet/ids.js'
+import { createKey } from '../hsm/key.js'
 import { KEY_USAGE, SERVICE } from '../hsm/protocol.js'
-import { createKey } from '../hsm/token-key.js'
 import { hashPassword, keyOf, type User } from '../hsm/user.js'
 import type { ConnectionFault } from './connection-faults.js'
 import type { HsmServer } from './hsm-server.js'

@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import type { ReportedHsm } from '../aws/cloudhsm.js'
+import { delay, listen, readJsonLines, sendJsonLine, stopListening } from '../core/network.js'
 import type { Outages } from '../faults/outages.js'
 import type { Fleet, FleetCluster, FleetHsm } from '../fleet/fleet.js'
 import type { SimulatedHsm } from '../hsm/hsm.js'
@@ -13,7 +14,6 @@ import {
 import { handleRequest } from '../hsm/requests.js'
 import { refused, STATUS } from '../hsm/status.js'
 import { keyOf, type Session } from '../hsm/user.js'
-import { delay, listen, readJsonLines, sendJsonLine, stopListening } from '../network.js'
 import { type ConnectionFault, ConnectionFaults } from './connection-faults.js'
 
 interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet, 'latencyMs'> {

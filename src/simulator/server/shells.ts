@@ -1,15 +1,9 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Shell } from '../control/protocol.js'
 import { accessKeyOfHost, addressOfHost, parseHost } from '../faults/hosts.js'
 import type { Simulator } from './simulator.js'
 import { type Wrappers, writeWrappers } from './wrappers.js'
-
-/** What points the shell of one host at the simulator. */
-export interface Shell {
-  readonly variables: Readonly<Record<string, string>>
-  /** The folder has the host's utilities, and belongs on the PATH. */
-  readonly folder: string
-}
 
 /**
  * The hosts that use a simulator. Each has utilities of its own, because lockstep passes them no

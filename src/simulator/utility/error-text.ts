@@ -1,4 +1,4 @@
-import type { Switches } from '../switches.js'
+import type { Switches } from '../core/switches.js'
 
 const NONSENSE = 'Twas brillig, and the slithy toves'
 

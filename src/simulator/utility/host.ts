@@ -2,7 +2,7 @@ import { openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Writable } from 'node:stream'
 import { ReadStream } from 'node:tty'
-import type { Switches } from '../switches.js'
+import type { Switches } from '../core/switches.js'
 
 /**
  * The process that a simulated utility runs in. Tests replace it to run utilities in their own

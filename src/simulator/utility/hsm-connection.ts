@@ -1,7 +1,7 @@
 import { connect, isIPv6, type Socket } from 'node:net'
+import { readJsonLines, sendJsonLine } from '../core/network.js'
 import type { Hello, HsmRequest } from '../hsm/protocol.js'
 import type { HsmReply } from '../hsm/status.js'
-import { readJsonLines, sendJsonLine } from '../network.js'
 import type { Host } from './host.js'
 
 /** What a native program prints for these errors. */

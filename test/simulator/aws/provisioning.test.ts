@@ -1,6 +1,6 @@
 import { CloudHSMV2 } from '@aws-sdk/client-cloudhsm-v2'
 import { expect, test } from '@jest/globals'
-import type { Switches } from '../../../src/simulator/switches.js'
+import type { Switches } from '../../../src/simulator/core/switches.js'
 import { simulate } from '../../harness/simulator.js'
 import { A, ADMIN, B, changeTo, runProgram } from '../support/cloudhsm-cli.js'
 

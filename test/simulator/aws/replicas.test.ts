@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import * as z from 'zod'
 import { Secrets } from '../../../src/simulator/aws/secrets.js'
-import { SWITCHES } from '../../../src/simulator/switches.js'
+import { SWITCHES } from '../../../src/simulator/core/switches.js'
 
 const account = '111122223333'
 let now = 0

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from '@jest/globals'
 import * as z from 'zod'
+import { SWITCHES } from '../../../src/simulator/core/switches.js'
 import { type HsmRules, SimulatedHsm } from '../../../src/simulator/hsm/hsm.js'
 import { requiredApprovals } from '../../../src/simulator/hsm/quorum.js'
 import { extract, insert, restore } from '../../../src/simulator/hsm/replication.js'
@@ -17,7 +18,6 @@ import {
   createUser,
   deleteUser,
 } from '../../../src/simulator/hsm/user-management.js'
-import { SWITCHES } from '../../../src/simulator/switches.js'
 
 const DEFAULTS: HsmRules = { ...z.object(SWITCHES).parse({}), lockoutLimit: 5 }
 const FAMILY_KEY = randomBytes(32)

@@ -1,10 +1,10 @@
 import { type HsmReply, type HsmStatus, OK, STATUS } from '../../hsm/status.js'
-import { ROLE_TYPES } from '../cluster-connection.js'
-import { CommandFailed } from '../errors.js'
-import type { CliCommand, SimulatedCli } from '../program.js'
-import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
-import { ASSUMED_CLI_TEXTS } from '../texts.js'
-import { submitApproval } from '../token-files.js'
+import { ROLE_TYPES } from '../runtime/cluster-connection.js'
+import { CommandFailed } from '../runtime/errors.js'
+import type { CliCommand, SimulatedCli } from '../runtime/program.js'
+import { checkAllSucceeded, failureFor, refusalsIn } from '../runtime/replies.js'
+import { ASSUMED_CLI_TEXTS } from '../runtime/texts.js'
+import { submitApproval } from '../runtime/token-files.js'
 import { APPROVAL, CLUSTER_ID, PASSWORD, ROLE, USERNAME, userOf, userResponse } from './options.js'
 
 /**

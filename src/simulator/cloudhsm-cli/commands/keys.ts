@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
+import type { ListedKey } from '../../hsm/key.js'
 import type { KeyRequest } from '../../hsm/protocol.js'
-import type { ListedKey } from '../../hsm/token-key.js'
-import type { ClusterConnection } from '../cluster-connection.js'
-import { listOf, type Option } from '../command-line.js'
-import type { Settings } from '../config.js'
-import { CommandFailed, fatal } from '../errors.js'
-import type { CliCommand } from '../program.js'
+import type { ClusterConnection } from '../runtime/cluster-connection.js'
+import { listOf, type Option } from '../runtime/command-line.js'
+import type { Settings } from '../runtime/config.js'
+import { CommandFailed, fatal } from '../runtime/errors.js'
+import type { CliCommand } from '../runtime/program.js'
 import {
   checkAllSucceeded,
   checkNotBusy,
@@ -14,8 +14,8 @@ import {
   LOST,
   refusalsIn,
   successesIn,
-} from '../replies.js'
-import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../texts.js'
+} from '../runtime/replies.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../runtime/texts.js'
 import {
   CLUSTER_ID,
   list,

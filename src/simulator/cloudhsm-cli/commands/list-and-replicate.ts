@@ -1,12 +1,18 @@
 import type { ListedUser } from '../../hsm/protocol.js'
 import { STATUS } from '../../hsm/status.js'
 import type { UserType } from '../../hsm/user.js'
-import type { ClusterConnection } from '../cluster-connection.js'
-import { type Settings, supports } from '../config.js'
-import { CommandFailed, fatal } from '../errors.js'
-import type { CliCommand } from '../program.js'
-import { checkNotBusy, commonRefusal, failureFor, refusalsIn, successesIn } from '../replies.js'
-import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../texts.js'
+import type { ClusterConnection } from '../runtime/cluster-connection.js'
+import { type Settings, supports } from '../runtime/config.js'
+import { CommandFailed, fatal } from '../runtime/errors.js'
+import type { CliCommand } from '../runtime/program.js'
+import {
+  checkNotBusy,
+  commonRefusal,
+  failureFor,
+  refusalsIn,
+  successesIn,
+} from '../runtime/replies.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../runtime/texts.js'
 import { CLUSTER_ID, ROLE, requiredOption, USERNAME, userOf } from './options.js'
 
 const LISTED_ROLES: Readonly<Record<UserType, string>> = {

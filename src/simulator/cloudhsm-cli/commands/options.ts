@@ -1,5 +1,5 @@
-import { ROLE_TYPES, type Role } from '../cluster-connection.js'
-import type { Option, Values } from '../command-line.js'
+import { ROLE_TYPES, type Role } from '../runtime/cluster-connection.js'
+import type { Option, Values } from '../runtime/command-line.js'
 
 /** Returns an option with a value. Its placeholder is its name in capitals. */
 export function optionalOption(name: string, about: string): Option {

@@ -1,8 +1,8 @@
 import { KEY_USAGE, SERVICE, type TokenListing } from '../../hsm/protocol.js'
-import type { CliCommand, SimulatedCli } from '../program.js'
-import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
-import { CLI_TEXTS } from '../texts.js'
-import { writeQuorumFile } from '../token-files.js'
+import type { CliCommand, SimulatedCli } from '../runtime/program.js'
+import { checkAllSucceeded, checkNotBusy, successesIn } from '../runtime/replies.js'
+import { CLI_TEXTS } from '../runtime/texts.js'
+import { writeQuorumFile } from '../runtime/token-files.js'
 import { CLUSTER_ID, requiredOption, TOKEN } from './options.js'
 
 /** The simulated values of `--service`, with the HSM's number and the name in a token file. */

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import type { Hello } from '../../hsm/protocol.js'
-import { CommandFailed, fatal } from '../errors.js'
-import type { CliCommand } from '../program.js'
-import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../texts.js'
-import { askMfaSignatures } from '../token-files.js'
+import { CommandFailed, fatal } from '../runtime/errors.js'
+import type { CliCommand } from '../runtime/program.js'
+import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../runtime/texts.js'
+import { askMfaSignatures } from '../runtime/token-files.js'
 import { CLUSTER_ID, PASSWORD, ROLE, TOKEN, USERNAME, userOf, userResponse } from './options.js'
 
 /** Logs in to every HSM of one cluster. */

@@ -1,8 +1,8 @@
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
-import type { CmuCommand, SimulatedCmu } from '../program.js'
-import { choose, confirm, readNewPassword } from '../prompts.js'
-import type { Server } from '../servers.js'
-import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../texts.js'
+import type { CmuCommand, SimulatedCmu } from '../runtime/program.js'
+import { choose, confirm, readNewPassword } from '../runtime/prompts.js'
+import type { Server } from '../runtime/servers.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../runtime/texts.js'
 
 const ABORT_MENU = [CMU_TEXTS.retryIgnoreAbort, 'RIA'] as const
 const ROLLBACK_MENU = [CMU_TEXTS.retryRollBackIgnore, 'RBI'] as const

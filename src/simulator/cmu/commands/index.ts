@@ -1,5 +1,5 @@
-import { type CmuCommand, syntaxOf } from '../program.js'
-import { ASSUMED_CMU_TEXTS } from '../texts.js'
+import { type CmuCommand, syntaxOf } from '../runtime/program.js'
+import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
 import {
   changePswdCommand,
   createUserCommand,

@@ -1,7 +1,7 @@
 import { type ListedUser, SERVICE } from '../../hsm/protocol.js'
-import { type CmuCommand, syntaxOf } from '../program.js'
-import type { Server } from '../servers.js'
-import { ASSUMED_CMU_TEXTS } from '../texts.js'
+import { type CmuCommand, syntaxOf } from '../runtime/program.js'
+import type { Server } from '../runtime/servers.js'
+import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
 
 // None of these commands needs a login.
 

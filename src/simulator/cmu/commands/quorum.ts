@@ -1,8 +1,8 @@
 import type { HsmRequest, TokenListing } from '../../hsm/protocol.js'
 import { type Host, readHostFile, writeHostFile } from '../../utility/host.js'
-import { type CmuCommand, syntaxOf } from '../program.js'
-import type { Server } from '../servers.js'
-import { ASSUMED_CMU_TEXTS } from '../texts.js'
+import { type CmuCommand, syntaxOf } from '../runtime/program.js'
+import type { Server } from '../runtime/servers.js'
+import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
 
 /** The name of service 2 is assumed. */
 const SERVICE_NAMES: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
-import type { CmuCommand } from '../program.js'
-import { askMfa, HIDDEN_PASSWORD } from '../prompts.js'
-import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../texts.js'
+import type { CmuCommand } from '../runtime/program.js'
+import { askMfa, HIDDEN_PASSWORD } from '../runtime/prompts.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../runtime/texts.js'
 
 /** Logs in to each server. Assumed: a refusal opens no menu, and the next server is tried. */
 export const loginHsmCommand: CmuCommand = {

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
-import type { HsmRequest } from '../hsm/protocol.js'
-import { type HsmReply, refused, STATUS } from '../hsm/status.js'
-import { errorText } from '../utility/error-text.js'
-import type { Host, UtilitySettings } from '../utility/host.js'
-import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
+import type { HsmRequest } from '../../hsm/protocol.js'
+import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
+import { errorText } from '../../utility/error-text.js'
+import type { Host, UtilitySettings } from '../../utility/host.js'
+import { type HsmAddress, HsmConnection } from '../../utility/hsm-connection.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from './texts.js'
 
 /** Assumed: the code that `syncUser` prints for a lost connection. */

@@ -1,4 +1,4 @@
-import type { Switches } from '../switches.js'
+import type { Switches } from '../../core/switches.js'
 
 // `server` is an ID with a label, for example `0(10.0.2.9)`. The reasons that an HSM gives are in
 // `hsm/status.ts`.

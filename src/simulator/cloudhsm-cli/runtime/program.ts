@@ -1,4 +1,4 @@
-import type { Host } from '../utility/host.js'
+import type { Host } from '../../utility/host.js'
 import { ClusterConnection, type LoggedInUser } from './cluster-connection.js'
 import type { Syntax, Values } from './command-line.js'
 import type { ConfiguredCluster, Settings } from './config.js'

@@ -1,7 +1,7 @@
-import type { HsmRefusal, HsmReply } from '../hsm/status.js'
-import { errorText } from '../utility/error-text.js'
-import type { Host, UtilitySettings } from '../utility/host.js'
-import type { UtilityTerminal } from '../utility/terminal.js'
+import type { HsmRefusal, HsmReply } from '../../hsm/status.js'
+import { errorText } from '../../utility/error-text.js'
+import type { Host, UtilitySettings } from '../../utility/host.js'
+import type { UtilityTerminal } from '../../utility/terminal.js'
 import type { Server } from './servers.js'
 import { ASSUMED_CMU_TEXTS } from './texts.js'
 

@@ -1,4 +1,4 @@
-import { type HsmReply, type HsmStatus, STATUS } from '../hsm/status.js'
+import { type HsmReply, type HsmStatus, STATUS } from '../../hsm/status.js'
 import { CommandFailed, fatal } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { CLIENT_PORT } from '../hsm/protocol.js'
-import type { Host, UtilitySettings } from '../utility/host.js'
-import type { HsmAddress } from '../utility/hsm-connection.js'
+import { CLIENT_PORT } from '../../hsm/protocol.js'
+import type { Host, UtilitySettings } from '../../utility/host.js'
+import type { HsmAddress } from '../../utility/hsm-connection.js'
 import { fatal } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 

@@ -2,27 +2,20 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { quote } from 'shlex'
-import { SimulatorError } from './errors.js'
-import type { FaultReport, FaultRequest } from './faults/catalog.js'
-import type { UserName } from './hsm/user.js'
-import { readJsonLines, sendJsonLine } from './network.js'
+import { SimulatorError } from '../core/errors.js'
+import { readJsonLines, sendJsonLine } from '../core/network.js'
+import type { FaultReport, FaultRequest } from '../faults/catalog.js'
+import type { UserName } from '../hsm/user.js'
 import type {
+  ControlFile,
   ControlReply,
   ControlRequest,
   FleetState,
   PasswordCheck,
-} from './server/control-server.js'
-import type { Shell } from './server/shells.js'
+  Shell,
+} from './protocol.js'
 
 // Every request throws `NOT_RUNNING` if no simulator runs in the folder.
-
-/** A running simulator writes this into its folder, so that the other commands can reach it. */
-export interface ControlFile {
-  readonly pid: number
-  readonly host: string
-  readonly port: number
-  readonly token: string
-}
 
 /** Returns the path of a simulator's `ControlFile`. */
 export function controlPath(dir: string): string {

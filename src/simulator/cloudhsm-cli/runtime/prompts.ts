@@ -1,5 +1,5 @@
-import type { Host, Tty } from '../utility/host.js'
-import { UtilityTerminal } from '../utility/terminal.js'
+import type { Host, Tty } from '../../utility/host.js'
+import { UtilityTerminal } from '../../utility/terminal.js'
 import type { Settings } from './config.js'
 import { CommandFailed } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { readHostFile, writeHostFile } from '../utility/host.js'
+import { readHostFile, writeHostFile } from '../../utility/host.js'
 import { type ClusterConnection, isRole, ROLE_TYPES } from './cluster-connection.js'
 import { CommandFailed } from './errors.js'
 import type { SimulatedCli } from './program.js'

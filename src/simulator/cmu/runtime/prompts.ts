@@ -1,4 +1,4 @@
-import { readHostFile, writeHostFile } from '../utility/host.js'
+import { readHostFile, writeHostFile } from '../../utility/host.js'
 import type { SimulatedCmu } from './program.js'
 import type { Server } from './servers.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS, caution } from './texts.js'
