@@ -7,16 +7,16 @@ import type { ReadStream } from 'node:tty'
 import type { IPty } from '@lydell/node-pty'
 import { runCloudHsmCli as cloudhsmCli } from '../../src/simulator/cloudhsm-cli/run.js'
 import { runCmu as managementUtility } from '../../src/simulator/cmu/run.js'
-import type { Host } from '../../src/simulator/utility/host.js'
+import type { UtilityProcess } from '../../src/simulator/utility/process.js'
 
 /** The part of a pseudo-terminal that lockstep and the tests use. */
 export type FakeTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 'kill'>
 
 type Environment = Readonly<Record<string, string | undefined>>
-type Utility = (host: Host) => Promise<void>
+type Utility = (host: UtilityProcess) => Promise<void>
 
 /** What a utility gets in place of a process of its own. */
-interface FakeProcess extends Pick<Host, 'cwd' | 'env' | 'stdout' | 'stderr'> {
+interface FakeProcess extends Pick<UtilityProcess, 'cwd' | 'env' | 'stdout' | 'stderr'> {
   readonly input: PassThrough
   readonly isTerminal: boolean
   onExit(exitCode: number): void
@@ -34,7 +34,11 @@ const running = new Map<number, () => void>()
 /** Makes lockstep start simulated utilities in this process, and returns a function that undoes this. */
 export function runUtilitiesInProcess(): () => void {
   const { spawn } = pty
-  pty.spawn = (shell: string, shellArgs: readonly string[], options: Pick<Host, 'cwd' | 'env'>) => {
+  pty.spawn = (
+    shell: string,
+    shellArgs: readonly string[],
+    options: Pick<UtilityProcess, 'cwd' | 'env'>,
+  ) => {
     // After -c come a script and the command that it runs.
     const [file = '', ...args] = shellArgs.slice(shellArgs.indexOf('-c') + 2)
     const utility = findUtility(file, args)

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseFault } from '../../src/simulator/cli/fault.js'
 import {
-  requestCheck,
   requestFault,
+  requestPasswordCheck,
   requestShell,
   requestState,
 } from '../../src/simulator/control/client.js'
@@ -15,7 +15,7 @@ import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
 import type { ListedKey } from '../../src/simulator/hsm/key.js'
 import type { Operation } from '../../src/simulator/hsm/protocol.js'
 import { ConnectionFaults } from '../../src/simulator/server/connection-faults.js'
-import { type Ready, runSimulator } from '../../src/simulator/server/run-simulator.js'
+import { type ReadyLine, runSimulator } from '../../src/simulator/server/run-simulator.js'
 import { projectPath } from './project.js'
 
 /** A simulator in this process. End it with `await using`, or with `stop`. */
@@ -23,7 +23,7 @@ export interface RunningFleet extends AsyncDisposable {
   /** The simulator's temporary folder, which `stop` removes. */
   readonly dir: string
   /** The ready line has the URL of the AWS endpoint and the paths of the utilities. */
-  readonly ready: Ready
+  readonly ready: ReadyLine
   /** These variables point lockstep and AWS's clients at the simulator. */
   readonly env: Readonly<Record<string, string>>
   /** Returns the variables of `lockstep-sim env --host NAME`. */
@@ -56,7 +56,7 @@ export async function simulate(fleet: object | string): Promise<RunningFleet> {
     env: running.ready.env,
     hostEnv: async (name) => (await requestShell(dir, name)).variables,
     state: ({ counters = false } = {}) => requestState(dir, counters),
-    check: (user, password) => requestCheck(dir, parseFaultUser(user), password),
+    check: (user, password) => requestPasswordCheck(dir, parseFaultUser(user), password),
     keys: () => running.simulator.servers.map(({ hsm }) => [...hsm.keys.values()]),
     fault: async (...words) => requestFault(dir, parseFault(words).request),
     snapshot: () => running.simulator.snapshot(),

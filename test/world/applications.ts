@@ -1,5 +1,5 @@
 import type { Credential } from '../../src/core/model/password.js'
-import { keyOf } from '../../src/simulator/hsm/user.js'
+import { userMapKey } from '../../src/simulator/hsm/user.js'
 import type { Hsms, PlacedHsm } from './hsms.js'
 
 /**
@@ -23,7 +23,7 @@ export class Applications {
     for (const { hsm, hsmId } of this.hsms.in(region)) {
       for (const { user, password } of credentials) {
         if (this.hsms.accept(user.name, password, hsmId))
-          hsm.conditions.applicationSessions.set(keyOf(user), 1)
+          hsm.conditions.applicationSessions.set(userMapKey(user), 1)
         else this.hsms.lock(user.name, hsmId)
       }
     }
@@ -41,8 +41,8 @@ export class Applications {
     for (const on of this.hsms.in(place)) {
       for (const { user, password } of credentials) {
         if (!this.hsms.accept(user.name, password, on.hsmId)) continue
-        this.#strays.push({ on, key: keyOf(user) })
-        on.hsm.conditions.applicationSessions.set(keyOf(user), 1)
+        this.#strays.push({ on, key: userMapKey(user) })
+        on.hsm.conditions.applicationSessions.set(userMapKey(user), 1)
       }
     }
   }
@@ -50,7 +50,7 @@ export class Applications {
   /** Ends the clients that no hook stops. The applications stay logged in. */
   stopStrays(): void {
     for (const { on, key } of this.#strays.splice(0)) {
-      const isShared = this.running.get(on.region)?.some(({ user }) => keyOf(user) === key)
+      const isShared = this.running.get(on.region)?.some(({ user }) => userMapKey(user) === key)
       if (!isShared) on.hsm.conditions.applicationSessions.delete(key)
     }
   }

@@ -48,7 +48,7 @@ export class Cloud {
    */
   read(region: string, name: string): string | null {
     const { versions } = this.secrets.get({ account: ACCOUNT, region }, name)
-    if (versions.holderOf(CURRENT) === undefined) return null
+    if (versions.versionWithLabel(CURRENT) === undefined) return null
     const { value } = versions.get(null, CURRENT)
     return 'SecretString' in value ? value.SecretString : null
   }

@@ -35,10 +35,10 @@ export interface AwsState extends CloudHsmState {
   readonly secrets: Secrets
   readonly messages: SnsMessage[]
   /** Finds a call of CloudHSM's API that changes the fleet. */
-  findProvisioning(action: string): Operation | undefined
+  findProvisioning(action: string): Handler | undefined
 }
 
-type Operation = (state: AwsState, call: AwsCall) => object | Promise<object>
+type Handler = (state: AwsState, call: AwsCall) => object | Promise<object>
 
 interface CredentialScope {
   readonly accessKeyId: string
@@ -118,7 +118,7 @@ function errorReply(error: unknown, request: IncomingMessage, requestId: string)
 
 interface JsonService {
   readonly signingName: string
-  find(action: string, state: AwsState): Operation | undefined
+  find(action: string, state: AwsState): Handler | undefined
 }
 
 /** By the prefix of `X-Amz-Target`. */
@@ -148,15 +148,15 @@ async function callJsonService(
     )
   if (fault) throwFault(fault, scope.region)
   const service = SERVICES[target]
-  const operation = service?.find(action, state)
-  if (request.method !== 'POST' || !service || !operation) {
+  const handler = service?.find(action, state)
+  if (request.method !== 'POST' || !service || !handler) {
     throw new AwsError(
       'UnknownOperationException',
       `Operation ${action || '(none)'} is unknown to this simulator`,
     )
   }
   const caller = authenticate(state, scope, service.signingName)
-  const text = JSON.stringify(await operation(state, { ...caller, input: parseInput(body) }))
+  const text = JSON.stringify(await handler(state, { ...caller, input: parseInput(body) }))
   return { status: 200, type: JSON_TYPE, text }
 }
 

@@ -9,11 +9,13 @@ const MAX_VERSIONS = 100
 const KEPT_SECONDS = 24 * 60 * 60
 
 /** A binary value is in base64. */
-export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
+export type SimulatedSecretValue =
+  | { readonly SecretString: string }
+  | { readonly SecretBinary: string }
 
 interface Version {
   readonly versionId: string
-  readonly value: Value
+  readonly value: SimulatedSecretValue
   /** Seconds since 1970. */
   readonly createdAt: number
 }
@@ -40,7 +42,7 @@ export class SecretVersions {
     return result
   }
 
-  holderOf(label: string): string | undefined {
+  versionWithLabel(label: string): string | undefined {
     return this.#labels.get(label)
   }
 
@@ -71,13 +73,13 @@ export class SecretVersions {
 
   /** If both the ID and the label are given, they must name the same version. */
   get(versionId: string | null, label: string | null): Version {
-    const labeled = this.#labels.get(label ?? CURRENT)
-    const version = this.#versions.get(versionId ?? labeled ?? '')
+    const labeledId = this.#labels.get(label ?? CURRENT)
+    const version = this.#versions.get(versionId ?? labeledId ?? '')
     const wanted =
       versionId === null ? `staging label: ${label ?? CURRENT}` : `VersionId: ${versionId}`
-    if (!version) throw notFound(`secret value for ${wanted}`)
-    if (label !== null && labeled !== version.versionId)
-      throw invalidRequest(`${wanted} doesn't have ${label}.`)
+    if (!version) throw secretNotFoundError(`secret value for ${wanted}`)
+    if (label !== null && labeledId !== version.versionId)
+      throw invalidRequestError(`${wanted} doesn't have ${label}.`)
     return version
   }
 
@@ -87,35 +89,36 @@ export class SecretVersions {
    * Source: AWS Secrets Manager API, `UpdateSecretVersionStage`.
    */
   move(label: string, from: string | null, to: string | null): void {
-    const labeled = this.#labels.get(label)
+    const labeledId = this.#labels.get(label)
     for (const id of [from, to])
-      if (id !== null && !this.#versions.has(id)) throw notFound(`version ${id}.`)
-    if (from !== null && from !== labeled) {
+      if (id !== null && !this.#versions.has(id)) throw secretNotFoundError(`version ${id}.`)
+    if (from !== null && from !== labeledId) {
       const message = `Staging label ${label} is not attached to version ${from}, which RemoveFromVersionId names.`
-      throw invalidParameter(message)
+      throw invalidParameterError(message)
     }
     if (to === null) {
       if (from === null)
-        throw invalidParameter('Neither RemoveFromVersionId nor MoveToVersionId is given.')
+        throw invalidParameterError('Neither RemoveFromVersionId nor MoveToVersionId is given.')
       if (label === CURRENT) {
-        throw invalidParameter(
+        throw invalidParameterError(
           `Staging label ${CURRENT} can be moved to another version, not removed.`,
         )
       }
       this.#labels.delete(label)
       return
     }
-    if (labeled && labeled !== to && from === null) {
-      const message = `RemoveFromVersionId can't be empty: staging label ${label} is attached to version ${labeled}.`
-      throw invalidParameter(message)
+    if (labeledId && labeledId !== to && from === null) {
+      const message = `RemoveFromVersionId can't be empty: staging label ${label} is attached to version ${labeledId}.`
+      throw invalidParameterError(message)
     }
     this.#attach([label], to)
   }
 
   #attach(labels: readonly string[], versionId: string): void {
     for (const label of labels) {
-      const before = this.#labels.get(label)
-      if (label === CURRENT && before && before !== versionId) this.#labels.set(PREVIOUS, before)
+      const previousId = this.#labels.get(label)
+      if (label === CURRENT && previousId && previousId !== versionId)
+        this.#labels.set(PREVIOUS, previousId)
       this.#labels.set(label, versionId)
     }
   }
@@ -134,17 +137,17 @@ export class SecretVersions {
 }
 
 /** Returns Secrets Manager's error for a wrong field. */
-export function invalidParameter(message: string): AwsError {
+export function invalidParameterError(message: string): AwsError {
   return new AwsError('InvalidParameterException', message)
 }
 
 /** Returns Secrets Manager's error for a call that doesn't fit the secret's state. */
-export function invalidRequest(message: string): AwsError {
+export function invalidRequestError(message: string): AwsError {
   return new AwsError('InvalidRequestException', message)
 }
 
 /** Returns Secrets Manager's error for a missing secret or version. */
-export function notFound(what: string): AwsError {
+export function secretNotFoundError(what: string): AwsError {
   return new AwsError(
     'ResourceNotFoundException',
     `Secrets Manager can't find the specified ${what}`,

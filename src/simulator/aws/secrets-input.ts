@@ -1,7 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import type { Switches } from '../core/switches.js'
 import { type AwsCall, optionalField, validationError } from './call.js'
-import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
+import {
+  CURRENT,
+  invalidParameterError,
+  invalidRequestError,
+  type SimulatedSecretValue,
+} from './secret-versions.js'
 
 // The fields of a call to Secrets Manager. Source of the limits: its API reference.
 
@@ -9,13 +14,13 @@ const MAX_VALUE_LENGTH = 65_536
 const MAX_LABELS = 20
 
 /** Returns the text or binary value of a call, or null if it has neither. */
-export function valueIn(call: AwsCall): Value | null {
+export function optionalSecretValue(call: AwsCall): SimulatedSecretValue | null {
   const [SecretString, SecretBinary] = [
     optionalField(call, 'SecretString'),
     optionalField(call, 'SecretBinary'),
   ]
   if (SecretBinary !== null && SecretString !== null)
-    throw invalidParameter('A version is text or binary, not both.')
+    throw invalidParameterError('A version is text or binary, not both.')
   if (SecretBinary !== null) return { SecretBinary }
   if (SecretString === null) return null
   if (SecretString.length <= MAX_VALUE_LENGTH) return { SecretString }
@@ -26,11 +31,11 @@ export function valueIn(call: AwsCall): Value | null {
  * Returns the value of `PutSecretValue`. Source of the error: moto, and what Terraform's users
  * report of AWS.
  */
-export function valueToPut(call: AwsCall, { putWithoutValue }: Switches): Value {
-  const value = valueIn(call)
+export function valueToPut(call: AwsCall, { putWithoutValue }: Switches): SimulatedSecretValue {
+  const value = optionalSecretValue(call)
   if (value !== null) return value
   if (putWithoutValue === 'accept') return { SecretString: '' }
-  throw invalidRequest('You must provide either SecretString or SecretBinary.')
+  throw invalidRequestError('You must provide either SecretString or SecretBinary.')
 }
 
 /** Returns the labels for a new version, by default AWSCURRENT. */
@@ -56,6 +61,6 @@ export function regionsToRemove({ input }: AwsCall): readonly string[] {
 /** Returns the Regions that are to get a replica. */
 export function regionsToAdd({ input }: AwsCall): readonly string[] {
   if (input['ForceOverwriteReplicaSecret'])
-    throw invalidParameter("This simulator doesn't overwrite a secret with a replica.")
+    throw invalidParameterError("This simulator doesn't overwrite a secret with a replica.")
   return [input['AddReplicaRegions'] ?? []].flat().map((replica) => String(Object(replica).Region))
 }

@@ -1,12 +1,17 @@
 import { type AwsCall, AwsError, optionalField, requiredField, validationError } from './call.js'
 import type { AwsFaults } from './faults.js'
-import { CURRENT, invalidParameter, invalidRequest, type Value } from './secret-versions.js'
+import {
+  CURRENT,
+  invalidParameterError,
+  invalidRequestError,
+  type SimulatedSecretValue,
+} from './secret-versions.js'
 import type { Secrets, StoredSecret } from './secrets.js'
 import {
+  optionalSecretValue,
   regionsToAdd,
   regionsToRemove,
   requestToken,
-  valueIn,
   valueToPut,
   versionStages,
 } from './secrets-input.js'
@@ -18,29 +23,30 @@ interface State {
   readonly awsFaults: AwsFaults
 }
 
-type Operation = (state: State, call: AwsCall) => object
+type Handler = (state: State, call: AwsCall) => object
 
 const DAY_SECONDS = 24 * 60 * 60
 
 /** The calls of Secrets Manager, by their names in the API. The error texts are our own. */
-export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
+export const SECRETS_MANAGER: Readonly<Record<string, Handler>> = {
   CreateSecret: (state, call) => {
     const name = optionalField(call, 'Name') ?? ''
     if (!/^[\w/+=.@-]{1,512}$/.test(name))
       throw validationError('name', 'letters, digits and /_+=.@-')
-    const value = valueIn(call)
+    const value = optionalSecretValue(call)
     const regions = regionsToAdd(call)
     const secret = state.secrets.create(call, name)
-    const created = update(state, call, secret, value)
+    const created = updateSecret(state, call, secret, value)
     state.secrets.replicate(secret, regions)
     return { ...created, ReplicationStatus: replicationOf(secret) }
   },
 
-  UpdateSecret: (state, call) => update(state, call, writable(state, call), valueIn(call)),
+  UpdateSecret: (state, call) =>
+    updateSecret(state, call, getWritableSecret(state, call), optionalSecretValue(call)),
 
   DescribeSecret: (state, call) => {
-    const secret = named(state, call)
-    const { labelsByVersion } = state.secrets.visible(secret)
+    const secret = getSecret(state, call)
+    const { labelsByVersion } = state.secrets.visibleVersions(secret)
     const VersionIdsToStages = Object.keys(labelsByVersion).length > 0 ? labelsByVersion : undefined
     return { ...detailsOf(secret), VersionIdsToStages, ReplicationStatus: replicationOf(secret) }
   },
@@ -50,8 +56,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   }),
 
   ListSecretVersionIds: (state, call) => {
-    const secret = named(state, call)
-    const { all, labelsByVersion } = state.secrets.visible(secret)
+    const secret = getSecret(state, call)
+    const { all, labelsByVersion } = state.secrets.visibleVersions(secret)
     const Versions = all
       .filter(({ versionId }) => call.input['IncludeDeprecated'] || labelsByVersion[versionId])
       .map(({ versionId: id, createdAt }) => ({
@@ -63,8 +69,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   },
 
   GetSecretValue: (state, call) => {
-    const secret = readable(state, call)
-    const versions = state.secrets.visible(secret)
+    const secret = getReadableSecret(state, call)
+    const versions = state.secrets.visibleVersions(secret)
     const { value, versionId, createdAt } = versions.get(
       optionalField(call, 'VersionId'),
       optionalField(call, 'VersionStage'),
@@ -73,22 +79,22 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   },
 
   PutSecretValue: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     if (secret.deniesPuts)
       throw new AwsError('AccessDeniedException', 'A resource-based policy denies this call.')
     const value = valueToPut(call, state.secrets.switches)
-    return versionOf(secret, put(state, call, secret, value, versionStages(call)))
+    return versionOf(secret, putVersion(state, call, secret, value, versionStages(call)))
   },
 
   /** Of a policy, only a statement that denies `PutSecretValue` counts, and it does for everyone. */
   PutResourcePolicy: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     secret.deniesPuts = /"Deny".*:PutSecretValue"/s.test(requiredField(call, 'ResourcePolicy'))
     return namesOf(secret)
   },
 
   UpdateSecretVersionStage: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     const [from, to] = [
       optionalField(call, 'RemoveFromVersionId'),
       optionalField(call, 'MoveToVersionId'),
@@ -99,13 +105,13 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   },
 
   DeleteSecret: (state, call) => {
-    const secret = primary(named(state, call))
+    const secret = requirePrimary(getSecret(state, call))
     if (secret.replicas.size > 0)
-      throw invalidParameter("You can't delete a secret that still has replicas.")
+      throw invalidParameterError("You can't delete a secret that still has replicas.")
     const { ForceDeleteWithoutRecovery: atOnce, RecoveryWindowInDays: days = 30 } = call.input
     if (Number(days) < 7 || Number(days) > 30)
-      throw invalidParameter('RecoveryWindowInDays must be from 7 to 30.')
-    secret.deletedAt = now(state)
+      throw invalidParameterError('RecoveryWindowInDays must be from 7 to 30.')
+    secret.deletedAt = nowInSeconds(state)
     if (atOnce) state.secrets.remove(secret)
     return {
       ...namesOf(secret),
@@ -114,87 +120,92 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   },
 
   RestoreSecret: (state, call) => {
-    const secret = named(state, call)
+    const secret = getSecret(state, call)
     secret.deletedAt = undefined
     return namesOf(secret)
   },
 
   /** The call only turns rotation on. No function runs. */
   RotateSecret: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     secret.rotationEnabled = true
     return namesOf(secret)
   },
 
   CancelRotateSecret: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     secret.rotationEnabled = false
     return namesOf(secret)
   },
 
   ReplicateSecretToRegions: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     state.secrets.replicate(secret, regionsToAdd(call))
     return { ARN: secret.arn, ReplicationStatus: replicationOf(secret) }
   },
 
   RemoveRegionsFromReplication: (state, call) => {
-    const secret = writable(state, call)
+    const secret = getWritableSecret(state, call)
     state.secrets.removeRegions(secret, regionsToRemove(call))
     return { ARN: secret.arn, ReplicationStatus: replicationOf(secret) }
   },
 
   StopReplicationToReplica: (state, call) => {
-    const secret = named(state, call)
+    const secret = getSecret(state, call)
     state.secrets.promote(secret)
     return { ARN: secret.arn }
   },
 }
 
-function now({ awsFaults }: State): number {
+function nowInSeconds({ awsFaults }: State): number {
   return awsFaults.now() / 1000
 }
 
-function named({ secrets }: State, call: AwsCall): StoredSecret {
+function getSecret({ secrets }: State, call: AwsCall): StoredSecret {
   return secrets.get(call, requiredField(call, 'SecretId'))
 }
 
-function readable(state: State, call: AwsCall): StoredSecret {
-  const secret = named(state, call)
+function getReadableSecret(state: State, call: AwsCall): StoredSecret {
+  const secret = getSecret(state, call)
   if (secret.deletedAt === undefined) return secret
-  throw invalidRequest(
+  throw invalidRequestError(
     "You can't perform this operation on the secret because it was marked for deletion.",
   )
 }
 
-function primary(secret: StoredSecret): StoredSecret {
+function requirePrimary(secret: StoredSecret): StoredSecret {
   if (secret.primary === null) return secret
-  throw invalidParameter('Operation not permitted on a replica secret.')
+  throw invalidParameterError('Operation not permitted on a replica secret.')
 }
 
-function writable(state: State, call: AwsCall): StoredSecret {
-  return primary(readable(state, call))
+function getWritableSecret(state: State, call: AwsCall): StoredSecret {
+  return requirePrimary(getReadableSecret(state, call))
 }
 
 /** Returns the ID of the version. */
-function put(
+function putVersion(
   state: State,
   call: AwsCall,
   secret: StoredSecret,
-  value: Value,
+  value: SimulatedSecretValue,
   labels: readonly string[],
 ): string {
   const versionId = requestToken(call)
-  const version = { versionId, value, createdAt: now(state) }
+  const version = { versionId, value, createdAt: nowInSeconds(state) }
   const overwrites = state.secrets.switches.repeatedToken === 'overwrite'
   state.secrets.write(secret, (versions) => versions.put(version, labels, overwrites))
   return versionId
 }
 
-function update(state: State, call: AwsCall, secret: StoredSecret, value: Value | null) {
+function updateSecret(
+  state: State,
+  call: AwsCall,
+  secret: StoredSecret,
+  value: SimulatedSecretValue | null,
+) {
   return {
     ...namesOf(secret),
-    VersionId: value === null ? undefined : put(state, call, secret, value, [CURRENT]),
+    VersionId: value === null ? undefined : putVersion(state, call, secret, value, [CURRENT]),
   }
 }
 

@@ -1,7 +1,12 @@
 import type { Switches } from '../core/switches.js'
 import { deriveId } from '../fleet/ids.js'
 import { type AwsCall, AwsError, partitionOf } from './call.js'
-import { invalidParameter, invalidRequest, notFound, SecretVersions } from './secret-versions.js'
+import {
+  invalidParameterError,
+  invalidRequestError,
+  SecretVersions,
+  secretNotFoundError,
+} from './secret-versions.js'
 import { Timeline } from './timeline.js'
 
 type Owner = Pick<AwsCall, 'account' | 'region'>
@@ -72,7 +77,7 @@ export class Secrets {
   ): StoredSecret {
     const existing = this.#find({ account, region }, name)
     if (existing?.deletedAt)
-      throw invalidRequest(`The secret ${name} is already scheduled for deletion.`)
+      throw invalidRequestError(`The secret ${name} is already scheduled for deletion.`)
     if (existing) {
       throw new AwsError(
         'ResourceExistsException',
@@ -99,13 +104,13 @@ export class Secrets {
   /** @param id a name, an ARN, or an ARN without its random suffix */
   get(owner: Owner, id: string): StoredSecret {
     const secret = this.#find(owner, id)
-    if (!secret) throw notFound('secret.')
-    this.#deliver(secret.primary ?? secret)
+    if (!secret) throw secretNotFoundError('secret.')
+    this.#syncReplicas(secret.primary ?? secret)
     return secret
   }
 
   /** The versions that a read returns, which may be outdated. */
-  visible(secret: StoredSecret): SecretVersions {
+  visibleVersions(secret: StoredSecret): SecretVersions {
     return this.#stillVisible(secret)[0]?.versions ?? secret.versions
   }
 
@@ -114,7 +119,7 @@ export class Secrets {
     const versions = secret.versions.copy()
     change(versions)
     this.#replace(secret, versions)
-    this.#deliver(secret)
+    this.#syncReplicas(secret)
   }
 
   remove(secret: StoredSecret): void {
@@ -125,14 +130,16 @@ export class Secrets {
   replicate(primary: StoredSecret, regions: readonly string[]): void {
     for (const region of regions) {
       if (region === primary.region)
-        throw invalidParameter("A replica can't be in the Region of its primary.")
+        throw invalidParameterError("A replica can't be in the Region of its primary.")
       if (primary.replicas.has(region))
-        throw invalidParameter(`The secret is already replicated to ${region}.`)
+        throw invalidParameterError(`The secret is already replicated to ${region}.`)
     }
     for (const region of regions) {
       const replica: Replica = { secret: null, status: 'InProgress' }
       primary.replicas.set(region, replica)
-      this.#whileListed(primary, region, 0, () => this.#createReplica(primary, region, replica))
+      this.#scheduleForReplica(primary, region, 0, () =>
+        this.#createReplica(primary, region, replica),
+      )
     }
   }
 
@@ -143,7 +150,7 @@ export class Secrets {
   removeRegions(primary: StoredSecret, regions: readonly string[]): void {
     const unlisted = regions.find((region) => !primary.replicas.has(region))
     if (unlisted !== undefined)
-      throw invalidParameter(`The secret isn't replicated to ${unlisted}.`)
+      throw invalidParameterError(`The secret isn't replicated to ${unlisted}.`)
     for (const region of regions) {
       const copy = primary.replicas.get(region)?.secret
       primary.replicas.delete(region)
@@ -155,20 +162,22 @@ export class Secrets {
   promote(secret: StoredSecret): void {
     const { primary, region } = secret
     if (primary === null)
-      throw invalidParameter("Only a replica can be promoted, in the replica's Region.")
+      throw invalidParameterError("Only a replica can be promoted, in the replica's Region.")
     secret.primary = null
     const replica = primary.replicas.get(region)
     if (replica?.secret !== secret) return
     // Assumed: a primary that is lost during the promotion lists the replica for good.
     if (this.#timeline.isAnyLost([primary.region])) return
     const { promotedListedMs } = this.switches
-    this.#whileListed(primary, region, promotedListedMs, () => primary.replicas.delete(region))
+    this.#scheduleForReplica(primary, region, promotedListedMs, () =>
+      primary.replicas.delete(region),
+    )
   }
 
   /** Nothing is replicated from or to a lost Region. It catches up when it's back. */
   setLost(region: string, isLost: boolean): void {
     this.#timeline.advance()
-    for (const secret of this.#all) this.#deliver(secret)
+    for (const secret of this.#all) this.#syncReplicas(secret)
     this.#timeline.setLost(region, isLost)
   }
 
@@ -184,7 +193,7 @@ export class Secrets {
    */
   setReplicaStatus(region: string | null, status: 'InSync' | 'Failed'): number {
     this.#timeline.advance()
-    for (const secret of this.#all) this.#deliver(secret)
+    for (const secret of this.#all) this.#syncReplicas(secret)
     const replicas = this.#all
       .flatMap((secret) => [...secret.replicas.values()])
       .filter(({ secret }) => secret !== null && (region ?? secret.region) === secret.region)
@@ -201,11 +210,11 @@ export class Secrets {
     }
     replica.secret = this.create(owner, primary.name, primary)
     replica.status = 'InSync'
-    this.#deliver(primary)
+    this.#syncReplicas(primary)
   }
 
   /** Runs a step later, unless the Region is removed from the primary's list first. */
-  #whileListed(primary: StoredSecret, region: string, ms: number, step: () => void): void {
+  #scheduleForReplica(primary: StoredSecret, region: string, ms: number, step: () => void): void {
     const replica = primary.replicas.get(region)
     this.#timeline.after(ms, [primary.region, region], () => {
       if (primary.replicas.get(region) === replica) step()
@@ -213,7 +222,7 @@ export class Secrets {
   }
 
   /** Brings a primary's replicas up to date, unless they have failed, been promoted or are cut off. */
-  #deliver(primary: StoredSecret): void {
+  #syncReplicas(primary: StoredSecret): void {
     for (const [region, { secret, status }] of primary.replicas) {
       if (secret?.primary !== primary || status !== 'InSync') continue
       if (this.#timeline.isAnyLost([primary.region, region])) continue

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { quote } from 'shlex'
 import {
   isRunning,
-  notRunning,
-  requestCheck,
+  notRunningError,
+  requestPasswordCheck,
   requestShell,
   requestState,
 } from '../control/client.js'
@@ -19,16 +19,16 @@ import {
   parseFlags,
   print,
   readPasswordOption,
-  requiredArgument,
+  requireFlagValue,
   TEXT,
 } from './io.js'
 
 // Each command returns its exit code.
 
 /** Runs a fleet until SIGTERM, SIGINT or SIGHUP. */
-export async function start(args: readonly string[]): Promise<number> {
+export async function runStartCommand(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { fleet: TEXT })
-  const dir = resolve(requiredArgument(values.dir, 'dir'))
+  const dir = resolve(requireFlagValue(values.dir, 'dir'))
   const fleet = await loadFleet(findFleet(values.fleet ?? 'two-regions'))
   const { runSimulator } = await import('../server/run-simulator.js')
   const stopped = new Promise((stop) => {
@@ -85,9 +85,9 @@ const fish: typeof posix = {
 const SHELLS = new Map(Object.entries({ sh: posix, bash: posix, zsh: posix, fish }))
 
 /** Prints the shell commands that point lockstep and AWS's clients at a running simulator. */
-export async function env(args: readonly string[]): Promise<number> {
+export async function runEnvCommand(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { host: TEXT, shell: TEXT, wait: BOOLEAN })
-  const dir = resolve(requiredArgument(values.dir, 'dir'))
+  const dir = resolve(requireFlagValue(values.dir, 'dir'))
   const shellName = values.shell ?? 'sh'
   const shell = SHELLS.get(shellName)
   if (!shell)
@@ -97,7 +97,7 @@ export async function env(args: readonly string[]): Promise<number> {
     )
   const deadline = Date.now() + WAIT_TIMEOUT_MS
   while (!(await isRunning(dir))) {
-    if (!values.wait || Date.now() >= deadline) throw notRunning(dir)
+    if (!values.wait || Date.now() >= deadline) throw notRunningError(dir)
     await sleep(100)
   }
   const { variables, folder } = await requestShell(dir, values.host ?? null)
@@ -111,9 +111,9 @@ export async function env(args: readonly string[]): Promise<number> {
 }
 
 /** Prints the users of every HSM, and the messages that SNS has received. */
-export async function state(args: readonly string[]): Promise<number> {
+export async function runStateCommand(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { counters: BOOLEAN })
-  const result = await requestState(requiredArgument(values.dir, 'dir'), values.counters)
+  const result = await requestState(requireFlagValue(values.dir, 'dir'), values.counters)
   if (values.json) {
     await print(JSON.stringify(result))
     return 0
@@ -135,14 +135,14 @@ export async function state(args: readonly string[]): Promise<number> {
 }
 
 /** Prints which HSMs have a password. It doesn't log in, so it can't lock the user. */
-export async function check(args: readonly string[]): Promise<number> {
+export async function runCheckCommand(args: readonly string[]): Promise<number> {
   const { values } = parseFlags(args, { user: TEXT, password: TEXT })
-  const dir = requiredArgument(values.dir, 'dir')
-  const user = parseFaultUser(requiredArgument(values.user, 'user'))
-  const { hsms } = await requestCheck(
+  const dir = requireFlagValue(values.dir, 'dir')
+  const user = parseFaultUser(requireFlagValue(values.user, 'user'))
+  const { hsms } = await requestPasswordCheck(
     dir,
     user,
-    readPasswordOption(requiredArgument(values.password, 'password')),
+    readPasswordOption(requireFlagValue(values.password, 'password')),
   )
   const rows = hsms.map(({ clusterId, hsmId, match }) => [clusterId, hsmId, formatMatch(match)])
   await print(

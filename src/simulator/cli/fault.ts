@@ -8,7 +8,7 @@ import {
   isFaultName,
 } from '../faults/catalog.js'
 import { FAULT_FLAGS, type FaultFlag, type FaultOptions } from '../faults/options.js'
-import { BOOLEAN, parseFlags, print, readPasswordOption, requiredArgument } from './io.js'
+import { BOOLEAN, parseFlags, print, readPasswordOption, requireFlagValue } from './io.js'
 
 const LIST = { type: 'string', multiple: true } as const
 const SCOPE_FLAGS = {
@@ -22,9 +22,9 @@ const SCOPE_FLAGS = {
 const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 
 /** Turns a fault on or off in a running simulator, and returns the exit code. */
-export async function fault(args: readonly string[]): Promise<number> {
+export async function runFaultCommand(args: readonly string[]): Promise<number> {
   const { dir, json, request } = parseFault(args)
-  const report = await requestFault(requiredArgument(dir, 'dir'), request)
+  const report = await requestFault(requireFlagValue(dir, 'dir'), request)
   await print(
     json
       ? JSON.stringify(report)
@@ -67,12 +67,12 @@ function checkScope(
   off: boolean,
 ): void {
   const { scope, target }: FaultDefinition = FAULTS[kind]
-  const given = Object.keys(values).filter((flag) => values[flag]?.length)
+  const presentFlags = Object.keys(values).filter((flag) => values[flag]?.length)
   const allowed = scope === 'global' ? [] : SCOPE_FLAGS[target]
-  const unsupported = given.find((flag) => !allowed.includes(flag))
+  const unsupported = presentFlags.find((flag) => !allowed.includes(flag))
   if (unsupported)
     throw simulatorUsageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
-  if (scope === 'required' && !off && given.length === 0) {
+  if (scope === 'required' && !off && presentFlags.length === 0) {
     throw simulatorUsageError(
       `fault ${kind} needs ${allowed.map((flag) => `--${flag}`).join(' or ')}`,
       SEE_HELP,

@@ -34,7 +34,7 @@ export function parseFlags<T extends NonNullable<ParseArgsConfig['options']>>(
 }
 
 /** Returns a flag's value, or throws a usage error. */
-export function requiredArgument(value: string | undefined, flag: string): string {
+export function requireFlagValue(value: string | undefined, flag: string): string {
   if (!value) throw simulatorUsageError(`missing flag --${flag}`, SEE_HELP)
   return value
 }

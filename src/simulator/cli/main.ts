@@ -1,10 +1,18 @@
 import { simulatorUsageError, suggestNames, toSimulatorError } from '../core/errors.js'
-import { check, env, start, state } from './commands.js'
-import { fault } from './fault.js'
+import { runCheckCommand, runEnvCommand, runStartCommand, runStateCommand } from './commands.js'
+import { runFaultCommand } from './fault.js'
 import { FAULT_HELP, HELP } from './help.js'
 import { print } from './io.js'
 
-const COMMANDS = new Map(Object.entries({ start, env, state, check, fault }))
+const COMMANDS = new Map(
+  Object.entries({
+    start: runStartCommand,
+    env: runEnvCommand,
+    state: runStateCommand,
+    check: runCheckCommand,
+    fault: runFaultCommand,
+  }),
+)
 
 /**
  * The program `lockstep-sim`.

@@ -1,4 +1,4 @@
-import { runAsProcess } from '../utility/host.js'
+import { runAsProcess } from '../utility/process.js'
 import { runCloudHsmCli } from './run.js'
 
 await runAsProcess(runCloudHsmCli)

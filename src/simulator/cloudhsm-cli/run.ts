@@ -1,11 +1,15 @@
 import { errorText } from '../utility/error-text.js'
-import { flushAndExit, type Host } from '../utility/host.js'
+import { flushAndExit, type UtilityProcess } from '../utility/process.js'
 import { UtilityTerminal } from '../utility/terminal.js'
 import { INTERACTIVE, INTERACTIVE_COMMANDS, SHELL_COMMANDS } from './commands/index.js'
-import { isRole, type LoggedInUser } from './runtime/cluster-connection.js'
-import { parseCommand, splitWords, type Values } from './runtime/command-line.js'
-import { clustersFor, readSettings, type Settings } from './runtime/config.js'
-import { CommandFailed, fatal, PlainOutput } from './runtime/errors.js'
+import { type CliCredentials, isRole } from './runtime/cluster-connection.js'
+import { type OptionValues, parseCommand, splitWords } from './runtime/command-line.js'
+import {
+  readConfiguredClusters,
+  readSettings,
+  type SimulatedCliSettings,
+} from './runtime/config.js'
+import { CommandFailedError, fatalError, PlainOutput } from './runtime/errors.js'
 import { LogNoise } from './runtime/log-noise.js'
 import { type CliCommand, SimulatedCli } from './runtime/program.js'
 import { Prompts } from './runtime/prompts.js'
@@ -16,24 +20,24 @@ import { ASSUMED_CLI_TEXTS } from './runtime/texts.js'
  * arguments. It loads neither zod nor the YAML parser, so that it starts quickly.
  */
 export async function runCloudHsmCli(
-  host: Host,
+  proc: UtilityProcess,
   [settingsPath = '', ...args]: readonly string[],
 ): Promise<void> {
-  const settings = readSettings(settingsPath, host)
+  const settings = readSettings(settingsPath, proc)
   try {
     const { command, values } = parseCommand(args, SHELL_COMMANDS, settings)
     const mode = command === INTERACTIVE ? runInteractive : runSingleCommand
-    flushAndExit(host, await mode(host, settings, values, command))
+    flushAndExit(proc, await mode(proc, settings, values, command))
   } catch (error) {
     if (!(error instanceof PlainOutput)) throw error
-    if (error.exitCode === 0) host.stdout.write(error.message)
-    else host.stderr.write(errorText(settings, error.message))
-    flushAndExit(host, error.exitCode)
+    if (error.exitCode === 0) proc.stdout.write(error.message)
+    else proc.stderr.write(errorText(settings, error.message))
+    flushAndExit(proc, error.exitCode)
   }
 }
 
 /** Returns the help or the version that the arguments ask for, or an empty text. */
-export function helpOrVersion(args: readonly string[], settings: Settings): string {
+export function helpOrVersion(args: readonly string[], settings: SimulatedCliSettings): string {
   try {
     parseCommand(args, SHELL_COMMANDS, settings)
   } catch (error) {
@@ -43,16 +47,20 @@ export function helpOrVersion(args: readonly string[], settings: Settings): stri
 }
 
 /** Runs until `quit` or the end of the input, even if a command fails. */
-async function runInteractive(host: Host, settings: Settings, values: Values): Promise<number> {
-  const clusters = clustersFor(values, settings)
+async function runInteractive(
+  proc: UtilityProcess,
+  settings: SimulatedCliSettings,
+  values: OptionValues,
+): Promise<number> {
+  const clusters = readConfiguredClusters(values, settings)
   const noise = new LogNoise(settings.cliLogNoise)
   const addNoise = noise.insertInto.bind(noise)
-  const terminal = new UtilityTerminal(host, addNoise)
+  const terminal = new UtilityTerminal(proc, addNoise)
   const program = new SimulatedCli(
-    host,
+    proc,
     settings,
     clusters,
-    new Prompts(host, settings.cliPromptStream, terminal, addNoise),
+    new Prompts(proc, settings.cliPromptStream, terminal, addNoise),
   )
   program.defaultClusterId = values['cluster-id']
   await program.connect()
@@ -68,10 +76,10 @@ async function runInteractive(host: Host, settings: Settings, values: Values): P
 /** A line that ends with `\` continues on the next one. */
 async function readLine(
   terminal: UtilityTerminal,
-  { host, settings, prompt }: SimulatedCli,
+  { proc, settings, prompt }: SimulatedCli,
 ): Promise<string | null> {
-  const repaints = settings.cliLineEditor === 'asks-cursor' && host.stdin.isTTY
-  if (repaints && !(await terminal.findCursor())) throw fatal(ASSUMED_CLI_TEXTS.noCursor)
+  const repaints = settings.cliLineEditor === 'asks-cursor' && proc.stdin.isTTY
+  if (repaints && !(await terminal.findCursor())) throw fatalError(ASSUMED_CLI_TEXTS.noCursor)
   let line = await (repaints ? terminal.askRepainting(prompt) : terminal.ask(prompt))
   while (line?.endsWith('\\')) {
     const next = await terminal.ask(ASSUMED_CLI_TEXTS.continuation)
@@ -89,58 +97,58 @@ async function runLine(
     const words = splitWords(line)
     if (words.length === 0) return
     const { command, values } = parseCommand(words, INTERACTIVE_COMMANDS, program.settings)
-    const { json } = await toResponse(program.settings, () => command.run(program, values))
+    const { json } = await runForResponse(program.settings, () => command.run(program, values))
     if (!program.hasQuit) terminal.print(json)
   } catch (error) {
     if (!(error instanceof PlainOutput)) throw error
     if (error.exitCode === 0) terminal.print(error.message)
-    else program.host.stderr.write(errorText(program.settings, error.message))
+    else program.proc.stderr.write(errorText(program.settings, error.message))
   }
 }
 
 async function runSingleCommand(
-  host: Host,
-  settings: Settings,
-  values: Values,
+  proc: UtilityProcess,
+  settings: SimulatedCliSettings,
+  values: OptionValues,
   command: CliCommand,
 ): Promise<number> {
-  const clusters = clustersFor(values, settings)
+  const clusters = readConfiguredClusters(values, settings)
   const program = new SimulatedCli(
-    host,
+    proc,
     settings,
     clusters,
-    new Prompts(host, settings.cliPromptStream),
+    new Prompts(proc, settings.cliPromptStream),
   )
   if (settings.cliLogNoise > 0)
-    host.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
-  const { errorCode, json } = await toResponse(settings, () => {
+    proc.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
+  const { errorCode, json } = await runForResponse(settings, () => {
     if (!command.name.startsWith('login')) {
-      program.logins = { source: readLogin(host, ''), destination: readLogin(host, 'DESTINATION_') }
+      program.logins = { source: readLogin(proc, ''), destination: readLogin(proc, 'DESTINATION_') }
     }
     return command.run(program, values).finally(() => program.close())
   })
-  host.stdout.write(json)
+  proc.stdout.write(json)
   // Assumed: the exit code is the answer's `error_code`.
   return errorCode
 }
 
-/** @throws {CommandFailed} if only one of the two variables is set, or one is invalid */
-function readLogin({ env }: Host, prefix: string): LoggedInUser | undefined {
+/** @throws {CommandFailedError} if only one of the two variables is set, or one is invalid */
+function readLogin({ env }: UtilityProcess, prefix: string): CliCredentials | undefined {
   const [roleName, pinName] = [`${prefix}CLOUDHSM_ROLE`, `${prefix}CLOUDHSM_PIN`]
   const [role, pin] = [env[roleName], env[pinName]]
   if (role === undefined && pin === undefined) return undefined
-  if (!isRole(role)) throw new CommandFailed(ASSUMED_CLI_TEXTS.wrongRoleVariable(roleName))
+  if (!isRole(role)) throw new CommandFailedError(ASSUMED_CLI_TEXTS.wrongRoleVariable(roleName))
   const [, username, password] = /^([^:]+):([^:]*)$/.exec(pin ?? '') ?? []
   if (username === undefined || password === undefined)
-    throw new CommandFailed(ASSUMED_CLI_TEXTS.wrongPinVariable(pinName))
+    throw new CommandFailedError(ASSUMED_CLI_TEXTS.wrongPinVariable(pinName))
   return { role, username, password }
 }
 
-async function toResponse(settings: Settings, runCommand: () => Promise<unknown>) {
+async function runForResponse(settings: SimulatedCliSettings, runCommand: () => Promise<unknown>) {
   try {
     return response(0, await runCommand())
   } catch (error) {
-    if (error instanceof CommandFailed) return response(1, errorText(settings, error.message))
+    if (error instanceof CommandFailedError) return response(1, errorText(settings, error.message))
     throw error
   }
 }

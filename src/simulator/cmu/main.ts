@@ -1,4 +1,4 @@
-import { runAsProcess } from '../utility/host.js'
+import { runAsProcess } from '../utility/process.js'
 import { runCmu } from './run.js'
 
 await runAsProcess(runCmu)

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { errorText } from '../utility/error-text.js'
-import { flushAndExit, type Host, type UtilitySettings } from '../utility/host.js'
+import { flushAndExit, type UtilityProcess, type UtilitySettings } from '../utility/process.js'
 import { UtilityTerminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
 import { SimulatedCmu, syntaxOf } from './runtime/program.js'
 import { connectServers, readServers } from './runtime/servers.js'
-import { ASSUMED_CMU_TEXTS, prompt } from './runtime/texts.js'
+import { ASSUMED_CMU_TEXTS, formatCmuPrompt } from './runtime/texts.js'
 
 /**
  * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's
@@ -13,10 +13,10 @@ import { ASSUMED_CMU_TEXTS, prompt } from './runtime/texts.js'
  * assumed.
  */
 export async function runCmu(
-  host: Host,
+  proc: UtilityProcess,
   [settingsPath = '', configPath, ...extra]: readonly string[],
 ): Promise<void> {
-  const terminal = new UtilityTerminal(host)
+  const terminal = new UtilityTerminal(proc)
   const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as UtilitySettings
   const servers =
     configPath === undefined || extra.length > 0
@@ -24,17 +24,17 @@ export async function runCmu(
       : readServers(configPath)
   if (typeof servers === 'string') {
     terminal.print(errorText(settings, servers))
-    return flushAndExit(host, 1)
+    return flushAndExit(proc, 1)
   }
-  if (!(await connectServers(host, settings, servers))) return flushAndExit(host, 1)
-  const program = new SimulatedCmu(host, terminal, settings, servers)
+  if (!(await connectServers(proc, settings, servers))) return flushAndExit(proc, 1)
+  const program = new SimulatedCmu(proc, terminal, settings, servers)
   while (!program.hasQuit) {
-    const line = await terminal.ask(prompt(settings, program.selected?.id))
+    const line = await terminal.ask(formatCmuPrompt(settings, program.selectedServer?.id))
     if (line === null) break
     const [word, ...args] = line.trim().split(/\s+/)
     if (word) await runCommand(program, word, args)
   }
-  flushAndExit(host, 0)
+  flushAndExit(proc, 0)
 }
 
 async function runCommand(
@@ -49,7 +49,7 @@ async function runCommand(
   if (matches.length > 1) return program.printError(ASSUMED_CMU_TEXTS.ambiguousCommand(word, names))
   const { name, mode, argumentCount: [min, max] = [0, 0] } = command
   if (!command.run) return program.printError(ASSUMED_CMU_TEXTS.notSimulated(name))
-  if (mode && mode !== (program.selected ? 'server' : 'global'))
+  if (mode && mode !== (program.selectedServer ? 'server' : 'global'))
     return program.printError(ASSUMED_CMU_TEXTS.wrongMode(name, mode))
   if (args.length < min || args.length > max)
     return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(command)))

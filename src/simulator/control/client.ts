@@ -12,7 +12,7 @@ import type {
   ControlRequest,
   FleetState,
   PasswordCheck,
-  Shell,
+  ShellEnvironment,
 } from './protocol.js'
 
 // Every request throws `NOT_RUNNING` if no simulator runs in the folder.
@@ -23,7 +23,7 @@ export function controlPath(dir: string): string {
 }
 
 /** Returns the error for a folder without a running simulator. */
-export function notRunning(dir: string): SimulatorError {
+export function notRunningError(dir: string): SimulatorError {
   return new SimulatorError('NOT_RUNNING', `no simulator is running in ${dir}`, [
     `Start one:\n  lockstep-sim start --dir ${quote(dir)}`,
   ])
@@ -40,7 +40,7 @@ export function requestState(dir: string, counters = false): Promise<FleetState>
 }
 
 /** Asks which HSMs have a password, without a login. */
-export function requestCheck(
+export function requestPasswordCheck(
   dir: string,
   user: UserName,
   password: string,
@@ -54,7 +54,7 @@ export function requestFault(dir: string, request: FaultRequest): Promise<FaultR
 }
 
 /** Sets a named host up if it's new. Null is the host of the ready line. */
-export function requestShell(dir: string, host: string | null): Promise<Shell> {
+export function requestShell(dir: string, host: string | null): Promise<ShellEnvironment> {
   return send(dir, { command: 'shell', host })
 }
 
@@ -63,7 +63,7 @@ function send<T>(dir: string, request: ControlRequest): Promise<T> {
     const { host, port, token } = readControlFile(dir)
     const socket = connect({ host, port }, () => sendJsonLine(socket, { token, ...request }))
     // If the connection closes without a reply, another program has the port now.
-    socket.on('close', () => reject(notRunning(dir)))
+    socket.on('close', () => reject(notRunningError(dir)))
     socket.on('error', () => undefined)
     readJsonLines<ControlReply>(socket, (reply) => {
       socket.end()
@@ -78,6 +78,6 @@ function readControlFile(dir: string): ControlFile {
   try {
     return JSON.parse(readFileSync(controlPath(dir), 'utf8')) as ControlFile
   } catch {
-    throw notRunning(dir)
+    throw notRunningError(dir)
   }
 }

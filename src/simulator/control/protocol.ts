@@ -60,7 +60,7 @@ export interface PasswordCheck {
 }
 
 /** What points the shell of one host at the simulator. */
-export interface Shell {
+export interface ShellEnvironment {
   readonly variables: Readonly<Record<string, string>>
   /** The folder has the host's utilities, and belongs on the PATH. */
   readonly folder: string

@@ -34,13 +34,13 @@ export function simulatorUsageError(
 }
 
 /** One suggestion, or none if no known name is close. */
-export function didYouMean(typed: string, known: readonly string[]): readonly string[] {
-  if (known.length === 0) return []
-  const name = closest(typed, [...known])
-  return distance(typed, name) <= Math.max(2, typed.length / 3) ? [`Did you mean ${name}?`] : []
+export function didYouMean(input: string, knownNames: readonly string[]): readonly string[] {
+  if (knownNames.length === 0) return []
+  const name = closest(input, [...knownNames])
+  return distance(input, name) <= Math.max(2, input.length / 3) ? [`Did you mean ${name}?`] : []
 }
 
 /** Suggests the closest name, and lists all. */
-export function suggestNames(typed: string, known: readonly string[]): readonly string[] {
-  return [...didYouMean(typed, known), `Use one of: ${known.join(', ')}.`]
+export function suggestNames(input: string, knownNames: readonly string[]): readonly string[] {
+  return [...didYouMean(input, knownNames), `Use one of: ${knownNames.join(', ')}.`]
 }

@@ -8,14 +8,18 @@ export class Outages {
 
   /** Starts an outage, or ends it if `kind` is null. A caller of null means every caller. */
   set(region: string, caller: string | null, kind: OutageKind | null): void {
-    if (kind === null) this.#active.delete(keyOf(region, caller))
-    else this.#active.set(keyOf(region, caller), kind)
+    if (kind === null) this.#active.delete(outageKey(region, caller))
+    else this.#active.set(outageKey(region, caller), kind)
     for (const wake of this.#waiting.splice(0)) wake()
   }
 
   /** Returns null if the caller reaches the Region. */
   find(region: string, caller: string | null): OutageKind | null {
-    return this.#active.get(keyOf(region, null)) ?? this.#active.get(keyOf(region, caller)) ?? null
+    return (
+      this.#active.get(outageKey(region, null)) ??
+      this.#active.get(outageKey(region, caller)) ??
+      null
+    )
   }
 
   /** Resolves when it's time to reset a connection that has run into an outage. */
@@ -25,6 +29,6 @@ export class Outages {
   }
 }
 
-function keyOf(region: string, caller: string | null): string {
+function outageKey(region: string, caller: string | null): string {
   return `${region} ${caller ?? 'all'}`
 }

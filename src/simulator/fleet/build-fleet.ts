@@ -11,7 +11,7 @@ import {
 } from './fleet.js'
 import { deriveAccessKey, deriveId, zonesOf } from './ids.js'
 import { mergeKeys } from './keys.js'
-import type { FileCluster, FileFamily, FileHsm, FleetFile } from './schema.js'
+import type { ClusterDefinition, FamilyDefinition, FleetFile, HsmDefinition } from './schema.js'
 import { mergeUsers } from './users.js'
 
 const DEFAULT_ACCOUNT = '111122223333'
@@ -21,10 +21,10 @@ const FIRST_CREATED_AT = Math.floor(Date.now() / 1000) - 2 * 86_400
 const SECONDS_APART = 180
 
 /** A cluster in the file, with its position for error messages. */
-interface Entry extends Omit<FileCluster, 'clusterId'> {
+interface ClusterEntry extends Omit<ClusterDefinition, 'clusterId'> {
   readonly clusterId: string
   readonly path: string
-  readonly family: FileFamily
+  readonly family: FamilyDefinition
   readonly familyPath: string
 }
 
@@ -62,8 +62,8 @@ export function buildFleet(file: FleetFile, folder: string): Fleet {
   }
 }
 
-function listEntries({ families }: FleetFile): Entry[] {
-  const entries: Entry[] = []
+function listEntries({ families }: FleetFile): ClusterEntry[] {
+  const entries: ClusterEntry[] = []
   for (const [familyIndex, family] of families.entries()) {
     const familyPath = `families[${familyIndex}]`
     if (entries.some((entry) => entry.family.name === family.name)) {
@@ -82,9 +82,9 @@ function listEntries({ families }: FleetFile): Entry[] {
 }
 
 function findSource(
-  { clonedFrom, family, path }: Entry,
-  entries: readonly Entry[],
-): Entry | undefined {
+  { clonedFrom, family, path }: ClusterEntry,
+  entries: readonly ClusterEntry[],
+): ClusterEntry | undefined {
   if (clonedFrom === undefined) return undefined
   const source = entries.find(({ clusterId }) => clusterId === clonedFrom)
   if (!source) throw new FleetError(`${path}.clonedFrom`, `no cluster ${clonedFrom} in this fleet`)
@@ -95,9 +95,12 @@ function findSource(
   )
 }
 
-function checkNoCycle(start: Entry, sources: ReadonlyMap<Entry, Entry | undefined>): void {
-  const seen = new Set<Entry>()
-  for (let entry: Entry | undefined = start; entry; entry = sources.get(entry)) {
+function checkNoCycle(
+  start: ClusterEntry,
+  sources: ReadonlyMap<ClusterEntry, ClusterEntry | undefined>,
+): void {
+  const seen = new Set<ClusterEntry>()
+  for (let entry: ClusterEntry | undefined = start; entry; entry = sources.get(entry)) {
     if (seen.has(entry)) throw new FleetError(`${start.path}.clonedFrom`, 'forms a cycle')
     seen.add(entry)
   }
@@ -105,8 +108,8 @@ function checkNoCycle(start: Entry, sources: ReadonlyMap<Entry, Entry | undefine
 
 function toCluster(
   file: FleetFile,
-  entry: Entry,
-  source: Entry | undefined,
+  entry: ClusterEntry,
+  source: ClusterEntry | undefined,
   index: number,
 ): FleetCluster {
   const {
@@ -154,27 +157,29 @@ function toCluster(
   }
 }
 
-function userListsOf({ family, familyPath, path, users }: Entry) {
+function userListsOf({ family, familyPath, path, users }: ClusterEntry) {
   return [
     { path: `${familyPath}.users`, users: family.users },
     { path: `${path}.users`, users },
   ]
 }
 
-function listHsms(entry: Entry): FleetHsm[] {
+function listHsms(entry: ClusterEntry): FleetHsm[] {
   const { clusterId, path, hsms, hsmType } = entry
   const lists = userListsOf(entry)
   // HSMs without their own users share one list, which keeps a large fleet small.
   const sharedUsers = mergeUsers(lists)
-  return (typeof hsms === 'number' ? Array<FileHsm>(hsms).fill({}) : hsms).map((hsm, index) => ({
-    hsmId: hsm.hsmId ?? deriveId('hsm', clusterId, index),
-    eniIp: hsm.eniIp ?? null,
-    hsmType: hsm.hsmType ?? hsmType,
-    state: hsm.state ?? 'ACTIVE',
-    users: hsm.users
-      ? mergeUsers([...lists, { path: `${path}.hsms[${index}].users`, users: hsm.users }])
-      : sharedUsers,
-  }))
+  return (typeof hsms === 'number' ? Array<HsmDefinition>(hsms).fill({}) : hsms).map(
+    (hsm, index) => ({
+      hsmId: hsm.hsmId ?? deriveId('hsm', clusterId, index),
+      eniIp: hsm.eniIp ?? null,
+      hsmType: hsm.hsmType ?? hsmType,
+      state: hsm.state ?? 'ACTIVE',
+      users: hsm.users
+        ? mergeUsers([...lists, { path: `${path}.hsms[${index}].users`, users: hsm.users }])
+        : sharedUsers,
+    }),
+  )
 }
 
 function checkUniqueHsms(clusters: readonly FleetCluster[]): void {

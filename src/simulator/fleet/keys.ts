@@ -1,6 +1,6 @@
-import { keyOf, type UserName } from '../hsm/user.js'
+import { type UserName, userMapKey } from '../hsm/user.js'
 import { FleetError, type FleetKey } from './fleet.js'
-import type { KeyInFleetFile } from './schema.js'
+import type { KeyDefinition } from './schema.js'
 
 /**
  * The keys of one cluster. The cluster's list overrides the fields of the family's keys with the
@@ -9,21 +9,24 @@ import type { KeyInFleetFile } from './schema.js'
  * @throws {FleetError} for a key without an owner, or a user that doesn't exist
  */
 export function mergeKeys(
-  lists: readonly { path: string; keys: readonly KeyInFleetFile[] }[],
+  lists: readonly { path: string; keys: readonly KeyDefinition[] }[],
   users: readonly UserName[],
 ): FleetKey[] {
-  const merged = new Map<string, KeyInFleetFile & { path: string }>()
+  const merged = new Map<string, KeyDefinition & { path: string }>()
   for (const { path, keys } of lists) {
     for (const [index, key] of keys.entries()) {
       merged.set(key.label, { ...merged.get(key.label), ...key, path: `${path}[${index}]` })
     }
   }
-  const known = new Set(users.map(keyOf))
+  const knownUsers = new Set(users.map(userMapKey))
   return [...merged.values()].flatMap(
     ({ path, label, type = 'ec', owner, sharedWith = [], count }) => {
       if (owner === undefined) throw new FleetError(path, 'needs an owner')
-      const unknown = [owner, ...sharedWith].find((name) => !known.has(keyOf({ type: 'CU', name })))
-      if (unknown !== undefined) throw new FleetError(path, `the cluster has no CU:${unknown}`)
+      const unknownUser = [owner, ...sharedWith].find(
+        (name) => !knownUsers.has(userMapKey({ type: 'CU', name })),
+      )
+      if (unknownUser !== undefined)
+        throw new FleetError(path, `the cluster has no CU:${unknownUser}`)
       const key = {
         type,
         owner: owner.toLowerCase(),

@@ -154,11 +154,11 @@ export const fleetFile = object({
 
 /** A fleet file that has passed its schema. The types below are its parts. */
 export type FleetFile = z.infer<typeof fleetFile>
-export type FileFamily = z.infer<typeof family>
-export type FileCluster = z.infer<typeof cluster>
-export type FileHsm = z.infer<typeof hsm>
-export type KeyInFleetFile = z.infer<typeof key>
-export type FileUser = z.infer<typeof user>
+export type FamilyDefinition = z.infer<typeof family>
+export type ClusterDefinition = z.infer<typeof cluster>
+export type HsmDefinition = z.infer<typeof hsm>
+export type KeyDefinition = z.infer<typeof key>
+export type UserDefinition = z.infer<typeof user>
 
 /** Rejects unknown keys, and lists the valid ones. */
 function object<Shape extends z.ZodRawShape>(shape: Shape) {

@@ -1,11 +1,11 @@
-import { keyOf } from '../hsm/user.js'
+import { userMapKey } from '../hsm/user.js'
 import { FleetError, type FleetUser } from './fleet.js'
-import type { FileUser } from './schema.js'
+import type { UserDefinition } from './schema.js'
 
 /** A user in the file, with its position for error messages. */
-type Entry = FileUser & { readonly path: string }
+type UserEntry = UserDefinition & { readonly path: string }
 
-const APPLIANCE_USER: Entry = { type: 'AU', name: 'app_user', path: '' }
+const APPLIANCE_USER: UserEntry = { type: 'AU', name: 'app_user', path: '' }
 
 /**
  * The users of one HSM. Later lists override the fields of users with the same type and name. IDs
@@ -14,25 +14,26 @@ const APPLIANCE_USER: Entry = { type: 'AU', name: 'app_user', path: '' }
  * @throws {FleetError} for a user without a password, or a duplicate name or ID
  */
 export function mergeUsers(
-  lists: readonly { path: string; users: readonly FileUser[] }[],
+  lists: readonly { path: string; users: readonly UserDefinition[] }[],
 ): FleetUser[] {
-  const merged = new Map<string, Entry>()
+  const merged = new Map<string, UserEntry>()
   for (const list of lists) {
-    const seen = new Set<string>()
+    const keysInList = new Set<string>()
     for (const [index, user] of list.users.entries()) {
-      const [key, path] = [keyOf(user), `${list.path}[${index}]`]
-      if (seen.has(key)) throw new FleetError(path, `${user.type}:${user.name} is listed twice`)
-      seen.add(key)
+      const [key, path] = [userMapKey(user), `${list.path}[${index}]`]
+      if (keysInList.has(key))
+        throw new FleetError(path, `${user.type}:${user.name} is listed twice`)
+      keysInList.add(key)
       // Setting an existing key keeps its position, and so its ID.
       merged.set(key, { ...merged.get(key), ...user, path })
     }
   }
   const entries = [...merged.values()]
-  if (!merged.has(keyOf(APPLIANCE_USER))) entries.splice(1, 0, APPLIANCE_USER)
+  if (!merged.has(userMapKey(APPLIANCE_USER))) entries.splice(1, 0, APPLIANCE_USER)
   return assignIds(entries)
 }
 
-function assignIds(entries: readonly Entry[]): FleetUser[] {
+function assignIds(entries: readonly UserEntry[]): FleetUser[] {
   const reservedIds = new Set(entries.map(({ id }) => id))
   const names = new Set<string>()
   const ids = new Set<number>()
@@ -53,7 +54,7 @@ function assignIds(entries: readonly Entry[]): FleetUser[] {
   })
 }
 
-function toFleetUser(user: FileUser, id: number): FleetUser {
+function toFleetUser(user: UserDefinition, id: number): FleetUser {
   return {
     id,
     type: user.type,

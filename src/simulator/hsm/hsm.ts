@@ -7,11 +7,11 @@ import { isSignedBy, Tokens } from './tokens.js'
 import {
   hasPassword,
   isSameHash,
-  keyOf,
   type PasswordHash,
   type Session,
   type User,
   type UserName,
+  userMapKey,
 } from './user.js'
 
 /** What the fleet file says about the behavior of all HSMs. */
@@ -26,7 +26,7 @@ export interface LoginCounts {
   failed: number
 }
 
-/** The state that faults change while the HSM runs. Maps use `keyOf`. */
+/** The state that faults change while the HSM runs. Maps use `userMapKey`. */
 class Conditions {
   readonly applicationSessions = new Map<string, number>()
   /** The password that a user's applications keep using, until that locks the user. */
@@ -54,7 +54,7 @@ class Conditions {
 export class SimulatedHsm {
   readonly conditions = new Conditions()
   readonly tokens = new Tokens()
-  /** By `keyOf`. */
+  /** By `userMapKey`. */
   readonly logins = new Map<string, LoginCounts>()
   /** By reference, the oldest first. */
   keys = new Map<string, ListedKey>()
@@ -81,7 +81,7 @@ export class SimulatedHsm {
   }
 
   find(user: UserName): User | undefined {
-    return this.#users.get(keyOf(user))
+    return this.#users.get(userMapKey(user))
   }
 
   findByName(name: string): User | undefined {
@@ -97,11 +97,11 @@ export class SimulatedHsm {
   }
 
   put(user: User): void {
-    this.#users.set(keyOf(user), user)
+    this.#users.set(userMapKey(user), user)
   }
 
   remove(user: User): void {
-    this.#users.delete(keyOf(user))
+    this.#users.delete(userMapKey(user))
   }
 
   rename(user: User, { type, name }: Pick<User, 'type' | 'name'>): void {
@@ -139,7 +139,7 @@ export class SimulatedHsm {
 
   /** Counts the sessions of utilities and of applications. */
   sessionCount(user: Readonly<User>): number {
-    let count = this.conditions.applicationSessions.get(keyOf(user)) ?? 0
+    let count = this.conditions.applicationSessions.get(userMapKey(user)) ?? 0
     for (const session of this.#sessions) if (session.user === user) count += 1
     return count
   }
@@ -155,7 +155,7 @@ export class SimulatedHsm {
     this.#countLogin(user, 'ok')
     if (this.rules.loginResetsFailures) user.failures = 0
     session.user = user
-    const stalePassword = this.conditions.staleClients.get(keyOf(user))
+    const stalePassword = this.conditions.staleClients.get(userMapKey(user))
     if (stalePassword && !isSameHash(stalePassword, user.password))
       this.setFailures(user, this.rules.lockoutLimit)
     return OK
@@ -197,8 +197,8 @@ export class SimulatedHsm {
   }
 
   #countLogin(user: User, result: keyof LoginCounts): void {
-    const counts = this.logins.get(keyOf(user)) ?? { ok: 0, failed: 0 }
+    const counts = this.logins.get(userMapKey(user)) ?? { ok: 0, failed: 0 }
     counts[result] += 1
-    this.logins.set(keyOf(user), counts)
+    this.logins.set(userMapKey(user), counts)
   }
 }

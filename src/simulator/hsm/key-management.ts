@@ -35,12 +35,12 @@ function handleAsCryptoUser(
     return OK
   }
   if (!hsm.find({ type: 'CU', name: request.name })) return refused(STATUS.noSuchUser)
-  const other = request.name.toLowerCase()
-  if (other === name) return refused(STATUS.invalidInput)
-  const rest = withoutShare(key, other)
+  const sharedUser = request.name.toLowerCase()
+  if (sharedUser === name) return refused(STATUS.invalidInput)
+  const unsharedKey = withoutShare(key, sharedUser)
   if (request.op === 'share')
-    return putKey(hsm, { ...rest, sharedWith: [...rest.sharedWith, other] })
-  hsm.keys.set(key.reference, rest)
+    return putKey(hsm, { ...unsharedKey, sharedWith: [...unsharedKey.sharedWith, sharedUser] })
+  hsm.keys.set(key.reference, unsharedKey)
   return OK
 }
 

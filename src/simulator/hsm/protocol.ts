@@ -16,7 +16,7 @@ export const SERVICE = { cloning: 2, userManagement: 3 } as const
 export const KEY_USAGE = 100
 
 /** The first line that an HSM sends. */
-export interface Hello {
+export interface HsmHello {
   readonly hsmId: string
   /** End-to-end encryption couldn't be set up. */
   readonly limited: boolean

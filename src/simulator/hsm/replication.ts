@@ -11,31 +11,31 @@ const NONCE_BYTES = 12
 const HEADER_BYTES = NONCE_BYTES + 16
 
 /** The source's half of `syncUser` and of `user replicate`. */
-export function extract(
+export function extractMaskedUser(
   hsm: SimulatedHsm,
   session: Session,
   userId: number,
 ): HsmReply<{ object: string }> {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = hsm.findById(userId)
-  return user ? { ok: true, object: mask(hsm, user) } : refused(STATUS.noSuchUser)
+  return user ? { ok: true, object: maskUser(hsm, user) } : refused(STATUS.noSuchUser)
 }
 
 /** The destination's half of CMU's `syncUser`. */
-export function insert(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
+export function insertMaskedUser(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
   return withUnmasked(hsm, session, object, (incoming) =>
     withApproval(hsm, session, SERVICE.cloning, () => syncUser(hsm, incoming)),
   )
 }
 
 function syncUser(hsm: SimulatedHsm, incoming: User): HsmReply {
-  const sameNamed = hsm.findByName(incoming.name)
-  const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : sameNamed
-  if (!existing) return sameNamed ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
+  const userWithSameName = hsm.findByName(incoming.name)
+  const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : userWithSameName
+  if (!existing) return userWithSameName ? refused(STATUS.alreadyCreated) : addUser(hsm, incoming)
   const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.syncUserExisting
   if (policy === 'ignore') return OK
   // Assumed: a match by ID never leads to two users with one name.
-  if (policy === 'refuse' || (sameNamed && sameNamed !== existing))
+  if (policy === 'refuse' || (userWithSameName && userWithSameName !== existing))
     return refused(STATUS.alreadyCreated)
   const reply = overwrite(hsm, existing, incoming, hsm.sessionCount(existing))
   if (reply.ok) hsm.rename(existing, incoming)
@@ -47,7 +47,7 @@ function syncUser(hsm: SimulatedHsm, incoming: User): HsmReply {
  * if its other attributes match.
  * @param locked whether the user is locked at the source
  */
-export function replicate(
+export function replicateMaskedUser(
   hsm: SimulatedHsm,
   session: Session,
   object: string,
@@ -58,7 +58,7 @@ export function replicate(
     if (requiredApprovals(hsm, SERVICE.userManagement) > 1) return refused(STATUS.quorumRequired)
     if (locked) hsm.setFailures(incoming, hsm.rules.lockoutLimit)
     const existing = hsm.findByName(incoming.name)
-    return existing ? replicateOnto(hsm, session, existing, incoming) : add(hsm, incoming)
+    return existing ? replicateOnto(hsm, session, existing, incoming) : addUser(hsm, incoming)
   })
 }
 
@@ -79,7 +79,7 @@ function replicateOnto(
 }
 
 /** Restores a deleted user with its ID. */
-export function restore(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
+export function restoreMaskedUser(hsm: SimulatedHsm, session: Session, object: string): HsmReply {
   return withUnmasked(hsm, session, object, (user) => {
     if (hsm.findByName(user.name)) return refused(STATUS.nameTaken)
     hsm.put(user)
@@ -94,13 +94,13 @@ function withUnmasked(
   write: (user: User) => HsmReply,
 ): HsmReply {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
-  const user = unmask(hsm, object)
+  const user = unmaskUser(hsm, object)
   if (!user) return refused(STATUS.cannotUnmask)
   return hsm.conditions.limitedWrite ? refused(STATUS.limitedWrite) : write(user)
 }
 
 /** Assumed: a new user keeps its ID if that is free. */
-function add(hsm: SimulatedHsm, user: User): HsmReply {
+function addUser(hsm: SimulatedHsm, user: User): HsmReply {
   if (hsm.conditions.full) return refused(STATUS.full)
   hsm.put({ ...user, id: hsm.findById(user.id) ? hsm.nextId() : user.id })
   return OK
@@ -121,7 +121,7 @@ function overwrite(
 }
 
 /** Encrypts a user, so that only the HSMs of its family can read it. */
-export function mask({ maskingKey, hsmType }: SimulatedHsm, user: User): string {
+export function maskUser({ maskingKey, hsmType }: SimulatedHsm, user: User): string {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv('aes-256-gcm', maskingKey, nonce)
   // Assumed: failed logins and the lock stay on one HSM, while MFA and quorum keys move.
@@ -134,7 +134,7 @@ export function mask({ maskingKey, hsmType }: SimulatedHsm, user: User): string 
  * Returns null if the object is damaged or from another family. Assumed: an hsm1.medium can't read
  * one from an hsm2m.medium either.
  */
-function unmask(hsm: SimulatedHsm, object: string): User | null {
+function unmaskUser(hsm: SimulatedHsm, object: string): User | null {
   const bytes = Buffer.from(object, 'base64')
   if (bytes.length < HEADER_BYTES) return null
   const decipher = createDecipheriv('aes-256-gcm', hsm.maskingKey, bytes.subarray(0, NONCE_BYTES))

@@ -2,7 +2,12 @@ import type { SimulatedHsm } from './hsm.js'
 import { handleKeyRequest } from './key-management.js'
 import type { HsmRequest, ListedUser } from './protocol.js'
 import { approveToken, createToken, deleteTokens, listTokens, requiredApprovals } from './quorum.js'
-import { extract, insert, replicate, restore } from './replication.js'
+import {
+  extractMaskedUser,
+  insertMaskedUser,
+  replicateMaskedUser,
+  restoreMaskedUser,
+} from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import type { Session, User } from './user.js'
 import { changePassword, createUser, deleteUser } from './user-management.js'
@@ -30,13 +35,13 @@ export function handleRequest(hsm: SimulatedHsm, session: Session, request: HsmR
     case 'delete':
       return deleteUser(hsm, session, request)
     case 'extract':
-      return extract(hsm, session, request.userId)
+      return extractMaskedUser(hsm, session, request.userId)
     case 'insert':
-      return insert(hsm, session, request.object)
+      return insertMaskedUser(hsm, session, request.object)
     case 'restore':
-      return restore(hsm, session, request.object)
+      return restoreMaskedUser(hsm, session, request.object)
     case 'replicate':
-      return replicate(hsm, session, request.object, request.locked)
+      return replicateMaskedUser(hsm, session, request.object, request.locked)
     case 'quorum':
       return { ok: true, value: requiredApprovals(hsm, request.service) } as HsmReply
     case 'token':

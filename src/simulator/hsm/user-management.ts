@@ -2,7 +2,7 @@ import type { SimulatedHsm } from './hsm.js'
 import { removeShares } from './key-management.js'
 import { type ChangePasswordRequest, SERVICE } from './protocol.js'
 import { withApproval } from './quorum.js'
-import { mask } from './replication.js'
+import { maskUser } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import {
   hashPassword,
@@ -83,7 +83,7 @@ export function deleteUser(
     if (hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
     hsm.remove(user)
     removeShares(hsm, user.name)
-    return { ok: true, undo: mask(hsm, user) }
+    return { ok: true, undo: maskUser(hsm, user) }
   })
 }
 

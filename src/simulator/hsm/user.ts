@@ -42,7 +42,7 @@ export interface Session {
 }
 
 /** Returns `TYPE:name` for use in maps. Types are case sensitive, and names aren't. */
-export function keyOf({ type, name }: UserName): string {
+export function userMapKey({ type, name }: UserName): string {
   return `${type}:${name.toLowerCase()}`
 }
 

@@ -64,11 +64,11 @@ async function applyToRegions(simulator: Simulator, request: FaultRequest) {
   for (const region of new Set(regionsOf(selectClusters(simulator, request)))) {
     const wasRefusing = simulator.outages.find(region, null) === 'reset'
     simulator.outages.set(region, caller, off ? null : kind)
-    const forAll = simulator.outages.find(region, null)
-    simulator.secrets.setLost(region, forAll !== null)
+    const outageForAllHosts = simulator.outages.find(region, null)
+    simulator.secrets.setLost(region, outageForAllHosts !== null)
     for (const server of servers.filter(({ cluster }) => cluster.region === region)) {
       // A port can't refuse only one host.
-      if (forAll === 'reset') await server.stop()
+      if (outageForAllHosts === 'reset') await server.stop()
       else if (wasRefusing) await server.start()
       else server.resetCutConnections()
     }
@@ -105,11 +105,11 @@ function applyToSecretsIn(region: string | null, secrets: Secrets, request: Faul
   if (kind === 'stale-reads') {
     secrets.setReadLag(region, off ? 0 : ms)
   } else if (secrets.setReplicaStatus(region, off ? 'InSync' : 'Failed') === 0 && !off) {
-    throw noReplica(region)
+    throw noReplicaError(region)
   }
 }
 
-function noReplica(region: string | null): SimulatorError {
+function noReplicaError(region: string | null): SimulatorError {
   return new SimulatorError(
     'REPLICA_NOT_FOUND',
     `no secret has a replica in ${region ?? 'any Region'}`,

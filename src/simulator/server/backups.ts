@@ -4,20 +4,20 @@ import { deriveId } from '../fleet/ids.js'
 import type { SimulatedHsm } from '../hsm/hsm.js'
 
 /** What a new HSM starts with. Null means what the fleet file says about its cluster. */
-export type Contents = Pick<SimulatedHsm, 'users' | 'keys'> | null
+export type HsmContents = Pick<SimulatedHsm, 'users' | 'keys'> | null
 
 /** A backup with what it holds. */
 export interface SimulatedBackup extends ReportedBackup {
   state: ReportedBackup['state']
   readonly cluster: FleetCluster
-  readonly contents: Contents
+  readonly contents: HsmContents
 }
 
 /** The backups of all accounts and Regions. */
 export class Backups {
   /** In the order in which they were made. */
   all: readonly SimulatedBackup[]
-  #made = 0
+  #createdCount = 0
 
   constructor(fleet: Fleet) {
     this.all = fleet.clusters.flatMap((cluster) =>
@@ -30,7 +30,7 @@ export class Backups {
   /** @param createdAt seconds since 1970 */
   create(
     cluster: FleetCluster,
-    contents: Contents,
+    contents: HsmContents,
     createdAt = Date.now() / 1000,
   ): SimulatedBackup {
     const { clusterId, region, account, hsmType, mode } = cluster
@@ -55,23 +55,27 @@ export class Backups {
 
   /** Finds the cluster's latest backup or, if it never had one, the one that it was created from. */
   findToRestore(cluster: FleetCluster): SimulatedBackup | undefined {
-    const own = this.all.filter((backup) => backup.cluster === cluster && backup.copy === null)
+    const clusterBackups = this.all.filter(
+      (backup) => backup.cluster === cluster && backup.copy === null,
+    )
     const source = this.all.filter(({ backupId }) => backupId === cluster.sourceBackupId)
     // Assumed: a deleted backup isn't used.
-    return (own.length > 0 ? own : source).findLast(({ state }) => state === 'READY')
+    return (clusterBackups.length > 0 ? clusterBackups : source).findLast(
+      ({ state }) => state === 'READY',
+    )
   }
 
   #add(fields: Omit<SimulatedBackup, 'backupId' | 'sharedWith' | 'state'>): SimulatedBackup {
-    const backupId = deriveId('backup', fields.clusterId, 'made', this.#made)
+    const backupId = deriveId('backup', fields.clusterId, 'made', this.#createdCount)
     const backup: SimulatedBackup = { ...fields, backupId, sharedWith: [], state: 'READY' }
-    this.#made += 1
+    this.#createdCount += 1
     this.all = [...this.all, backup]
     return backup
   }
 }
 
 /** Copies an HSM's users and keys, so that later changes don't reach them. */
-export function contentsOf({ users, keys }: SimulatedHsm): Contents {
+export function copyContents({ users, keys }: SimulatedHsm): HsmContents {
   return {
     users: users.map((user) => ({ ...user })),
     keys: new Map(keys),

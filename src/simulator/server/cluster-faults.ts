@@ -2,7 +2,7 @@ import { SimulatorError } from '../core/errors.js'
 import type { FaultOf } from '../faults/catalog.js'
 import { type FaultOptions, numberOption, usersOption } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'
-import { type Contents, contentsOf, type SimulatedBackup } from './backups.js'
+import { copyContents, type HsmContents, type SimulatedBackup } from './backups.js'
 import { HSM_FAULTS } from './hsm-faults.js'
 import type { HsmServer } from './hsm-server.js'
 import type { Simulator } from './simulator.js'
@@ -19,9 +19,9 @@ type Toggle = (
 ) => Promise<readonly HsmServer[]>
 
 /** What these faults created, for `--off`. */
-const added = new WeakSet<HsmServer>()
-const joining = new WeakSet<HsmServer>()
-const backedUp = new WeakSet<SimulatedBackup>()
+const addedServers = new WeakSet<HsmServer>()
+const joiningServers = new WeakSet<HsmServer>()
+const createdBackups = new WeakSet<SimulatedBackup>()
 
 /** What each fault of a cluster does. */
 export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
@@ -45,14 +45,15 @@ export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
     const { backupStore } = simulator
     if (!on) {
       backupStore.all = backupStore.all.filter(
-        (backup) => backup.cluster !== cluster || !backedUp.has(backup),
+        (backup) => backup.cluster !== cluster || !createdBackups.has(backup),
       )
       return []
     }
     const createdAt = (Date.now() + (numberOption(options, 'ms') ?? 0)) / 1000
     const backup = backupStore.create(cluster, currentContents(simulator, cluster), createdAt)
-    backedUp.add(backup)
-    if (options['copy-to'] !== undefined) backedUp.add(backupStore.copy(backup, options['copy-to']))
+    createdBackups.add(backup)
+    if (options['copy-to'] !== undefined)
+      createdBackups.add(backupStore.copy(backup, options['copy-to']))
     return []
   },
   added: async (simulator, cluster, options, on) => {
@@ -61,29 +62,29 @@ export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
       const server = simulator.addHsm(cluster, currentContents(simulator, cluster))
       if (users === 'original') server.hsm.replaceUsers(server.hsm.originalUsers)
       await server.activate()
-      added.add(server)
+      addedServers.add(server)
       return [server]
     }
-    const servers = simulator.serversOf(cluster).filter((server) => added.has(server))
+    const servers = simulator.serversOf(cluster).filter((server) => addedServers.has(server))
     await Promise.all(servers.map((server) => simulator.removeHsm(server)))
     return servers
   },
   joining: async (simulator, cluster, _options, on) => {
     if (on) {
       const server = simulator.addHsm(cluster, currentContents(simulator, cluster))
-      joining.add(server)
+      joiningServers.add(server)
       return [server]
     }
-    const servers = simulator.serversOf(cluster).filter((server) => joining.delete(server))
+    const servers = simulator.serversOf(cluster).filter((server) => joiningServers.delete(server))
     await Promise.all(servers.map((server) => server.activate()))
     return servers
   },
 }
 
 /** The users and keys of the cluster's first HSM or, if it has none, of its backup. */
-function currentContents(simulator: Simulator, cluster: FleetCluster): Contents {
+function currentContents(simulator: Simulator, cluster: FleetCluster): HsmContents {
   const [first] = simulator.serversOf(cluster)
-  if (first) return contentsOf(first.hsm)
+  if (first) return copyContents(first.hsm)
   const backup = simulator.backupStore.findToRestore(cluster)
   if (backup) return backup.contents
   throw new SimulatorError('CLUSTER_EMPTY', `${cluster.clusterId} has neither an HSM nor a backup`)

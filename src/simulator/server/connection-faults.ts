@@ -13,7 +13,7 @@ export interface ConnectionFault {
     | 'late'
   /** Null means every operation that changes users. */
   readonly operation: Operation | null
-  /** By `keyOf`. Null means every user. */
+  /** By `userMapKey`. Null means every user. */
   readonly user: string | null
   /** Affects only this matching call. Calls count from 1 after the fault is turned on. */
   readonly nth: number | null

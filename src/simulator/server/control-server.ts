@@ -14,7 +14,7 @@ import type { Shells } from './shells.js'
 import type { Simulator } from './simulator.js'
 
 /** What the requests act on. */
-export interface Controlled {
+export interface ControlContext {
   readonly simulator: Simulator
   readonly shells: Shells
 }
@@ -23,16 +23,19 @@ export interface Controlled {
  * Creates the server for `control/client.ts`. It answers only requests with the token.
  * @param getControlled returns null until the simulator is ready
  */
-export function createControlServer(token: string, getControlled: () => Controlled | null): Server {
+export function createControlServer(
+  token: string,
+  getContext: () => ControlContext | null,
+): Server {
   return createServer((socket) => {
     socket.on('error', () => undefined)
     readJsonLines<ControlRequest & { token: unknown }>(socket, async (request) => {
-      const controlled = getControlled()
-      if (!controlled || !isSameToken(String(request.token), token)) return void socket.destroy()
+      const context = getContext()
+      if (!context || !isSameToken(String(request.token), token)) return void socket.destroy()
       try {
         sendJsonLine(socket, {
           ok: true,
-          result: await execute(controlled, request),
+          result: await execute(context, request),
         } satisfies ControlReply)
       } catch (error) {
         const { code, exitCode, message, suggestions } = toSimulatorError(error)
@@ -51,7 +54,7 @@ function isSameToken(a: string, b: string): boolean {
   )
 }
 
-function execute({ simulator, shells }: Controlled, request: ControlRequest): unknown {
+function execute({ simulator, shells }: ControlContext, request: ControlRequest): unknown {
   switch (request.command) {
     case 'ping':
       return true

@@ -30,13 +30,13 @@ export class HsmFactory {
     { users, hsmType }: FleetHsm,
   ): SimulatedHsm {
     const { switches, lockoutLimit } = this.fleet
-    const maskingKey = cached(this.#maskingKeys, family, () => randomBytes(32))
-    const hsmUsers = cached(this.#userLists, users, () =>
+    const maskingKey = getOrCreate(this.#maskingKeys, family, () => randomBytes(32))
+    const hsmUsers = getOrCreate(this.#userLists, users, () =>
       users.map((user) => this.#createUser(user)),
     )
     const hsm = new SimulatedHsm(maskingKey, { ...switches, lockoutLimit }, hsmUsers, hsmType)
     Object.assign(hsm.conditions, { quorum, cloningQuorum })
-    const tokenKeys = cached(this.#keyLists, keys, () =>
+    const tokenKeys = getOrCreate(this.#keyLists, keys, () =>
       keys.flatMap((key) => createKeys(family, key)),
     )
     for (const key of tokenKeys) hsm.keys.set(key.reference, key)
@@ -46,23 +46,27 @@ export class HsmFactory {
   #createUser({ password, quorumKey, mfaKey, ...user }: FleetUser): User {
     return {
       ...user,
-      quorumKey: this.#publicKey(user.name, quorumKey),
-      mfaKey: this.#publicKey(user.name, mfaKey),
+      quorumKey: this.#loadPublicKey(user.name, quorumKey),
+      mfaKey: this.#loadPublicKey(user.name, mfaKey),
       password:
         password === null
           ? null
-          : cached(this.#hashes, `${user.name}:${password}`, () => hashPassword(password)),
+          : getOrCreate(this.#hashes, `${user.name}:${password}`, () => hashPassword(password)),
       locked: user.failures >= this.fleet.lockoutLimit,
     }
   }
 
   /** A user has one generated pair, for quorum and MFA. */
-  #publicKey(userName: string, source: string | null): string | undefined {
+  #loadPublicKey(userName: string, source: string | null): string | undefined {
     if (source === null) return undefined
     if (source !== 'generate')
-      return cached(this.#publicKeys, source, () => readKey(userName, source, this.fleet.folder))
+      return getOrCreate(this.#publicKeys, source, () =>
+        readKey(userName, source, this.fleet.folder),
+      )
     const name = userName.toLowerCase()
-    return cached(this.#publicKeys, `generate ${name}`, () => generateKey(this.keysFolder, name))
+    return getOrCreate(this.#publicKeys, `generate ${name}`, () =>
+      generateKey(this.keysFolder, name),
+    )
   }
 }
 
@@ -102,7 +106,7 @@ function generateKey(folder: string, name: string): string {
   return publicKey
 }
 
-function cached<Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value {
+function getOrCreate<Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Value): Value {
   const value = cache.get(key) ?? create()
   cache.set(key, value)
   return value

@@ -10,7 +10,7 @@ import {
 import { deriveId } from '../fleet/ids.js'
 import { createKey } from '../hsm/key.js'
 import { KEY_USAGE, SERVICE } from '../hsm/protocol.js'
-import { hashPassword, keyOf, type User } from '../hsm/user.js'
+import { hashPassword, type User, userMapKey } from '../hsm/user.js'
 import type { ConnectionFault } from './connection-faults.js'
 import type { HsmServer } from './hsm-server.js'
 
@@ -71,9 +71,9 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
     hsm.setFailures(user, on ? (numberOption(options, 'count', 0) ?? 0) : 0)
   }),
   'other-key': userFault((server, user, _options, on) => {
-    const key = `other-key ${keyOf(user)}`
-    if (on) savedAt(server).set(key, { ...user })
-    const { quorumKey, mfaKey }: Partial<User> = on ? {} : (savedAt(server).get(key) ?? user)
+    const key = `other-key ${userMapKey(user)}`
+    if (on) savedUsersOf(server).set(key, { ...user })
+    const { quorumKey, mfaKey }: Partial<User> = on ? {} : (savedUsersOf(server).get(key) ?? user)
     Object.assign(user, { quorumKey, mfaKey })
   }),
   'extra-key': userFault(({ hsm, cluster }, { name }, _options, on) => {
@@ -84,32 +84,33 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
     else hsm.keys.delete(key.reference)
   }),
   'set-password': userFault((server, user, { password = '' }, on) => {
-    const key = `set-password ${keyOf(user)}`
-    if (on) savedAt(server).set(key, { ...user })
+    const key = `set-password ${userMapKey(user)}`
+    if (on) savedUsersOf(server).set(key, { ...user })
     user.password = on
       ? hashPassword(password)
-      : (savedAt(server).get(key)?.password ?? user.password)
+      : (savedUsersOf(server).get(key)?.password ?? user.password)
   }),
   'missing-user': (server, options, on) => {
     const name = parseFaultUser(options.user)
-    const key = `missing-user ${keyOf(name)}`
-    const [present, removed] = [server.hsm.find(name), savedAt(server).get(key)]
+    const key = `missing-user ${userMapKey(name)}`
+    const [present, removed] = [server.hsm.find(name), savedUsersOf(server).get(key)]
     if (on && present) {
-      savedAt(server).set(key, present)
+      savedUsersOf(server).set(key, present)
       server.hsm.remove(present)
     } else if (!on && !present && removed) server.hsm.put(removed)
   },
   'logged-in': ({ hsm }, options, on) => {
     const user = parseFaultUser(options.user)
     const sessions = hsm.conditions.applicationSessions
-    if (!on) sessions.delete(keyOf(user))
-    else if (hsm.find(user)) sessions.set(keyOf(user), (sessions.get(keyOf(user)) ?? 0) + 1)
+    if (!on) sessions.delete(userMapKey(user))
+    else if (hsm.find(user))
+      sessions.set(userMapKey(user), (sessions.get(userMapKey(user)) ?? 0) + 1)
   },
   'stale-clients': ({ hsm }, options, on) => {
     const user = parseFaultUser(options.user)
     const password = hsm.find(user)?.password
-    if (on && password) hsm.conditions.staleClients.set(keyOf(user), password)
-    else hsm.conditions.staleClients.delete(keyOf(user))
+    if (on && password) hsm.conditions.staleClients.set(userMapKey(user), password)
+    else hsm.conditions.staleClients.delete(userMapKey(user))
   },
   degraded: (server, { state = 'DEGRADED' }, on) => {
     server.state = on ? state : 'ACTIVE'
@@ -125,7 +126,7 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
 function connectionFault(kind: ConnectionFault['kind']): Toggle {
   return ({ faults }, options, on) => {
     const operation = operationOption(options)
-    const user = options.user === undefined ? null : keyOf(parseFaultUser(options.user))
+    const user = options.user === undefined ? null : userMapKey(parseFaultUser(options.user))
     if (!on) return faults.remove(kind, operation, user)
     faults.add({
       kind,
@@ -150,7 +151,7 @@ function userFault(
   }
 }
 
-function savedAt(server: HsmServer): Map<string, User> {
+function savedUsersOf(server: HsmServer): Map<string, User> {
   const saved = savedUsers.get(server) ?? new Map<string, User>()
   savedUsers.set(server, saved)
   return saved

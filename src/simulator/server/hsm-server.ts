@@ -7,13 +7,13 @@ import type { SimulatedHsm } from '../hsm/hsm.js'
 import {
   CLIENT_PORT,
   CMU_PORT,
-  type Hello,
+  type HsmHello,
   type HsmRequest,
   type Operation,
 } from '../hsm/protocol.js'
 import { handleRequest } from '../hsm/requests.js'
 import { refused, STATUS } from '../hsm/status.js'
-import { keyOf, type Session } from '../hsm/user.js'
+import { type Session, userMapKey } from '../hsm/user.js'
 import { type ConnectionFault, ConnectionFaults } from './connection-faults.js'
 
 interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet, 'latencyMs'> {
@@ -157,7 +157,7 @@ export class HsmServer {
     // A silent HSM doesn't execute requests either.
     if (this.#losesMessage(connection) || this.faults.has('silent')) return
     this.#count(request.op)
-    const fault = this.faults.trigger(request.op, 'type' in request ? keyOf(request) : null)
+    const fault = this.faults.trigger(request.op, 'type' in request ? userMapKey(request) : null)
     switch (fault?.kind) {
       case 'refuse':
         this.#reply(connection, refused(STATUS.refusedByFault))
@@ -191,7 +191,7 @@ export class HsmServer {
     return user ? this.hsm.failLogin(user) : refused(STATUS.loginFailure)
   }
 
-  #hello(): Hello {
+  #hello(): HsmHello {
     const { hsmId, hsm, faults, cluster, options } = this
     return {
       hsmId,

@@ -3,8 +3,8 @@ import { ownedBy, subnetOf, toBackupRecord, toClusterRecord, toHsmRecord } from 
 import { invalidCloudHsmRequest } from '../aws/filters-and-pages.js'
 import type { FleetCluster } from '../fleet/fleet.js'
 import { deriveId, zonesOf } from '../fleet/ids.js'
-import { contentsOf, type SimulatedBackup } from './backups.js'
-import type { Provisioning, Simulator } from './simulator.js'
+import { copyContents, type SimulatedBackup } from './backups.js'
+import type { ProvisioningHandler, Simulator } from './simulator.js'
 
 // Source: the CloudHSM v2 API, and AWS CloudHSM User Guide, "Cluster backups". The error texts are
 // our own.
@@ -13,7 +13,7 @@ import type { Provisioning, Simulator } from './simulator.js'
 const HSM_QUOTA = 6
 
 /** The calls of CloudHSM's API that change a running fleet. */
-export const PROVISIONING: Readonly<Record<string, Provisioning>> = {
+export const PROVISIONING: Readonly<Record<string, ProvisioningHandler>> = {
   CreateHsm: createHsm,
   DeleteHsm: deleteHsm,
   CopyBackupToRegion: copyBackupToRegion,
@@ -31,7 +31,7 @@ async function createHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   checkCanAddHsm(simulator, cluster)
   const sibling = simulator.serversOf(cluster).find(({ isRunning }) => isRunning)
   const backup = sibling
-    ? simulator.backupStore.create(cluster, contentsOf(sibling.hsm))
+    ? simulator.backupStore.create(cluster, copyContents(sibling.hsm))
     : simulator.backupStore.findToRestore(cluster)
   if (!backup) throw invalidCloudHsmRequest(`${cluster.clusterId} has no backup to restore`)
 
@@ -63,7 +63,7 @@ async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {
   })
   if (!server) throw notFound(id)
   if (!server.isRunning) throw invalidCloudHsmRequest(`${id} is in state ${server.state}`)
-  simulator.backupStore.create(cluster, contentsOf(server.hsm))
+  simulator.backupStore.create(cluster, copyContents(server.hsm))
   server.state = 'DELETE_IN_PROGRESS'
   await server.stop()
   await simulator.provision(() => simulator.removeHsm(server))
@@ -72,7 +72,10 @@ async function deleteHsm(simulator: Simulator, call: AwsCall): Promise<object> {
 
 /** As at AWS, the answer lacks the ID of the copy. */
 async function copyBackupToRegion(simulator: Simulator, call: AwsCall): Promise<object> {
-  const source = findReady(ownedBy(call, simulator.backups()), requiredField(call, 'BackupId'))
+  const source = findReadyBackup(
+    ownedBy(call, simulator.backups()),
+    requiredField(call, 'BackupId'),
+  )
   const region = requiredField(call, 'DestinationRegion')
   if (region === source.region)
     throw invalidCloudHsmRequest(`${source.backupId} is already in ${region}`)
@@ -86,7 +89,10 @@ async function copyBackupToRegion(simulator: Simulator, call: AwsCall): Promise<
 }
 
 async function deleteBackup(simulator: Simulator, call: AwsCall): Promise<object> {
-  const backup = findReady(ownedBy(call, simulator.backups()), requiredField(call, 'BackupId'))
+  const backup = findReadyBackup(
+    ownedBy(call, simulator.backups()),
+    requiredField(call, 'BackupId'),
+  )
   backup.state = 'PENDING_DELETION'
   return { Backup: toBackupRecord(backup) }
 }
@@ -145,7 +151,7 @@ function findCluster({ allClusters }: Simulator, call: AwsCall): FleetCluster {
 }
 
 /** @param id an ID or an ARN */
-function findReady(backups: readonly SimulatedBackup[], id: string): SimulatedBackup {
+function findReadyBackup(backups: readonly SimulatedBackup[], id: string): SimulatedBackup {
   const backup = backups.find(({ backupId }) => backupId === id.split('/').at(-1))
   if (!backup) throw notFound(id)
   if (backup.state !== 'READY') throw invalidCloudHsmRequest(`${id} is in state ${backup.state}`)
@@ -162,7 +168,7 @@ function findSourceBackup(simulator: Simulator, call: AwsCall): SimulatedBackup 
       ({ region, account, sharedWith }) =>
         region === call.region && [account, ...sharedWith].includes(call.account),
     )
-  return findReady(usable, id)
+  return findReadyBackup(usable, id)
 }
 
 function zonesOfSubnets({ account, region, input }: AwsCall): readonly string[] {

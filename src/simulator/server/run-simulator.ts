@@ -6,15 +6,15 @@ import type { ControlFile } from '../control/protocol.js'
 import { SimulatorError } from '../core/errors.js'
 import type { Fleet } from '../fleet/fleet.js'
 import { type AddressBlock, CONTROL_PORT, claimBlock } from './address-block.js'
-import { type Controlled, createControlServer } from './control-server.js'
+import { type ControlContext, createControlServer } from './control-server.js'
 import { HsmFactory } from './hsm-factory.js'
 import { PROVISIONING } from './provisioning.js'
 import { Shells } from './shells.js'
 import { Simulator } from './simulator.js'
-import { unusableFolder } from './wrappers.js'
+import { unusableFolderError } from './wrappers.js'
 
 /** The line that `lockstep-sim start` prints. */
-export interface Ready {
+export interface ReadyLine {
   readonly ready: true
   /** URL of the AWS endpoint. */
   readonly endpoint: string
@@ -27,7 +27,7 @@ export interface Ready {
 }
 
 interface RunningSimulator {
-  readonly ready: Ready
+  readonly ready: ReadyLine
   readonly simulator: Simulator
   /** Closes every port, and removes the wrappers and the control file. */
   stop(): Promise<void>
@@ -41,7 +41,7 @@ interface RunningSimulator {
 export async function runSimulator(fleet: Fleet, dir: string): Promise<RunningSimulator> {
   await prepareFolder(dir)
   const token = randomBytes(16).toString('hex')
-  let started: Controlled | null = null
+  let started: ControlContext | null = null
   const hsmCount = fleet.clusters.reduce((sum, { hsms }) => sum + hsms.length, 0)
   const block = await claimBlock(dir, hsmCount, () => createControlServer(token, () => started))
   const simulator = await startSimulator(fleet, block, dir)
@@ -77,7 +77,7 @@ async function prepareFolder(dir: string): Promise<void> {
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
   } catch (error) {
-    throw unusableFolder(dir, error)
+    throw unusableFolderError(dir, error)
   }
   if (!(await isRunning(dir))) return
   const suggestion = 'Stop it, or choose another folder with --dir.'

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Shell } from '../control/protocol.js'
+import type { ShellEnvironment } from '../control/protocol.js'
 import { accessKeyOfHost, addressOfHost, parseHost } from '../faults/hosts.js'
 import type { Simulator } from './simulator.js'
 import { type Wrappers, writeWrappers } from './wrappers.js'
@@ -27,7 +27,7 @@ export class Shells {
   }
 
   /** Returns the variables for AWS's clients. */
-  awsVariables(host: string | null): Shell['variables'] {
+  awsVariables(host: string | null): ShellEnvironment['variables'] {
     const { endpointUrl, fleet } = this.simulator
     const { hostname } = new URL(endpointUrl)
     return {
@@ -42,7 +42,7 @@ export class Shells {
     }
   }
 
-  open(host: string | null): Shell {
+  open(host: string | null): ShellEnvironment {
     const folder = this.#folderOf(host)
     const variables = {
       ...this.awsVariables(host),

@@ -14,12 +14,12 @@ import { Outages } from '../faults/outages.js'
 import type { Fleet, FleetCluster, FleetHsm, FleetSecret } from '../fleet/fleet.js'
 import { deriveId } from '../fleet/ids.js'
 import type { AddressBlock } from './address-block.js'
-import { Backups, type Contents, type SimulatedBackup } from './backups.js'
+import { Backups, type HsmContents, type SimulatedBackup } from './backups.js'
 import type { HsmFactory } from './hsm-factory.js'
 import { HsmServer } from './hsm-server.js'
 
 /** A call of CloudHSM's API that changes a running fleet. Importing these would make a cycle. */
-export type Provisioning = (simulator: Simulator, call: AwsCall) => Promise<object>
+export type ProvisioningHandler = (simulator: Simulator, call: AwsCall) => Promise<object>
 
 /** A running fleet: its HSMs, and the AWS endpoint that reports them. */
 export class Simulator implements AwsState {
@@ -46,7 +46,7 @@ export class Simulator implements AwsState {
     readonly fleet: Fleet,
     private readonly block: AddressBlock,
     private readonly factory: HsmFactory,
-    private readonly provisioning: Readonly<Record<string, Provisioning>>,
+    private readonly provisioning: Readonly<Record<string, ProvisioningHandler>>,
   ) {
     this.allClusters = [...fleet.clusters]
     this.backupStore = new Backups(fleet)
@@ -134,7 +134,7 @@ export class Simulator implements AwsState {
   }
 
   /** The new HSM accepts no connections, so it misses every change until it's activated. */
-  addHsm(cluster: FleetCluster, contents: Contents, zone?: string): HsmServer {
+  addHsm(cluster: FleetCluster, contents: HsmContents, zone?: string): HsmServer {
     const { clusterId, users, hsms } = cluster
     const { hsmType } = hsms[0] ?? cluster
     const hsmId = deriveId('hsm', clusterId, 'added', this.#createdHsms)

@@ -2,12 +2,12 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { quote } from 'shlex'
 import { helpOrVersion } from '../cloudhsm-cli/run.js'
-import { CONFIG_VARIABLE, type Settings } from '../cloudhsm-cli/runtime/config.js'
+import { CONFIG_VARIABLE, type SimulatedCliSettings } from '../cloudhsm-cli/runtime/config.js'
 import { UNCONFIGURED_HOSTNAME } from '../cloudhsm-cli/runtime/texts.js'
 import { SimulatorError } from '../core/errors.js'
 import { packageRoot } from '../core/package-root.js'
 import { CLIENT_PORT } from '../hsm/protocol.js'
-import { IGNORED_SIGNALS } from '../utility/host.js'
+import { IGNORED_SIGNALS_VARIABLE } from '../utility/process.js'
 import type { Simulator } from './simulator.js'
 
 /** The utilities of one host. */
@@ -22,7 +22,7 @@ export function writeWrappers(dir: string, simulator: Simulator, hostAddress: st
   const cliConfigPath = join(dir, 'cloudhsm-cli.cfg')
   const managementUtility = join(dir, 'cloudhsm_mgmt_util')
   const cloudhsmCli = join(dir, 'cloudhsm-cli')
-  function writeSettings(): Settings {
+  function writeSettings(): SimulatedCliSettings {
     const fleetClusters = clustersOf(simulator)
     const settings = { ...simulator.fleet.switches, hostAddress, cliConfigPath, fleetClusters }
     // A utility may be starting, and must not read half a file. Nothing has to survive a crash.
@@ -35,9 +35,9 @@ export function writeWrappers(dir: string, simulator: Simulator, hostAddress: st
     const settings = writeSettings()
     writeFileSync(cliConfigPath, JSON.stringify(PACKAGED_CONFIG, null, 2))
     writeScript(managementUtility, 'cmu', settingsPath)
-    writeScript(cloudhsmCli, 'cloudhsm-cli', settingsPath, quickAnswers(settings))
+    writeScript(cloudhsmCli, 'cloudhsm-cli', settingsPath, helpAndVersionScript(settings))
   } catch (error) {
-    throw unusableFolder(dir, error)
+    throw unusableFolderError(dir, error)
   }
   return {
     managementUtility,
@@ -59,7 +59,7 @@ function writeScript(path: string, program: string, settingsPath: string, prelud
   writeFileSync(path, script, { mode: 0o755 })
 }
 
-function clustersOf(simulator: Simulator): Settings['fleetClusters'] {
+function clustersOf(simulator: Simulator): SimulatedCliSettings['fleetClusters'] {
   return simulator.allClusters.map((cluster) => ({
     clusterId: cluster.clusterId,
     allowsOneHsm: true,
@@ -71,7 +71,7 @@ function clustersOf(simulator: Simulator): Settings['fleetClusters'] {
 }
 
 /** Returns the error for a `--dir` that can't be written. */
-export function unusableFolder(dir: string, cause: unknown): SimulatorError {
+export function unusableFolderError(dir: string, cause: unknown): SimulatorError {
   return new SimulatorError(
     'DIR_UNUSABLE',
     `can't write to ${dir}: ${(cause as NodeJS.ErrnoException).code}`,
@@ -86,7 +86,7 @@ export function unusableFolder(dir: string, cause: unknown): SimulatorError {
  */
 const FIND_IGNORED_SIGNALS = `for signal in HUP INT TERM; do
   caught=; trap caught=1 $signal; kill -s $signal $$; trap - $signal
-  [ -n "$caught" ] || export ${IGNORED_SIGNALS}="$${IGNORED_SIGNALS} SIG$signal"
+  [ -n "$caught" ] || export ${IGNORED_SIGNALS_VARIABLE}="$${IGNORED_SIGNALS_VARIABLE} SIG$signal"
 done
 `
 
@@ -110,7 +110,7 @@ const PACKAGED_CONFIG = {
 }
 
 /** The real program answers these at once, so the script does too, without starting Node. */
-function quickAnswers(settings: Settings): string {
+function helpAndVersionScript(settings: SimulatedCliSettings): string {
   const cases = ['--version', '--help'].map(
     (option) => `${option}) printf %s ${quote(helpOrVersion([option], settings))}; exit ;;`,
   )

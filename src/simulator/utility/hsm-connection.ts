@@ -1,8 +1,8 @@
 import { connect, isIPv6, type Socket } from 'node:net'
 import { readJsonLines, sendJsonLine } from '../core/network.js'
-import type { Hello, HsmRequest } from '../hsm/protocol.js'
+import type { HsmHello, HsmRequest } from '../hsm/protocol.js'
 import type { HsmReply } from '../hsm/status.js'
-import type { Host } from './host.js'
+import type { UtilityProcess } from './process.js'
 
 /** What a native program prints for these errors. */
 const ERROR_TEXTS: Readonly<Record<string, string>> = {
@@ -27,7 +27,7 @@ export class HsmConnection {
 
   private constructor(
     private readonly socket: Socket,
-    readonly hello: Hello,
+    readonly hello: HsmHello,
   ) {
     socket.on('close', () => {
       this.isOpen = false
@@ -37,7 +37,7 @@ export class HsmConnection {
 
   /** Returns the connection, or the text of the error. */
   static open(
-    { killed }: Host,
+    { killed }: UtilityProcess,
     { hostname, port }: HsmAddress,
     timeoutMs: number,
     hostAddress: string | null,
@@ -60,7 +60,7 @@ export class HsmConnection {
         .on('error', (error: NodeJS.ErrnoException) => fail(error.code))
         .on('close', () => fail())
       let connection: HsmConnection | undefined
-      readJsonLines<Hello>(socket, (document) => {
+      readJsonLines<HsmHello>(socket, (document) => {
         if (connection) return connection.#onReply(document)
         clearTimeout(timer)
         connection = new HsmConnection(socket, document)

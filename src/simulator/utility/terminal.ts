@@ -1,5 +1,5 @@
 import type { ReadStream } from 'node:tty'
-import { flushAndExit, type Host } from './host.js'
+import { flushAndExit, type UtilityProcess } from './process.js'
 
 /** Assumed: AWS documents no exit code for Ctrl-C. */
 const INTERRUPTED = 130
@@ -17,13 +17,13 @@ const CURSOR_WAIT_MS = 2_000
  */
 export class UtilityTerminal {
   readonly #lines: string[] = []
-  #partial = ''
+  #partialLine = ''
   #ended = false
   #hidden = false
   /** The prompt, while a line is repainted at each key. */
-  #repainted: string | null = null
+  #repaintedPrompt: string | null = null
   /** Takes all input while the cursor's position is awaited. */
-  #onReport: ((keys: string) => void) | null = null
+  #onCursorReport: ((keys: string) => void) | null = null
   #wake = (): void => undefined
 
   /**
@@ -31,9 +31,9 @@ export class UtilityTerminal {
    * @param input standard input, or the controlling terminal
    */
   constructor(
-    private readonly host: Host,
+    private readonly proc: UtilityProcess,
     private readonly decorate = (text: string): string => text,
-    input: ReadStream = host.stdin,
+    input: ReadStream = proc.stdin,
   ) {
     if (input.isTTY) input.setRawMode(true)
     input.setEncoding('utf8')
@@ -43,11 +43,11 @@ export class UtilityTerminal {
     input.on('end', () => this.#end())
     // Reading from a terminal that was closed is an error.
     input.on('error', () => this.#end())
-    host.stdout.on('error', () => host.exit(1))
+    proc.stdout.on('error', () => proc.exit(1))
   }
 
   print(text: string): void {
-    this.host.stdout.write(this.decorate(text))
+    this.proc.stdout.write(this.decorate(text))
   }
 
   /** Returns null at the end of the input. */
@@ -62,30 +62,30 @@ export class UtilityTerminal {
     let received = ''
     const hasAnswered = await new Promise<boolean>((resolve) => {
       timer = setTimeout(resolve, CURSOR_WAIT_MS, false)
-      this.#onReport = (keys) => {
+      this.#onCursorReport = (keys) => {
         received += keys
         if (CURSOR_REPORT.test(received)) resolve(true)
       }
-      this.host.stdout.write(`${CSI}6n`)
+      this.proc.stdout.write(`${CSI}6n`)
     })
     clearTimeout(timer)
-    this.#onReport = null
+    this.#onCursorReport = null
     this.#onKeys(received.replace(CURSOR_REPORT, ''))
     return hasAnswered
   }
 
   /** Like `ask`, but it draws the prompt and the line again instead of echoing a key. */
   async askRepainting(prompt: string): Promise<string | null> {
-    this.#repainted = prompt
+    this.#repaintedPrompt = prompt
     // A line editor may also draw an empty line again, as after a resize.
-    this.print(this.#painted().repeat(2))
+    this.print(this.#repaintSequence().repeat(2))
     const line = await this.#nextLine()
-    this.#repainted = null
+    this.#repaintedPrompt = null
     return line
   }
 
-  #painted(): string {
-    return `${CSI}?25l${CSI}1G${CSI}J${this.#repainted}${this.#partial}${CSI}?25h`
+  #repaintSequence(): string {
+    return `${CSI}?25l${CSI}1G${CSI}J${this.#repaintedPrompt}${this.#partialLine}${CSI}?25h`
   }
 
   /** Like `ask`, but without echo. */
@@ -112,26 +112,26 @@ export class UtilityTerminal {
   }
 
   #onKeys(keys: string): void {
-    if (this.#onReport) this.#onReport(keys)
+    if (this.#onCursorReport) this.#onCursorReport(keys)
     else for (const key of keys) this.#onKey(key)
   }
 
   #onKey(key: string): void {
     switch (key) {
       case CTRL_C:
-        flushAndExit(this.host, INTERRUPTED)
+        flushAndExit(this.proc, INTERRUPTED)
         break
       case CTRL_D:
-        if (this.#partial === '') this.#end()
+        if (this.#partialLine === '') this.#end()
         break
       case DELETE:
       case '\b':
-        if (this.#partial !== '') this.#echo('\b \b')
-        this.#partial = this.#partial.slice(0, -1)
+        if (this.#partialLine !== '') this.#echo('\b \b')
+        this.#partialLine = this.#partialLine.slice(0, -1)
         break
       case CTRL_U:
-        this.#echo('\b \b'.repeat(this.#partial.length))
-        this.#partial = ''
+        this.#echo('\b \b'.repeat(this.#partialLine.length))
+        this.#partialLine = ''
         break
       case '\r':
       case '\n':
@@ -139,21 +139,21 @@ export class UtilityTerminal {
         this.#finishLine()
         break
       default:
-        this.#partial += key
-        this.#echo(this.#repainted === null ? key : this.#painted())
+        this.#partialLine += key
+        this.#echo(this.#repaintedPrompt === null ? key : this.#repaintSequence())
     }
   }
 
   #onPipedText(text: string): void {
-    const lines = (this.#partial + text).split(/\r?\n/)
-    this.#partial = lines.pop() ?? ''
+    const lines = (this.#partialLine + text).split(/\r?\n/)
+    this.#partialLine = lines.pop() ?? ''
     this.#lines.push(...lines)
     this.#wake()
   }
 
   #finishLine(): void {
-    this.#lines.push(this.#partial)
-    this.#partial = ''
+    this.#lines.push(this.#partialLine)
+    this.#partialLine = ''
     this.#wake()
   }
 
@@ -162,7 +162,7 @@ export class UtilityTerminal {
   }
 
   #end(): void {
-    if (this.#partial !== '') this.#finishLine()
+    if (this.#partialLine !== '') this.#finishLine()
     this.#ended = true
     this.#wake()
   }

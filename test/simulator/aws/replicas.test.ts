@@ -69,7 +69,7 @@ function put(versionId: string): void {
 
 function read(region: string): string | undefined {
   if (secrets.list({ account, region }).length === 0) return 'missing'
-  return secrets.visible(secretIn(region)).holderOf('AWSCURRENT')
+  return secrets.visibleVersions(secretIn(region)).versionWithLabel('AWSCURRENT')
 }
 
 function statusOf(region: string): string {

@@ -4,7 +4,11 @@ import * as z from 'zod'
 import { SWITCHES } from '../../../src/simulator/core/switches.js'
 import { type HsmRules, SimulatedHsm } from '../../../src/simulator/hsm/hsm.js'
 import { requiredApprovals } from '../../../src/simulator/hsm/quorum.js'
-import { extract, insert, restore } from '../../../src/simulator/hsm/replication.js'
+import {
+  extractMaskedUser,
+  insertMaskedUser,
+  restoreMaskedUser,
+} from '../../../src/simulator/hsm/replication.js'
 import type { HsmReply } from '../../../src/simulator/hsm/status.js'
 import {
   hashPassword,
@@ -258,7 +262,7 @@ describe('creating and deleting users', () => {
     const deleted = deleteUser(hsm, session, parseUser('CU:app_crypto'))
     if (!deleted.ok) throw new Error('not deleted')
     expect(hsm.find(parseUser('CU:app_crypto'))).toBeUndefined()
-    expect(reason(restore(hsm, session, deleted.undo))).toBe('done')
+    expect(reason(restoreMaskedUser(hsm, session, deleted.undo))).toBe('done')
     expect(find(hsm, 'app_crypto').id).toBe(3)
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
@@ -277,10 +281,10 @@ describe('creating and deleting users', () => {
 
 /** Copies a user as syncUser does. */
 function sync(source: SimulatedHsm, destination: SimulatedHsm, userId: number): string {
-  const extracted = extract(source, adminSession(source), userId)
+  const extracted = extractMaskedUser(source, adminSession(source), userId)
   if (!extracted.ok) return extracted.status.text
   const session = adminSession(destination)
-  const reply = insert(destination, session, extracted.object)
+  const reply = insertMaskedUser(destination, session, extracted.object)
   destination.closeSession(session)
   return reason(reply)
 }
@@ -375,28 +379,28 @@ describe('syncUser', () => {
 
   test("a masked object is encrypted, and is rejected if it's damaged", () => {
     const source = changedSource()
-    const extracted = extract(source, adminSession(source), 3)
+    const extracted = extractMaskedUser(source, adminSession(source), 3)
     if (!extracted.ok) throw new Error('not extracted')
     const bytes = Buffer.from(extracted.object, 'base64')
     expect(bytes.toString('latin1')).not.toContain('app_crypto')
     bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1
     const destination = hsmWith()
     expect(
-      reason(insert(destination, adminSession(destination), bytes.toString('base64'))),
+      reason(insertMaskedUser(destination, adminSession(destination), bytes.toString('base64'))),
     ).toContain('cannot be opened')
-    expect(reason(insert(destination, adminSession(destination), 'nonsense'))).toContain(
+    expect(reason(insertMaskedUser(destination, adminSession(destination), 'nonsense'))).toContain(
       'cannot be opened',
     )
   })
 
   test('syncUser needs an admin at the source and at the destination', () => {
     const source = changedSource()
-    expect(reason(extract(source, source.openSession(), 3))).toContain('not permitted')
-    const extracted = extract(source, adminSession(source), 3)
+    expect(reason(extractMaskedUser(source, source.openSession(), 3))).toContain('not permitted')
+    const extracted = extractMaskedUser(source, adminSession(source), 3)
     if (!extracted.ok) throw new Error('not extracted')
     const destination = hsmWith()
-    expect(reason(insert(destination, destination.openSession(), extracted.object))).toContain(
-      'not permitted',
-    )
+    expect(
+      reason(insertMaskedUser(destination, destination.openSession(), extracted.object)),
+    ).toContain('not permitted')
   })
 })

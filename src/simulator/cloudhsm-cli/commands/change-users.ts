@@ -1,6 +1,6 @@
 import { type HsmReply, type HsmStatus, OK, STATUS } from '../../hsm/status.js'
 import { ROLE_TYPES } from '../runtime/cluster-connection.js'
-import { CommandFailed } from '../runtime/errors.js'
+import { CommandFailedError } from '../runtime/errors.js'
 import type { CliCommand, SimulatedCli } from '../runtime/program.js'
 import { checkAllSucceeded, failureFor, refusalsIn } from '../runtime/replies.js'
 import { ASSUMED_CLI_TEXTS } from '../runtime/texts.js'
@@ -48,9 +48,9 @@ export const userCreateCommand: CliCommand = {
     const { name, role } = userOf(values)
     const [invalidCharacter] = /\W/.exec(name) ?? []
     if (invalidCharacter)
-      throw new CommandFailed(ASSUMED_CLI_TEXTS.invalidUsername(invalidCharacter))
+      throw new CommandFailedError(ASSUMED_CLI_TEXTS.invalidUsername(invalidCharacter))
     if (name.length < 1 || name.length > 31)
-      throw new CommandFailed(ASSUMED_CLI_TEXTS.usernameLength)
+      throw new CommandFailedError(ASSUMED_CLI_TEXTS.usernameLength)
     const cluster = await program.connectLoggedIn(values['cluster-id'])
     const password = await readNewPassword(program, values['password'])
     await submitApproval(program, cluster, values['approval'])
@@ -80,10 +80,10 @@ async function readNewPassword(
   { prompts }: SimulatedCli,
   optionValue: string | undefined,
 ): Promise<string> {
-  const password = optionValue ?? (await prompts.newPassword())
+  const password = optionValue ?? (await prompts.askNewPassword())
   if (password.length < 8 || password.length > 32)
-    throw new CommandFailed(ASSUMED_CLI_TEXTS.passwordLength)
-  if (password.includes(':')) throw new CommandFailed(ASSUMED_CLI_TEXTS.passwordColon)
+    throw new CommandFailedError(ASSUMED_CLI_TEXTS.passwordLength)
+  if (password.includes(':')) throw new CommandFailedError(ASSUMED_CLI_TEXTS.passwordColon)
   return password
 }
 

@@ -1,42 +1,59 @@
-import { CommandFailed } from '../runtime/errors.js'
+import { CommandFailedError } from '../runtime/errors.js'
 import type { CliCommand } from '../runtime/program.js'
 import { ASSUMED_CLI_TEXTS } from '../runtime/texts.js'
 import { userChangePasswordCommand, userCreateCommand, userDeleteCommand } from './change-users.js'
-import { generateAes, generateEcPair } from './generate-key.js'
-import { deleteKey, keyListCommand, replicateKey, shareKey, unshareKey } from './keys.js'
-import { replicateUser, userListCommand } from './list-and-replicate.js'
+import { generateAesCommand, generateEcPairCommand } from './generate-key.js'
+import {
+  keyDeleteCommand,
+  keyListCommand,
+  keyReplicateCommand,
+  keyShareCommand,
+  keyUnshareCommand,
+} from './keys.js'
+import { userListCommand, userReplicateCommand } from './list-and-replicate.js'
 import { CLUSTER_ID } from './options.js'
-import { generateToken, listQuorumValues, tokenDeleteCommand, tokenListCommand } from './quorum.js'
-import { hsmInfo, loginCommand, loginWithMfa, logoutCommand, quitCliCommand } from './session.js'
+import {
+  listQuorumValuesCommand,
+  tokenDeleteCommand,
+  tokenGenerateCommand,
+  tokenListCommand,
+} from './quorum.js'
+import {
+  hsmInfoCommand,
+  loginCommand,
+  logoutCommand,
+  mfaLoginCommand,
+  quitCliCommand,
+} from './session.js'
 
 const COMMANDS: readonly CliCommand[] = [
   loginCommand,
-  loginWithMfa,
+  mfaLoginCommand,
   logoutCommand,
   userListCommand,
   userCreateCommand,
   userChangePasswordCommand,
   userDeleteCommand,
-  replicateUser,
+  userReplicateCommand,
   notSimulated('user change-mfa'),
   notSimulated('user change-quorum'),
-  hsmInfo,
+  hsmInfoCommand,
   notSimulated('cluster activate'),
   notSimulated('cluster mtls'),
-  listQuorumValues,
-  generateToken,
+  listQuorumValuesCommand,
+  tokenGenerateCommand,
   tokenListCommand,
   tokenDeleteCommand,
   notSimulated('quorum token-sign list-timeouts'),
   notSimulated('quorum token-sign set-quorum-value'),
   notSimulated('quorum token-sign set-timeout'),
-  replicateKey,
+  keyReplicateCommand,
   keyListCommand,
-  shareKey,
-  unshareKey,
-  deleteKey,
-  generateAes,
-  generateEcPair,
+  keyShareCommand,
+  keyUnshareCommand,
+  keyDeleteCommand,
+  generateAesCommand,
+  generateEcPairCommand,
   notSimulated('key generate-asymmetric-pair rsa'),
   notSimulated('crypto'),
 ]
@@ -59,6 +76,6 @@ function notSimulated(name: string): CliCommand {
     name,
     about: 'Not available in the simulator',
     options: [],
-    run: () => Promise.reject(new CommandFailed(ASSUMED_CLI_TEXTS.notSimulated)),
+    run: () => Promise.reject(new CommandFailedError(ASSUMED_CLI_TEXTS.notSimulated)),
   }
 }

@@ -2,8 +2,8 @@ import type { ListedUser } from '../../hsm/protocol.js'
 import { STATUS } from '../../hsm/status.js'
 import type { UserType } from '../../hsm/user.js'
 import type { ClusterConnection } from '../runtime/cluster-connection.js'
-import { type Settings, supports } from '../runtime/config.js'
-import { CommandFailed, fatal } from '../runtime/errors.js'
+import { type SimulatedCliSettings, supports } from '../runtime/config.js'
+import { CommandFailedError, fatalError } from '../runtime/errors.js'
 import type { CliCommand } from '../runtime/program.js'
 import {
   checkNotBusy,
@@ -30,12 +30,12 @@ export const userListCommand: CliCommand = {
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const cluster = await program.connectToRead(values['cluster-id'])
-    return { users: mergeUsers(await usersByHsm(cluster), program.settings) }
+    return { users: mergeUsers(await fetchUsersByHsm(cluster), program.settings) }
   },
 }
 
 /** Copies one user, with its password, to every HSM of a clone. */
-export const replicateUser: CliCommand = {
+export const userReplicateCommand: CliCommand = {
   name: 'user replicate',
   about: 'Replicate a user from a source to a destination cluster',
   feature: 'userReplicate',
@@ -47,17 +47,17 @@ export const replicateUser: CliCommand = {
   ],
   run: async (program, values) => {
     const { 'source-cluster-id': sourceId, 'destination-cluster-id': destinationId } = values
-    if (sourceId === destinationId) throw new CommandFailed(ASSUMED_CLI_TEXTS.sameCluster)
+    if (sourceId === destinationId) throw new CommandFailedError(ASSUMED_CLI_TEXTS.sameCluster)
     const source = await program.connectLoggedIn(sourceId)
     const destination = await program.connectLoggedIn(destinationId, 'destination')
     if ([source, destination].some(({ user }) => user?.role !== 'admin'))
-      throw new CommandFailed(ASSUMED_CLI_TEXTS.adminNeeded)
+      throw new CommandFailedError(ASSUMED_CLI_TEXTS.adminNeeded)
     const name = userOf(values).name.toLowerCase()
-    const lists = await usersByHsm(source)
+    const lists = await fetchUsersByHsm(source)
     const user = findUser(name, program.settings, lists)
-    if (!user) throw new CommandFailed(CLI_TEXTS.noSuchUser)
-    if (isInconsistent(user)) throw new CommandFailed(CLI_TEXTS.userInconsistent)
-    if (user.role !== values['role']) throw new CommandFailed(CLI_TEXTS.noSuchUser)
+    if (!user) throw new CommandFailedError(CLI_TEXTS.noSuchUser)
+    if (isInconsistent(user)) throw new CommandFailedError(CLI_TEXTS.userInconsistent)
+    if (user.role !== values['role']) throw new CommandFailedError(CLI_TEXTS.noSuchUser)
     const userId = lists[0]?.find((listed) => listed.name.toLowerCase() === name)?.id ?? 0
     const extracted = await source.sendToFirst<{ object: string }>({ op: 'extract', userId })
     if (!extracted.ok) throw failureFor(extracted.status)
@@ -72,9 +72,10 @@ export const replicateUser: CliCommand = {
     if (status?.code === STATUS.quorumRequired.code || status?.code === STATUS.busy.code)
       throw failureFor(status)
     const failures = refusalsIn(replies).length
-    if (failures > 0) throw new CommandFailed(CLI_TEXTS.replicateFailed(failures, replies.length))
+    if (failures > 0)
+      throw new CommandFailedError(CLI_TEXTS.replicateFailed(failures, replies.length))
     return {
-      user: findUser(name, program.settings, await usersByHsm(destination)),
+      user: findUser(name, program.settings, await fetchUsersByHsm(destination)),
       message: CLI_TEXTS.userReplicated,
     }
   },
@@ -83,16 +84,16 @@ export const replicateUser: CliCommand = {
 type UserLists = readonly (readonly ListedUser[])[]
 
 /** Omits HSMs whose connection is lost. */
-async function usersByHsm(cluster: ClusterConnection): Promise<UserLists> {
+async function fetchUsersByHsm(cluster: ClusterConnection): Promise<UserLists> {
   const replies = await cluster.send<{ users: readonly ListedUser[] }>({ op: 'list' })
   checkNotBusy(replies)
   const lists = successesIn(replies).map(({ users }) => users)
-  if (lists.length === 0) throw fatal(CLI_TEXTS.disconnected)
+  if (lists.length === 0) throw fatalError(CLI_TEXTS.disconnected)
   return lists
 }
 
 /** The program shows one entry per user for the whole cluster. */
-function mergeUsers(lists: UserLists, settings: Settings) {
+function mergeUsers(lists: UserLists, settings: SimulatedCliSettings) {
   const byName = new Map<string, ListedUser[]>()
   for (const user of lists.flat()) {
     const name = user.name.toLowerCase()
@@ -109,7 +110,7 @@ function mergeUsers(lists: UserLists, settings: Settings) {
   }))
 }
 
-function findUser(name: string, settings: Settings, lists: UserLists) {
+function findUser(name: string, settings: SimulatedCliSettings, lists: UserLists) {
   return mergeUsers(lists, settings).find(({ username }) => username === name)
 }
 

@@ -1,18 +1,22 @@
 import { ROLE_TYPES, type Role } from '../runtime/cluster-connection.js'
-import type { Option, Values } from '../runtime/command-line.js'
+import type { CliOption, OptionValues } from '../runtime/command-line.js'
 
 /** Returns an option with a value. Its placeholder is its name in capitals. */
-export function optionalOption(name: string, about: string): Option {
+export function optionalOption(name: string, about: string): CliOption {
   return { name, value: name.toUpperCase().replaceAll('-', '_'), about }
 }
 
 /** Returns an option that must be given. */
-export function requiredOption(name: string, about: string, choices?: readonly string[]): Option {
+export function requiredOption(
+  name: string,
+  about: string,
+  choices?: readonly string[],
+): CliOption {
   return { ...optionalOption(name, about), required: true, ...(choices && { choices }) }
 }
 
 /** Returns an option that takes several words. */
-export function list(name: string, about: string): Option {
+export function listOption(name: string, about: string): CliOption {
   return {
     ...optionalOption(name, about),
     isList: true,
@@ -38,12 +42,12 @@ export const TOKEN = requiredOption(
 )
 
 /** The values of `USERNAME` and `ROLE`, which the parser has checked. */
-export function userOf({ username = '', role }: Values) {
+export function userOf({ username = '', role }: OptionValues) {
   return { name: username, role: role as Role }
 }
 
 /** The response of a command about one user. */
-export function userResponse({ username = '', role }: Values) {
+export function userResponse({ username = '', role }: OptionValues) {
   return {
     username: username.toLowerCase(),
     role,

@@ -12,7 +12,7 @@ const SERVICES = {
 }
 
 /** Shows how many approvals each service needs. The form of the output is assumed. */
-export const listQuorumValues: CliCommand = {
+export const listQuorumValuesCommand: CliCommand = {
   name: 'quorum token-sign list-quorum-values',
   about: 'List the quorum values set in your cluster',
   options: [CLUSTER_ID],
@@ -32,7 +32,7 @@ export const listQuorumValues: CliCommand = {
 }
 
 /** Gets a token from every HSM, and writes the file that approvers sign. */
-export const generateToken: CliCommand = {
+export const tokenGenerateCommand: CliCommand = {
   name: 'quorum token-sign generate',
   about: 'Generate a token',
   options: [

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
-import type { Hello } from '../../hsm/protocol.js'
-import { CommandFailed, fatal } from '../runtime/errors.js'
+import type { HsmHello } from '../../hsm/protocol.js'
+import { CommandFailedError, fatalError } from '../runtime/errors.js'
 import type { CliCommand } from '../runtime/program.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from '../runtime/texts.js'
 import { askMfaSignatures } from '../runtime/token-files.js'
@@ -14,7 +14,7 @@ export const loginCommand: CliCommand = {
   run: async (program, values) => {
     const cluster = await program.connect(values['cluster-id'])
     const { name, role } = userOf(values)
-    const { password = await program.prompts.password(), token } = values
+    const { password = await program.prompts.askPassword(), token } = values
     const signatures =
       token === undefined ? undefined : await askMfaSignatures(program, cluster, token)
     await cluster.logIn({ role, username: name, password, signatures })
@@ -23,7 +23,7 @@ export const loginCommand: CliCommand = {
 }
 
 /** Logs in with MFA. Assumed: the file to sign has one digest for each HSM. */
-export const loginWithMfa: CliCommand = {
+export const mfaLoginCommand: CliCommand = {
   ...loginCommand,
   name: 'login mfa-token-sign',
   about: 'Login with token-sign mfa',
@@ -37,7 +37,7 @@ export const logoutCommand: CliCommand = {
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const cluster = await program.connect(values['cluster-id'])
-    if (!cluster.user) throw new CommandFailed(ASSUMED_CLI_TEXTS.notLoggedIn)
+    if (!cluster.user) throw new CommandFailedError(ASSUMED_CLI_TEXTS.notLoggedIn)
     await cluster.send({ op: 'logout' })
     cluster.user = null
     return CLI_TEXTS.logoutSuccessful
@@ -55,13 +55,13 @@ export const quitCliCommand: CliCommand = {
 }
 
 /** Lists the connected HSMs, without their IDs. */
-export const hsmInfo: CliCommand = {
+export const hsmInfoCommand: CliCommand = {
   name: 'cluster hsm-info',
   about: 'Describe the hardware of the HSMs in the cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const { hellos } = await program.connectToRead(values['cluster-id'])
-    if (hellos.length === 0) throw fatal(CLI_TEXTS.disconnected)
+    if (hellos.length === 0) throw fatalError(CLI_TEXTS.disconnected)
     const isShared = program.settings.cliSerialNumbers === 'equal'
     program.hsmInfoAnswers += 1
     const haveJoined = program.hsmInfoAnswers > program.settings.cliAnswersBeforeJoin
@@ -71,7 +71,7 @@ export const hsmInfo: CliCommand = {
 }
 
 /** The fields, the model of hsm1.medium and the FIPS states are AWS's. The rest is assumed. */
-function describeHsm({ hsmType, mode }: Hello, card: string): object {
+function describeHsm({ hsmType, mode }: HsmHello, card: string): object {
   const isHsm2 = hsmType === 'hsm2m.medium'
   return {
     vendor: 'Marvell Semiconductors, Inc.',

@@ -1,12 +1,12 @@
 import { randomInt } from 'node:crypto'
-import { CLIENT_PORT, type Hello, type HsmRequest } from '../../hsm/protocol.js'
+import { CLIENT_PORT, type HsmHello, type HsmRequest } from '../../hsm/protocol.js'
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
 import type { UserType } from '../../hsm/user.js'
-import type { Host } from '../../utility/host.js'
 import { HsmConnection } from '../../utility/hsm-connection.js'
-import type { ConfiguredCluster, Settings } from './config.js'
-import { CommandFailed, fatal } from './errors.js'
-import { checkNotBusy, commonRefusal, LOST, refusalsIn } from './replies.js'
+import type { UtilityProcess } from '../../utility/process.js'
+import type { ConfiguredCluster, SimulatedCliSettings } from './config.js'
+import { CommandFailedError, fatalError } from './errors.js'
+import { CONNECTION_LOST, checkNotBusy, commonRefusal, refusalsIn } from './replies.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /** The user types that each role can mean, the usual one first. */
@@ -16,7 +16,7 @@ export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU']
 export type Role = keyof typeof ROLE_TYPES
 
 /** What `login` or the variables of single command mode provide. */
-export interface LoggedInUser {
+export interface CliCredentials {
   readonly role: Role
   readonly username: string
   readonly password: string
@@ -28,13 +28,13 @@ const UNKNOWN_USER_CODES: readonly number[] = [STATUS.noSuchUser.code, STATUS.un
 
 /** The connections to the HSMs of one cluster, and the user that is logged in. */
 export class ClusterConnection {
-  user: Pick<LoggedInUser, 'username' | 'role'> | null = null
+  user: Pick<CliCredentials, 'username' | 'role'> | null = null
   /** Connections on which a request failed. Assumed: they stay lost until a restart. */
   readonly #lost = new Set<HsmConnection>()
 
   private constructor(
     private readonly hsms: readonly HsmConnection[],
-    private readonly settings: Settings,
+    private readonly settings: SimulatedCliSettings,
     private readonly allowsOneHsm: boolean,
   ) {}
 
@@ -43,16 +43,16 @@ export class ClusterConnection {
    * @throws {PlainOutput}
    */
   static async open(
-    host: Host,
+    proc: UtilityProcess,
     cluster: ConfiguredCluster,
-    settings: Settings,
+    settings: SimulatedCliSettings,
   ): Promise<ClusterConnection> {
-    const hsms = await connectAll(host, cluster, settings)
-    if (hsms.length === 0) throw fatal(CLI_TEXTS.cannotConnect)
+    const hsms = await connectAll(proc, cluster, settings)
+    if (hsms.length === 0) throw fatalError(CLI_TEXTS.cannotConnect)
     const peers = new Set(settings.cliDiscovery ? hsms.flatMap(({ hello }) => hello.peers) : [])
     for (const { hostname } of cluster.servers) peers.delete(hostname)
     const servers = [...peers].map((hostname) => ({ hostname, port: CLIENT_PORT }))
-    for (const peer of await connectAll(host, { ...cluster, servers }, settings)) {
+    for (const peer of await connectAll(proc, { ...cluster, servers }, settings)) {
       // The config may list an HSM at its other address.
       if (hsms.some(({ hello }) => hello.hsmId === peer.hello.hsmId)) peer.close()
       else hsms.push(peer)
@@ -60,7 +60,7 @@ export class ClusterConnection {
     return new ClusterConnection(hsms, settings, cluster.allowsOneHsm)
   }
 
-  get hellos(): readonly Hello[] {
+  get hellos(): readonly HsmHello[] {
     const includesLost = this.settings.cliLostInHsmInfo === 'listed'
     return this.hsms.filter((hsm) => includesLost || !this.#lost.has(hsm)).map(({ hello }) => hello)
   }
@@ -68,11 +68,11 @@ export class ClusterConnection {
   /**
    * The key availability check. Source: AWS CloudHSM User Guide,
    * `troubleshoot-key-availability-check`.
-   * @throws {CommandFailed}
+   * @throws {CommandFailedError}
    */
   checkKeyAvailability(): void {
     if (this.hsms.length < 2 && !this.allowsOneHsm)
-      throw new CommandFailed(CLI_TEXTS.keyNotAvailable)
+      throw new CommandFailedError(CLI_TEXTS.keyNotAvailable)
   }
 
   /** Sends to every HSM at once. A lost connection or a timeout becomes a refusal. */
@@ -82,7 +82,7 @@ export class ClusterConnection {
 
   async sendToFirst<T>(request: HsmRequest): Promise<HsmReply<T>> {
     const [hsm] = this.hsms
-    return hsm ? this.#sendTo<T>(hsm, request) : refused(LOST)
+    return hsm ? this.#sendTo<T>(hsm, request) : refused(CONNECTION_LOST)
   }
 
   /** Like `send`, but tries each type of the role until an HSM knows the user. */
@@ -106,10 +106,10 @@ export class ClusterConnection {
 
   /**
    * Logs in to every HSM at once. Assumed: if one rejects the login, the others log out.
-   * @throws {CommandFailed}
+   * @throws {CommandFailedError}
    */
-  async logIn({ password, role, username: name, signatures }: LoggedInUser): Promise<void> {
-    if (this.user) throw new CommandFailed(ASSUMED_CLI_TEXTS.alreadyLoggedIn)
+  async logIn({ password, role, username: name, signatures }: CliCredentials): Promise<void> {
+    if (this.user) throw new CommandFailedError(ASSUMED_CLI_TEXTS.alreadyLoggedIn)
     const replies = await this.#sendLogin(role, (type, index) => {
       return { op: 'login', type, name, password, signature: signatures?.[index] }
     })
@@ -124,10 +124,10 @@ export class ClusterConnection {
     }
     const reason = commonRefusal(replies.filter(({ ok }) => !ok))?.code
     if (someAccepted) await this.send({ op: 'logout' })
-    else if (reason === LOST.code) throw fatal(CLI_TEXTS.disconnected)
+    else if (reason === CONNECTION_LOST.code) throw fatalError(CLI_TEXTS.disconnected)
     if (reason === STATUS.busy.code || this.settings.cliPartialFailure === 'one-refusal')
       checkNotBusy(replies)
-    throw new CommandFailed(
+    throw new CommandFailedError(
       reason === STATUS.mfaMissing.code
         ? ASSUMED_CLI_TEXTS.mfaMissing
         : ASSUMED_CLI_TEXTS.loginFailed,
@@ -154,25 +154,25 @@ export class ClusterConnection {
     const reply = await hsm.request<T>(request)
     clearTimeout(timer)
     if (!reply) this.#lost.add(hsm)
-    return reply ?? refused(LOST)
+    return reply ?? refused(CONNECTION_LOST)
   }
 }
 
 /** Returns the HSMs that answer. Assumed: one in limited commands mode counts as unreachable. */
 async function connectAll(
-  host: Host,
+  proc: UtilityProcess,
   { servers, hasClientCertificate }: ConfiguredCluster,
-  settings: Settings,
+  settings: SimulatedCliSettings,
 ): Promise<HsmConnection[]> {
   const attempts = servers.map(async (address) => {
-    const hsm = await HsmConnection.open(host, address, settings.cliTimeoutMs, settings.hostAddress)
+    const hsm = await HsmConnection.open(proc, address, settings.cliTimeoutMs, settings.hostAddress)
     if (typeof hsm !== 'string') {
       const isRejected = hsm.hello.enforcesMtls && !hasClientCertificate
       if (!hsm.hello.limited && !isRejected) return [hsm]
       hsm.close()
-      if (isRejected) throw fatal(CLI_TEXTS.disconnected)
+      if (isRejected) throw fatalError(CLI_TEXTS.disconnected)
     }
-    if (settings.cliUnreachable === 'fail') throw fatal(CLI_TEXTS.cannotConnect)
+    if (settings.cliUnreachable === 'fail') throw fatalError(CLI_TEXTS.cannotConnect)
     return []
   })
   return (await Promise.all(attempts)).flat()

@@ -1,5 +1,5 @@
 import { split } from 'shlex'
-import { type Feature, type Settings, supports } from './config.js'
+import { type CliFeature, type SimulatedCliSettings, supports } from './config.js'
 import { PlainOutput } from './errors.js'
 import { ASSUMED_CLI_TEXTS } from './texts.js'
 
@@ -7,7 +7,7 @@ import { ASSUMED_CLI_TEXTS } from './texts.js'
 // Node's `parseArgs` has neither that format, nor subcommands, nor options with several words.
 
 /** An option of a command. Its name has no leading dashes. */
-export interface Option {
+export interface CliOption {
   readonly name: string
   /** The placeholder in the help. An option without one takes no value. */
   readonly value?: string
@@ -19,30 +19,34 @@ export interface Option {
 }
 
 /** What the parser and the help know of a command. */
-export interface Syntax {
+export interface CommandSyntax {
   /** For example `user list`. */
   readonly name: string
   readonly about: string
-  readonly options: readonly Option[]
-  readonly feature?: Feature
+  readonly options: readonly CliOption[]
+  readonly feature?: CliFeature
 }
 
 /** The typed options by name. An option without a value has an empty string. */
-export type Values = Readonly<Record<string, string>>
+export type OptionValues = Readonly<Record<string, string>>
 
 /** The character between the words of a list, which no argument can contain. */
 const SEPARATOR = '\0'
 
-const CONFIG: Option = { name: 'config', value: 'CONFIG', about: 'Path of the configuration file' }
+const CONFIG: CliOption = {
+  name: 'config',
+  value: 'CONFIG',
+  about: 'Path of the configuration file',
+}
 
 /**
  * Finds the command that the arguments name, and reads its options.
  * @throws {PlainOutput} for a usage error, the help or the version
  */
-export function parseCommand<T extends Syntax>(
+export function parseCommand<T extends CommandSyntax>(
   args: readonly string[],
   commands: readonly T[],
-  settings: Settings,
+  settings: SimulatedCliSettings,
 ) {
   const available = commands.filter(
     ({ feature }) => feature === undefined || supports(settings, feature),
@@ -63,15 +67,15 @@ export function parseCommand<T extends Syntax>(
   }
   const command = takeSubcommand(commandsBelow(path, available), found, rest) ?? found
   readOptions(command, rest, values, settings)
-  return { command, values: values as Values }
+  return { command, values: values as OptionValues }
 }
 
 /** What a word in the place of a subcommand prints, or null if it asks for neither. */
 function helpOrVersion(
   word: string,
   { path, rest }: { readonly path: readonly string[]; readonly rest: readonly string[] },
-  commands: readonly Syntax[],
-  settings: Settings,
+  commands: readonly CommandSyntax[],
+  settings: SimulatedCliSettings,
 ): string | null {
   switch (word) {
     case '--help':
@@ -89,23 +93,26 @@ function helpOrVersion(
   }
 }
 
-function commandAt<T extends Syntax>(
+function commandAt<T extends CommandSyntax>(
   path: readonly string[],
   commands: readonly T[],
 ): T | undefined {
   return commands.find(({ name }) => name === path.join(' '))
 }
 
-function wordsOf({ name }: Syntax): string[] {
+function wordsOf({ name }: CommandSyntax): string[] {
   return name.split(' ')
 }
 
-function commandsBelow<T extends Syntax>(path: readonly string[], commands: readonly T[]): T[] {
+function commandsBelow<T extends CommandSyntax>(
+  path: readonly string[],
+  commands: readonly T[],
+): T[] {
   return commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
 }
 
 /** A subcommand can follow its parent's options: `login --username … mfa-token-sign --token …`. */
-function takeSubcommand<T extends Syntax>(
+function takeSubcommand<T extends CommandSyntax>(
   candidates: readonly T[],
   parent: T,
   rest: string[],
@@ -120,11 +127,14 @@ function takeSubcommand<T extends Syntax>(
   return undefined
 }
 
-function globalOptions(settings: Settings): readonly Option[] {
+function globalOptions(settings: SimulatedCliSettings): readonly CliOption[] {
   return settings.cliConfigOption ? [CONFIG] : []
 }
 
-function optionsOf({ options }: Syntax, settings: Settings): readonly Option[] {
+function optionsOf(
+  { options }: CommandSyntax,
+  settings: SimulatedCliSettings,
+): readonly CliOption[] {
   return [
     ...options.filter(({ name }) => name !== 'cluster-id' || supports(settings, 'multiCluster')),
     ...globalOptions(settings),
@@ -132,10 +142,10 @@ function optionsOf({ options }: Syntax, settings: Settings): readonly Option[] {
 }
 
 function readOptions(
-  command: Syntax,
+  command: CommandSyntax,
   rest: string[],
   values: Record<string, string>,
-  settings: Settings,
+  settings: SimulatedCliSettings,
 ): void {
   const options = optionsOf(command, settings)
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -153,7 +163,7 @@ function readOptions(
 /** Reads `--name`, `--name value` or `--name=value`. */
 function readOption(
   path: readonly string[],
-  options: readonly Option[],
+  options: readonly CliOption[],
   word: string,
   rest: string[],
   values: Record<string, string>,
@@ -187,11 +197,11 @@ function usageError(text: string): Error {
   return new PlainOutput(`error: ${text}\n\nFor more information, try '--help'.\n`, 2)
 }
 
-function formatOption({ name, value }: Option): string {
+function formatOption({ name, value }: CliOption): string {
   return value === undefined ? `--${name}` : `--${name} <${value}>`
 }
 
-function commandHelp(command: Syntax, settings: Settings): string {
+function commandHelp(command: CommandSyntax, settings: SimulatedCliSettings): string {
   const options = optionsOf(command, settings).filter(
     (option) => option !== CONFIG || settings.cliConfigInHelp,
   )
@@ -201,7 +211,7 @@ function commandHelp(command: Syntax, settings: Settings): string {
   return `${heading}\n\nOptions:\n${lines.join('\n')}\n  -h, --help${' '.repeat(43)} Print help\n`
 }
 
-function groupHelp(path: readonly string[], commands: readonly Syntax[]): string {
+function groupHelp(path: readonly string[], commands: readonly CommandSyntax[]): string {
   const words = new Set(
     commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''),
   )
@@ -225,6 +235,6 @@ export function splitWords(line: string): readonly string[] {
 }
 
 /** The words of an option with `isList`. */
-export function listOf(value: string | undefined): readonly string[] {
+export function splitListOption(value: string | undefined): readonly string[] {
   return value?.split(SEPARATOR) ?? []
 }

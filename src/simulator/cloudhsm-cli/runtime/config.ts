@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { CLIENT_PORT } from '../../hsm/protocol.js'
-import type { Host, UtilitySettings } from '../../utility/host.js'
 import type { HsmAddress } from '../../utility/hsm-connection.js'
-import { fatal } from './errors.js'
+import type { UtilityProcess, UtilitySettings } from '../../utility/process.js'
+import { fatalError } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
 /** What the simulator writes for the wrapper script. */
-export interface Settings extends UtilitySettings {
+export interface SimulatedCliSettings extends UtilitySettings {
   /** Replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
   readonly cliConfigPath: string
   /** As they were when the utility started. */
@@ -17,8 +17,8 @@ export interface Settings extends UtilitySettings {
 export const CONFIG_VARIABLE = 'LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'
 
 /** Reads the file that the wrapper script names. */
-export function readSettings(path: string, { env }: Host): Settings {
-  const settings = JSON.parse(readFileSync(path, 'utf8')) as Settings
+export function readSettings(path: string, { env }: UtilityProcess): SimulatedCliSettings {
+  const settings = JSON.parse(readFileSync(path, 'utf8')) as SimulatedCliSettings
   return { ...settings, cliConfigPath: env[CONFIG_VARIABLE] || settings.cliConfigPath }
 }
 
@@ -26,10 +26,10 @@ export function readSettings(path: string, { env }: Host): Settings {
 const SINCE = { quorum: '5.8.0', multiCluster: '5.12.0', userReplicate: '5.15.0' }
 
 /** Something that older versions of CloudHSM CLI lack. */
-export type Feature = keyof typeof SINCE
+export type CliFeature = keyof typeof SINCE
 
 /** Tells whether the simulated version has a feature. */
-export function supports({ cliVersion }: Settings, feature: Feature): boolean {
+export function supports({ cliVersion }: SimulatedCliSettings, feature: CliFeature): boolean {
   return cliVersion.localeCompare(SINCE[feature], 'en', { numeric: true }) >= 0
 }
 
@@ -49,9 +49,9 @@ export interface ConfiguredCluster {
  * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id`
  * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
  */
-export function clustersFor(
+export function readConfiguredClusters(
   values: Readonly<Record<string, string | undefined>>,
-  settings: Settings,
+  settings: SimulatedCliSettings,
 ): readonly ConfiguredCluster[] {
   const { config, 'cluster-id': clusterId = values['source-cluster-id'] } = values
   const path = config ?? settings.cliConfigPath
@@ -65,31 +65,35 @@ export function clustersFor(
  * Reads `clusters[].cluster.{cluster_id,hsm_ca_file,options,servers[]}` and ignores unknown keys.
  * @throws {PlainOutput} if the file is unreadable or invalid, or has no address yet
  */
-function readConfig(path: string, settings: Settings): readonly ConfiguredCluster[] {
+function readConfig(path: string, settings: SimulatedCliSettings): readonly ConfiguredCluster[] {
   let clusters: unknown
   try {
     clusters = JSON.parse(readFileSync(path, 'utf8'))?.clusters
   } catch (error) {
     throw error instanceof SyntaxError
       ? malformed(error.message)
-      : fatal(ASSUMED_CLI_TEXTS.configMissing(path))
+      : fatalError(ASSUMED_CLI_TEXTS.configMissing(path))
   }
   if (!Array.isArray(clusters) || clusters.length === 0) throw malformed('no clusters')
   if (clusters.length > 1 && !supports(settings, 'multiCluster'))
-    throw fatal(ASSUMED_CLI_TEXTS.multiClusterTooOld)
+    throw fatalError(ASSUMED_CLI_TEXTS.multiClusterTooOld)
   return clusters.map((entry: unknown, index) => readCluster(entry, `clusters[${index}]`, settings))
 }
 
 const MTLS_FILES = ['client_cert_hsm_tls_path', 'client_key_hsm_tls_path']
 
-function readCluster(entry: unknown, path: string, settings: Settings): ConfiguredCluster {
+function readCluster(
+  entry: unknown,
+  path: string,
+  settings: SimulatedCliSettings,
+): ConfiguredCluster {
   const { cluster, type } = (entry ?? {}) as { cluster?: Record<string, unknown>; type?: unknown }
   if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`${path}.type`)
   const { cluster_id: id, hsm_ca_file: caFile, servers, options } = cluster ?? {}
   if (id !== undefined && typeof id !== 'string') throw malformed(`${path}.cluster.cluster_id`)
   if (!Array.isArray(servers) || servers.length === 0) throw malformed(`${path}.cluster.servers`)
   if (settings.ownerCertificateChecked && !(typeof caFile === 'string' && existsSync(caFile))) {
-    throw fatal(CLI_TEXTS.fileMissing('hsm_ca_file'))
+    throw fatalError(CLI_TEXTS.fileMissing('hsm_ca_file'))
   }
   return {
     clusterId: id ?? null,
@@ -98,7 +102,7 @@ function readCluster(entry: unknown, path: string, settings: Settings): Configur
     servers: servers.flatMap((server: Record<string, unknown> | null) => {
       const { enable, hostname, port = CLIENT_PORT } = server ?? {}
       if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED_HOSTNAME) {
-        throw fatal(CLI_TEXTS.hostnameInvalid)
+        throw fatalError(CLI_TEXTS.hostnameInvalid)
       }
       if (typeof port !== 'number') throw malformed(`${path}.cluster.servers: port`)
       return enable === false ? [] : [{ hostname, port }]
@@ -107,5 +111,5 @@ function readCluster(entry: unknown, path: string, settings: Settings): Configur
 }
 
 function malformed(reason: string): Error {
-  return fatal(ASSUMED_CLI_TEXTS.configMalformed(reason))
+  return fatalError(ASSUMED_CLI_TEXTS.configMalformed(reason))
 }

@@ -1,6 +1,6 @@
 /** The command ran and failed. The program prints the message as `data` in its JSON. */
-export class CommandFailed extends Error {
-  override readonly name = 'CommandFailed'
+export class CommandFailedError extends Error {
+  override readonly name = 'CommandFailedError'
 }
 
 /**
@@ -20,6 +20,6 @@ export class PlainOutput extends Error {
 }
 
 /** A failure before a command can run, such as an invalid config. */
-export function fatal(message: string): PlainOutput {
+export function fatalError(message: string): PlainOutput {
   return new PlainOutput(`Error: "${message}"\n`, 1)
 }

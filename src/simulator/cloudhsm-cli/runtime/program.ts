@@ -1,15 +1,15 @@
-import type { Host } from '../../utility/host.js'
-import { ClusterConnection, type LoggedInUser } from './cluster-connection.js'
-import type { Syntax, Values } from './command-line.js'
-import type { ConfiguredCluster, Settings } from './config.js'
-import { CommandFailed, fatal } from './errors.js'
+import type { UtilityProcess } from '../../utility/process.js'
+import { type CliCredentials, ClusterConnection } from './cluster-connection.js'
+import type { CommandSyntax, OptionValues } from './command-line.js'
+import type { ConfiguredCluster, SimulatedCliSettings } from './config.js'
+import { CommandFailedError, fatalError } from './errors.js'
 import type { Prompts } from './prompts.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /** A command of CloudHSM CLI. */
-export interface CliCommand extends Syntax {
+export interface CliCommand extends CommandSyntax {
   /** Returns the `data` of the JSON. */
-  readonly run: (program: SimulatedCli, values: Values) => Promise<unknown>
+  readonly run: (program: SimulatedCli, values: OptionValues) => Promise<unknown>
 }
 
 /** One run of CloudHSM CLI: its config and its open connections. */
@@ -21,14 +21,14 @@ export class SimulatedCli {
   defaultClusterId: string | undefined
   /** In single command mode, the logins in the environment variables. */
   logins: {
-    readonly source?: LoggedInUser | undefined
-    readonly destination?: LoggedInUser | undefined
+    readonly source?: CliCredentials | undefined
+    readonly destination?: CliCredentials | undefined
   } = {}
   readonly #connections = new Map<ConfiguredCluster, ClusterConnection>()
 
   constructor(
-    readonly host: Host,
-    readonly settings: Settings,
+    readonly proc: UtilityProcess,
+    readonly settings: SimulatedCliSettings,
     private readonly clusters: readonly ConfiguredCluster[],
     readonly prompts: Prompts,
   ) {}
@@ -38,12 +38,12 @@ export class SimulatedCli {
    * @throws {PlainOutput}
    */
   async connect(id = this.defaultClusterId): Promise<ClusterConnection> {
-    if (id === undefined && this.clusters.length > 1) throw fatal(CLI_TEXTS.severalClusters)
+    if (id === undefined && this.clusters.length > 1) throw fatalError(CLI_TEXTS.severalClusters)
     const cluster = this.clusters.find(({ clusterId }) => id === undefined || clusterId === id)
-    if (!cluster) throw fatal(ASSUMED_CLI_TEXTS.unknownCluster(id ?? ''))
+    if (!cluster) throw fatalError(ASSUMED_CLI_TEXTS.unknownCluster(id ?? ''))
     const connection =
       this.#connections.get(cluster) ??
-      (await ClusterConnection.open(this.host, cluster, this.settings))
+      (await ClusterConnection.open(this.proc, cluster, this.settings))
     this.#connections.set(cluster, connection)
     return connection
   }
@@ -55,7 +55,7 @@ export class SimulatedCli {
     return cluster
   }
 
-  /** @throws {CommandFailed} if no user is logged in */
+  /** @throws {CommandFailedError} if no user is logged in */
   async connectLoggedIn(
     id: string | undefined,
     side: keyof SimulatedCli['logins'] = 'source',
@@ -63,7 +63,7 @@ export class SimulatedCli {
     const cluster = await this.connect(id)
     const login = this.logins[side]
     if (login) await cluster.logIn(login)
-    if (!cluster.user) throw new CommandFailed(ASSUMED_CLI_TEXTS.loginNeeded)
+    if (!cluster.user) throw new CommandFailedError(ASSUMED_CLI_TEXTS.loginNeeded)
     return cluster
   }
 

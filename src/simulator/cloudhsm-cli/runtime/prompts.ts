@@ -1,12 +1,12 @@
-import type { Host, Tty } from '../../utility/host.js'
+import type { Tty, UtilityProcess } from '../../utility/process.js'
 import { UtilityTerminal } from '../../utility/terminal.js'
-import type { Settings } from './config.js'
-import { CommandFailed } from './errors.js'
+import type { SimulatedCliSettings } from './config.js'
+import { CommandFailedError } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 /**
  * Asks for passwords and paths, on the stream that `cliPromptStream` selects.
- * Each method throws `CommandFailed` if there is no terminal or the input ends.
+ * Each method throws `CommandFailedError` if there is no terminal or the input ends.
  */
 export class Prompts {
   #terminal: UtilityTerminal | undefined
@@ -17,56 +17,56 @@ export class Prompts {
    * @param decorate changes each text before it's printed
    */
   constructor(
-    private readonly host: Host,
-    private readonly stream: Settings['cliPromptStream'],
+    private readonly proc: UtilityProcess,
+    private readonly stream: SimulatedCliSettings['cliPromptStream'],
     terminal?: UtilityTerminal,
     private readonly decorate = (text: string): string => text,
   ) {
     // If commands come from a pipe, passwords still come from the controlling terminal.
-    if (stream !== 'terminal' || host.stdin.isTTY) this.#terminal = terminal
+    if (stream !== 'terminal' || proc.stdin.isTTY) this.#terminal = terminal
   }
 
-  async password(prompt: string = CLI_TEXTS.enterPassword): Promise<string> {
+  async askPassword(prompt: string = CLI_TEXTS.enterPassword): Promise<string> {
     return required(await this.#input().askHidden(prompt, (text) => this.#print(text)))
   }
 
-  async newPassword(): Promise<string> {
-    const password = await this.password()
-    if ((await this.password(CLI_TEXTS.confirmPassword)) !== password)
-      throw new CommandFailed(ASSUMED_CLI_TEXTS.passwordsDiffer)
+  async askNewPassword(): Promise<string> {
+    const password = await this.askPassword()
+    if ((await this.askPassword(CLI_TEXTS.confirmPassword)) !== password)
+      throw new CommandFailedError(ASSUMED_CLI_TEXTS.passwordsDiffer)
     return password
   }
 
-  async path(prompt: string): Promise<string> {
+  async askPath(prompt: string): Promise<string> {
     return required(await this.#input().ask(prompt)).trim()
   }
 
   #input(): UtilityTerminal {
     const tty = this.stream === 'terminal' ? this.#openTty() : undefined
     this.#terminal ??= new UtilityTerminal(
-      this.host,
+      this.proc,
       undefined,
-      this.host.stdin.isTTY ? undefined : tty?.input,
+      this.proc.stdin.isTTY ? undefined : tty?.input,
     )
     return this.#terminal
   }
 
   #print(text: string): void {
-    const output = this.stream === 'terminal' ? this.#openTty() : this.host[this.stream]
+    const output = this.stream === 'terminal' ? this.#openTty() : this.proc[this.stream]
     output.write(this.decorate(text))
   }
 
   #openTty(): Tty {
     try {
-      this.#tty ??= this.host.openTerminal()
+      this.#tty ??= this.proc.openTerminal()
       return this.#tty
     } catch {
-      throw new CommandFailed(ASSUMED_CLI_TEXTS.noTerminal)
+      throw new CommandFailedError(ASSUMED_CLI_TEXTS.noTerminal)
     }
   }
 }
 
 function required(line: string | null): string {
-  if (line === null) throw new CommandFailed(ASSUMED_CLI_TEXTS.inputEnded)
+  if (line === null) throw new CommandFailedError(ASSUMED_CLI_TEXTS.inputEnded)
   return line
 }

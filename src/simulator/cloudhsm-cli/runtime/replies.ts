@@ -1,11 +1,11 @@
 import { type HsmReply, type HsmStatus, STATUS } from '../../hsm/status.js'
-import { CommandFailed, fatal } from './errors.js'
+import { CommandFailedError, fatalError } from './errors.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
 
 // Turns the replies of a cluster's HSMs into the one result that the program prints.
 
 /** The connection broke or timed out. */
-export const LOST: HsmStatus = { code: -1, text: CLI_TEXTS.disconnected }
+export const CONNECTION_LOST: HsmStatus = { code: -1, text: CLI_TEXTS.disconnected }
 
 const MESSAGES = new Map<number, string>([
   [STATUS.busy.code, CLI_TEXTS.busy],
@@ -25,8 +25,8 @@ const MESSAGES = new Map<number, string>([
 ])
 
 /** Returns an HSM's refusal in CloudHSM CLI's words. */
-export function failureFor({ code, text }: HsmStatus): CommandFailed {
-  return new CommandFailed(MESSAGES.get(code) ?? text)
+export function failureFor({ code, text }: HsmStatus): CommandFailedError {
+  return new CommandFailedError(MESSAGES.get(code) ?? text)
 }
 
 /** Returns the reasons of the HSMs that refused. */
@@ -50,12 +50,12 @@ export function commonRefusal(replies: readonly HsmReply[]): HsmStatus | undefin
 /** Assumed: a read fails if any HSM is busy, with the text from AWS's page on throttling. */
 export function checkNotBusy(replies: readonly HsmReply[]): void {
   if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
-    throw new CommandFailed(CLI_TEXTS.busy)
+    throw new CommandFailedError(CLI_TEXTS.busy)
 }
 
 /**
  * @param formatPartial the message if the HSMs have no common reason
- * @throws {CommandFailed | PlainOutput} unless every HSM succeeded
+ * @throws {CommandFailedError | PlainOutput} unless every HSM succeeded
  */
 export function checkAllSucceeded(
   replies: readonly HsmReply[],
@@ -64,7 +64,7 @@ export function checkAllSucceeded(
   const failures = refusalsIn(replies).length
   if (failures === 0) return
   const status = commonRefusal(replies)
-  if (status?.code === LOST.code) throw fatal(CLI_TEXTS.disconnected)
+  if (status?.code === CONNECTION_LOST.code) throw fatalError(CLI_TEXTS.disconnected)
   if (status && status.code !== STATUS.refusedByFault.code) throw failureFor(status)
-  throw new CommandFailed(formatPartial(failures, replies.length))
+  throw new CommandFailedError(formatPartial(failures, replies.length))
 }

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
-import { readHostFile, writeHostFile } from '../../utility/host.js'
+import { readUtilityFile, writeUtilityFile } from '../../utility/process.js'
 import { type ClusterConnection, isRole, ROLE_TYPES } from './cluster-connection.js'
-import { CommandFailed } from './errors.js'
+import { CommandFailedError } from './errors.js'
 import type { SimulatedCli } from './program.js'
 import { checkNotBusy, failureFor, refusalsIn, successesIn } from './replies.js'
 import { ASSUMED_CLI_TEXTS, CLI_TEXTS } from './texts.js'
@@ -44,7 +44,7 @@ export function writeQuorumFile(
 
 /**
  * Sends the signatures in the file of `--approval`, if there is one.
- * @throws {CommandFailed} if all HSMs refuse
+ * @throws {CommandFailedError} if all HSMs refuse
  */
 export async function submitApproval(
   program: SimulatedCli,
@@ -54,7 +54,7 @@ export async function submitApproval(
   if (path === undefined) return
   const { approval_data: data = '', signatures = [] } = readTokenFile<QuorumFile>(program, path)
   const approvals = signatures.map(({ username, role, signature }) => {
-    if (!isRole(role)) throw new CommandFailed(ASSUMED_CLI_TEXTS.tokenUnreadable(path))
+    if (!isRole(role)) throw new CommandFailedError(ASSUMED_CLI_TEXTS.tokenUnreadable(path))
     return { type: ROLE_TYPES[role][0], name: username, signature }
   })
   const replies = await cluster.send({ op: 'approve', data, approvals })
@@ -71,26 +71,26 @@ export async function askMfaSignatures(
 ) {
   const replies = await cluster.send<{ digest: string }>({ op: 'challenge' })
   checkNotBusy(replies)
-  if (refusalsIn(replies).length > 0) throw new CommandFailed(CLI_TEXTS.disconnected)
+  if (refusalsIn(replies).length > 0) throw new CommandFailedError(CLI_TEXTS.disconnected)
   const digests = successesIn(replies).map(({ digest }) => digest)
   writeTokenFile(program, path, { tokens: digests.map((unsigned) => ({ unsigned, signed: '' })) })
-  const signedPath = (await program.prompts.path(CLI_TEXTS.signedTokenFile)) || path
+  const signedPath = (await program.prompts.askPath(CLI_TEXTS.signedTokenFile)) || path
   const { tokens = [] } = readTokenFile<MfaFile>(program, signedPath)
   return digests.map((digest) => tokens.find(({ unsigned }) => unsigned === digest)?.signed ?? '')
 }
 
-function readTokenFile<T>({ host }: SimulatedCli, path: string): T {
+function readTokenFile<T>({ proc }: SimulatedCli, path: string): T {
   try {
-    return JSON.parse(readHostFile(host, path).toString())
+    return JSON.parse(readUtilityFile(proc, path).toString())
   } catch {
-    throw new CommandFailed(ASSUMED_CLI_TEXTS.tokenUnreadable(path))
+    throw new CommandFailedError(ASSUMED_CLI_TEXTS.tokenUnreadable(path))
   }
 }
 
-function writeTokenFile({ host }: SimulatedCli, path: string, content: object): void {
+function writeTokenFile({ proc }: SimulatedCli, path: string, content: object): void {
   try {
-    writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
+    writeUtilityFile(proc, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
   } catch {
-    throw new CommandFailed(ASSUMED_CLI_TEXTS.tokenUnwritable(path))
+    throw new CommandFailedError(ASSUMED_CLI_TEXTS.tokenUnwritable(path))
   }
 }

@@ -1,7 +1,7 @@
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
 import type { CmuCommand, SimulatedCmu } from '../runtime/program.js'
-import { choose, confirm, readNewPassword } from '../runtime/prompts.js'
-import type { Server } from '../runtime/servers.js'
+import { chooseFromMenu, confirmAfterCaution, readNewPassword } from '../runtime/prompts.js'
+import type { CmuServer } from '../runtime/servers.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from '../runtime/texts.js'
 
 const ABORT_MENU = [CMU_TEXTS.retryIgnoreAbort, 'RIA'] as const
@@ -14,7 +14,7 @@ export const changePswdCommand: CmuCommand = {
   argumentCount: [3, 3],
   run: async (program, [type = '', name = '', argument = '']) => {
     const password = await readNewPassword(program, argument)
-    if (password === null || !(await confirm(program))) return
+    if (password === null || !(await confirmAfterCaution(program))) return
     program.print(`Changing password for ${name}(${type}) on ${program.targets.length} nodes\n`)
     await changeEachServer(program, ABORT_MENU, async (server) => {
       const reply = await server.send({ op: 'change', type, name, password })
@@ -36,7 +36,7 @@ export const createUserCommand: CmuCommand = {
   run: async (program, [type = '', name = '', argument = '']) => {
     const { successLines, createUserWording } = program.settings
     const password = await readNewPassword(program, argument)
-    if (password === null || !(await confirm(program))) return
+    if (password === null || !(await confirmAfterCaution(program))) return
     program.print(`Creating User ${name}(${type}) on ${program.targets.length} nodes\n`)
     await changeEachServer(program, ABORT_MENU, async (server) => {
       const reply = await server.send({ op: 'create', type, name, password })
@@ -61,7 +61,7 @@ export const deleteUserCommand: CmuCommand = {
   argumentCount: [2, 2],
   run: async (program, [type = '', name = '']) => {
     program.print(`Deleting user ${name}(${type}) on ${program.targets.length} nodes\n`)
-    const deleted = new Map<Server, string>()
+    const deleted = new Map<CmuServer, string>()
     const choice = await changeEachServer(program, ROLLBACK_MENU, async (server) => {
       const reply = await server.send<{ undo: string }>({ op: 'delete', type, name })
       if (reply.ok) deleted.set(server, reply.undo)
@@ -84,7 +84,7 @@ export const syncUserCommand: CmuCommand = {
   syntax: '<user ID> <destination server ID>',
   argumentCount: [2, 2],
   run: async (program, [userId = '', destinationId = '']) => {
-    const { selected: source, settings } = program
+    const { selectedServer: source, settings } = program
     const destination = program.findServer(destinationId)
     if (!source || !destination)
       return program.printError(ASSUMED_CMU_TEXTS.unknownServer(destinationId))
@@ -126,11 +126,11 @@ function formatCode(reply: HsmReply): string {
 async function changeEachServer(
   program: SimulatedCmu,
   [menu, letters]: readonly [string, string],
-  change: (server: Server) => Promise<boolean>,
+  change: (server: CmuServer) => Promise<boolean>,
 ): Promise<string | null> {
   for (const server of program.targets) {
     while (!(await change(server))) {
-      const choice = program.selected ? null : await choose(program, menu, letters)
+      const choice = program.selectedServer ? null : await chooseFromMenu(program, menu, letters)
       if (choice === 'I') break
       if (choice !== 'R') return choice
     }

@@ -6,25 +6,25 @@ import {
   deleteUserCommand,
   syncUserCommand,
 } from './change-users.js'
-import { getHsmInfo, info, listUsersCommand } from './information.js'
+import { getHsmInfoCommand, infoCommand, listUsersCommand } from './information.js'
 import {
   approveTokenCommand,
-  deleteToken,
-  getMValue,
-  getToken,
+  delTokenCommand,
+  getMValueCommand,
+  getTokenCommand,
   listTokensCommand,
 } from './quorum.js'
 import {
-  enableE2e,
-  enterServer,
-  exitServer,
+  enableE2eCommand,
+  exitCommand,
   loginHsmCommand,
   logoutHsmCommand,
   quitCmuCommand,
+  serverCommand,
 } from './session.js'
 
 /** The real text isn't known. */
-const help: CmuCommand = {
+const helpCommand: CmuCommand = {
   name: 'help',
   syntax: '[command]',
   argumentCount: [0, 1],
@@ -40,21 +40,21 @@ const SIMULATED: readonly CmuCommand[] = [
   approveTokenCommand,
   changePswdCommand,
   createUserCommand,
-  deleteToken,
+  delTokenCommand,
   deleteUserCommand,
-  enableE2e,
-  exitServer,
-  getHsmInfo,
-  getMValue,
-  getToken,
-  help,
-  info,
+  enableE2eCommand,
+  exitCommand,
+  getHsmInfoCommand,
+  getMValueCommand,
+  getTokenCommand,
+  helpCommand,
+  infoCommand,
   listTokensCommand,
   listUsersCommand,
   loginHsmCommand,
   logoutHsmCommand,
   quitCmuCommand,
-  enterServer,
+  serverCommand,
   syncUserCommand,
 ]
 

@@ -1,6 +1,6 @@
 import { type ListedUser, SERVICE } from '../../hsm/protocol.js'
 import { type CmuCommand, syntaxOf } from '../runtime/program.js'
-import type { Server } from '../runtime/servers.js'
+import type { CmuServer } from '../runtime/servers.js'
 import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
 
 // None of these commands needs a login.
@@ -12,7 +12,7 @@ const USERS_HEADER =
 export const listUsersCommand: CmuCommand = {
   name: 'listUsers',
   run: async (program) => {
-    if (program.selected && !program.settings.listUsersInServerMode)
+    if (program.selectedServer && !program.settings.listUsersInServerMode)
       return program.printError(ASSUMED_CMU_TEXTS.wrongMode('listUsers', 'global'))
     for (const server of program.targets) {
       const reply = await server.send<{ users: readonly ListedUser[] }>({ op: 'list' })
@@ -28,14 +28,15 @@ export const listUsersCommand: CmuCommand = {
 }
 
 /** Shows the HSM ID under `Partition`. */
-export const info: CmuCommand = {
+export const infoCommand: CmuCommand = {
   name: 'info',
   mode: 'global',
   syntax: 'server <server ID>',
   argumentCount: [2, 2],
   run: (program, [subject, id = '']) => {
     const server = program.findServer(id)
-    if (subject !== 'server') return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(info)))
+    if (subject !== 'server')
+      return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(infoCommand)))
     if (!server) return program.printError(ASSUMED_CMU_TEXTS.unknownServer(id))
     const { hostname, label, port } = server.config
     const state = server.connection?.isOpen ? 'Connected' : 'Disconnected'
@@ -51,7 +52,7 @@ export const info: CmuCommand = {
 }
 
 /** Describes the hardware of each server. */
-export const getHsmInfo: CmuCommand = {
+export const getHsmInfoCommand: CmuCommand = {
   name: 'getHSMInfo',
   run: async (program) => {
     program.print(`Getting HSM Info on ${program.targets.length} nodes\n`)
@@ -65,7 +66,7 @@ export const getHsmInfo: CmuCommand = {
 }
 
 /** The serial number and the temperature are made up. */
-function formatHsmInfo({ id, hsmId }: Server): string {
+function formatHsmInfo({ id, hsmId }: CmuServer): string {
   return `\t\t*** Server ${id} HSM Info ***
 
 \tLabel                :cavium

@@ -1,7 +1,7 @@
 import type { HsmRequest, TokenListing } from '../../hsm/protocol.js'
-import { type Host, readHostFile, writeHostFile } from '../../utility/host.js'
+import { readUtilityFile, type UtilityProcess, writeUtilityFile } from '../../utility/process.js'
 import { type CmuCommand, syntaxOf } from '../runtime/program.js'
-import type { Server } from '../runtime/servers.js'
+import type { CmuServer } from '../runtime/servers.js'
 import { ASSUMED_CMU_TEXTS } from '../runtime/texts.js'
 
 /** The name of service 2 is assumed. */
@@ -14,13 +14,14 @@ const SERVICE_NAMES: Readonly<Record<string, string>> = {
 const APPROVER_TYPES: Readonly<Record<string, string>> = { 1: 'CU', 2: 'CO' }
 
 /** Shows the required approvals. Assumed: it needs no login, and shows 0 without a quorum. */
-export const getMValue: CmuCommand = {
+export const getMValueCommand: CmuCommand = {
   name: 'getMValue',
   syntax: '<service>',
   argumentCount: [1, 1],
   run: async (program, [service = '']) => {
     const name = SERVICE_NAMES[service]
-    if (name === undefined) return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(getMValue)))
+    if (name === undefined)
+      return program.printError(ASSUMED_CMU_TEXTS.usage(syntaxOf(getMValueCommand)))
     for (const server of program.targets) {
       const reply = await server.send<{ value: number }>({ op: 'quorum', service: Number(service) })
       if (reply.ok)
@@ -36,7 +37,7 @@ export const getMValue: CmuCommand = {
  * Gets a token for the logged-in admin, and writes the servers' records into one file. Assumed: in
  * server mode, it asks only that server.
  */
-export const getToken: CmuCommand = {
+export const getTokenCommand: CmuCommand = {
   name: 'getToken',
   syntax: '<service> <user> <token file>',
   argumentCount: [3, 4],
@@ -49,7 +50,7 @@ export const getToken: CmuCommand = {
       records.push(Buffer.from(reply.record, 'base64'))
       program.print(formatToken(server, user, Number(service)))
     }
-    if (records.length > 0) writeHostFile(program.host, path, Buffer.concat(records))
+    if (records.length > 0) writeUtilityFile(program.proc, path, Buffer.concat(records))
   },
 }
 
@@ -61,7 +62,7 @@ export const approveTokenCommand: CmuCommand = {
   run: async (program, [path = '']) => {
     let request: HsmRequest
     try {
-      request = readApprovalFile(program.host, path)
+      request = readApprovalFile(program.proc, path)
     } catch (error) {
       return program.printError(ASSUMED_CMU_TEXTS.unreadable(path, (error as Error).message))
     }
@@ -95,7 +96,7 @@ export const listTokensCommand: CmuCommand = {
 }
 
 /** Only flag 4 is simulated. It deletes all tokens of the logged-in admin. */
-export const deleteToken: CmuCommand = {
+export const delTokenCommand: CmuCommand = {
   name: 'delToken',
   syntax: '<service> <user> <flag>',
   argumentCount: [3, 3],
@@ -112,7 +113,7 @@ export const deleteToken: CmuCommand = {
   },
 }
 
-function formatToken(server: Server, user: string, service: number): string {
+function formatToken(server: CmuServer, user: string, service: number): string {
   return `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
 }
 
@@ -120,8 +121,8 @@ function formatToken(server: Server, user: string, service: number): string {
  * Reads lines of `Key = value;`. The separator can also be `:`, and the semicolon is optional.
  * Source: AWS CloudHSM User Guide, quorum authentication for crypto officers.
  */
-function readApprovalFile(host: Host, path: string): HsmRequest {
-  const lines = readHostFile(host, path).toString().split('\n')
+function readApprovalFile(proc: UtilityProcess, path: string): HsmRequest {
+  const lines = readUtilityFile(proc, path).toString().split('\n')
   const types = valuesOf(lines, 'approver type')
   const names = valuesOf(lines, 'approver name')
   const files = valuesOf(lines, 'approval file')
@@ -132,7 +133,7 @@ function readApprovalFile(host: Host, path: string): HsmRequest {
   return {
     op: 'approve',
     data: readBase64(
-      host,
+      proc,
       valuesOf(lines, 'multi token file path').find(Boolean) ??
         valuesOf(lines, 'token file path')[0],
     ),
@@ -140,7 +141,7 @@ function readApprovalFile(host: Host, path: string): HsmRequest {
       return {
         type: APPROVER_TYPES[types[index] ?? ''] ?? '',
         name,
-        signature: readBase64(host, files[index]),
+        signature: readBase64(proc, files[index]),
       }
     }),
   }
@@ -153,6 +154,6 @@ function valuesOf(lines: readonly string[], name: string): string[] {
   })
 }
 
-function readBase64(host: Host, path = ''): string {
-  return readHostFile(host, path).toString('base64')
+function readBase64(proc: UtilityProcess, path = ''): string {
+  return readUtilityFile(proc, path).toString('base64')
 }

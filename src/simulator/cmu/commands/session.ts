@@ -20,7 +20,7 @@ export const loginHsmCommand: CmuCommand = {
       const signature = signatures.get(server)
       const reply = await server.send({ op: 'login', type, name, password, signature })
       if (reply.ok) server.loggedInUser = `${name}(${type})`
-      program.printResult('loginHSM', server, reply, !program.selected)
+      program.printResult('loginHSM', server, reply, !program.selectedServer)
     }
   },
 }
@@ -36,14 +36,14 @@ export const logoutHsmCommand: CmuCommand = {
         'logoutHSM',
         server,
         await server.send({ op: 'logout' }),
-        !program.selected,
+        !program.selectedServer,
       )
     }
   },
 }
 
 /** Ends limited commands mode if it can. It's harmless otherwise. */
-export const enableE2e: CmuCommand = {
+export const enableE2eCommand: CmuCommand = {
   name: 'enable_e2e',
   run: async (program) => {
     for (const server of program.targets) {
@@ -58,7 +58,7 @@ export const enableE2e: CmuCommand = {
 }
 
 /** Enters server mode, in which commands reach only one HSM. */
-export const enterServer: CmuCommand = {
+export const serverCommand: CmuCommand = {
   name: 'server',
   mode: 'global',
   syntax: '<server ID>',
@@ -66,17 +66,17 @@ export const enterServer: CmuCommand = {
   run: (program, [id = '']) => {
     const server = program.findServer(id)
     if (!server) return program.printError(ASSUMED_CMU_TEXTS.unknownServer(id))
-    program.selected = server
+    program.selectedServer = server
     program.print(`\nServer is in '${program.settings.modeText}' mode...\n`)
   },
 }
 
 /** Returns to global mode. */
-export const exitServer: CmuCommand = {
+export const exitCommand: CmuCommand = {
   name: 'exit',
   mode: 'server',
   run: (program) => {
-    program.selected = null
+    program.selectedServer = null
   },
 }
 

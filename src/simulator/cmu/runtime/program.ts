@@ -1,8 +1,8 @@
 import type { HsmRefusal, HsmReply } from '../../hsm/status.js'
 import { errorText } from '../../utility/error-text.js'
-import type { Host, UtilitySettings } from '../../utility/host.js'
+import type { UtilityProcess, UtilitySettings } from '../../utility/process.js'
 import type { UtilityTerminal } from '../../utility/terminal.js'
-import type { Server } from './servers.js'
+import type { CmuServer } from './servers.js'
 import { ASSUMED_CMU_TEXTS } from './texts.js'
 
 /** A command of CMU. */
@@ -21,22 +21,22 @@ export interface CmuCommand {
 /** One run of CMU: its servers and its mode. */
 export class SimulatedCmu {
   /** The server of server mode; null in global mode. */
-  selected: Server | null = null
+  selectedServer: CmuServer | null = null
   hasQuit = false
 
   constructor(
-    readonly host: Host,
+    readonly proc: UtilityProcess,
     readonly terminal: UtilityTerminal,
     readonly settings: UtilitySettings,
-    private readonly servers: readonly Server[],
+    private readonly servers: readonly CmuServer[],
   ) {}
 
   /** The servers that a command runs on, one after the other. */
-  get targets(): readonly Server[] {
-    return this.selected ? [this.selected] : this.servers
+  get targets(): readonly CmuServer[] {
+    return this.selectedServer ? [this.selectedServer] : this.servers
   }
 
-  findServer(id: string): Server | undefined {
+  findServer(id: string): CmuServer | undefined {
     return /^\d+$/.test(id) ? this.servers[Number(id)] : undefined
   }
 
@@ -48,19 +48,31 @@ export class SimulatedCmu {
     this.print(errorText(this.settings, text))
   }
 
-  printSuccess(command: string, server: Server): void {
+  printSuccess(command: string, server: CmuServer): void {
     this.print(
-      this.selected ? `${command} success\n` : `${command} success on server ${server.name}\n`,
+      this.selectedServer
+        ? `${command} success\n`
+        : `${command} success on server ${server.name}\n`,
     )
   }
 
-  printFailure(command: string, server: Server, { status }: HsmRefusal, namesServer = true): void {
+  printFailure(
+    command: string,
+    server: CmuServer,
+    { status }: HsmRefusal,
+    namesServer = true,
+  ): void {
     this.printError(
       `${command} failed: ${status.text}\n${namesServer ? ASSUMED_CMU_TEXTS.failedOnServer(command, server.name) : ''}`,
     )
   }
 
-  printResult(command: string, server: Server, reply: HsmReply, failureNamesServer = true): void {
+  printResult(
+    command: string,
+    server: CmuServer,
+    reply: HsmReply,
+    failureNamesServer = true,
+  ): void {
     if (reply.ok) this.printSuccess(command, server)
     else this.printFailure(command, server, reply, failureNamesServer)
   }

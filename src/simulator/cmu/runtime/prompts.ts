@@ -1,14 +1,14 @@
-import { readHostFile, writeHostFile } from '../../utility/host.js'
+import { readUtilityFile, writeUtilityFile } from '../../utility/process.js'
 import type { SimulatedCmu } from './program.js'
-import type { Server } from './servers.js'
-import { ASSUMED_CMU_TEXTS, CMU_TEXTS, caution } from './texts.js'
+import type { CmuServer } from './servers.js'
+import { ASSUMED_CMU_TEXTS, CMU_TEXTS, formatCaution } from './texts.js'
 
 /** Instead of a password, this argument makes CMU prompt for one. */
 export const HIDDEN_PASSWORD = '-hpswd'
 
 /** Asks again after anything but y and n, so input that was typed ahead can become the answer. */
-export async function confirm(program: SimulatedCmu): Promise<boolean> {
-  program.print(caution(program.settings))
+export async function confirmAfterCaution(program: SimulatedCmu): Promise<boolean> {
+  program.print(formatCaution(program.settings))
   for (;;) {
     const answer = await program.terminal.ask(CMU_TEXTS.continueQuestion)
     if (answer === null || answer === 'y' || answer === 'n') return answer === 'y'
@@ -20,7 +20,7 @@ export async function confirm(program: SimulatedCmu): Promise<boolean> {
  * Shows a menu until one of its letters is typed.
  * @returns null if the input ends
  */
-export async function choose(
+export async function chooseFromMenu(
   { terminal }: SimulatedCmu,
   menu: string,
   letters: string,
@@ -59,11 +59,11 @@ interface MfaFile {
 export async function askMfa(
   program: SimulatedCmu,
   args: readonly string[],
-): Promise<ReadonlyMap<Server, string> | null> {
-  const signatures = new Map<Server, string>()
+): Promise<ReadonlyMap<CmuServer, string> | null> {
+  const signatures = new Map<CmuServer, string>()
   if (!args.includes('-2fa')) return signatures
   const path = args[args.indexOf('-2fa') + 1] ?? ''
-  const digests: [Server, string][] = []
+  const digests: [CmuServer, string][] = []
   for (const server of program.targets) {
     const reply = await server.send<{ digest: string }>({ op: 'challenge' })
     if (reply.ok) digests.push([server, reply.digest])
@@ -73,8 +73,8 @@ export async function askMfa(
     Digest: digest,
     Signature: '',
   }))
-  writeHostFile(
-    program.host,
+  writeUtilityFile(
+    program.proc,
     path,
     JSON.stringify({ Version: '1.0', PublicKey: '', Data: unsigned }, null, 2),
   )
@@ -83,7 +83,7 @@ export async function askMfa(
   if (answer === null) return null
   const signedPath = answer.trim() || path
   try {
-    const { Data = [] }: MfaFile = JSON.parse(readHostFile(program.host, signedPath).toString())
+    const { Data = [] }: MfaFile = JSON.parse(readUtilityFile(program.proc, signedPath).toString())
     for (const [server, digest] of digests) {
       const signature = Data.find(({ Digest }) => Digest === digest)?.Signature
       if (signature) signatures.set(server, signature)

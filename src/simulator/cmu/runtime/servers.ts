@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import type { HsmRequest } from '../../hsm/protocol.js'
 import { type HsmReply, refused, STATUS } from '../../hsm/status.js'
 import { errorText } from '../../utility/error-text.js'
-import type { Host, UtilitySettings } from '../../utility/host.js'
 import { type HsmAddress, HsmConnection } from '../../utility/hsm-connection.js'
+import type { UtilityProcess, UtilitySettings } from '../../utility/process.js'
 import { ASSUMED_CMU_TEXTS, CMU_TEXTS } from './texts.js'
 
 /** Assumed: the code that `syncUser` prints for a lost connection. */
@@ -15,7 +15,7 @@ interface ServerConfig extends HsmAddress {
 }
 
 /** An enabled entry of the config, and its connection. */
-export class Server {
+export class CmuServer {
   connection: HsmConnection | null = null
   /** Assumed: without end-to-end encryption, only `listUsers` works. */
   isLimited = false
@@ -52,11 +52,11 @@ export class Server {
  * Reads the config. Assumed: entries with `enable: "no"` get no server ID.
  * @returns the servers, or the error message that CMU prints
  */
-export function readServers(path: string): readonly Server[] | string {
+export function readServers(path: string): readonly CmuServer[] | string {
   try {
     const servers: unknown = JSON.parse(readFileSync(path, 'utf8'))?.servers
     if (!Array.isArray(servers) || servers.length === 0) throw new SyntaxError('no servers')
-    return servers.flatMap(parseEntry).map((config, id) => new Server(id, config))
+    return servers.flatMap(parseEntry).map((config, id) => new CmuServer(id, config))
   } catch (error) {
     return error instanceof SyntaxError
       ? ASSUMED_CMU_TEXTS.configMalformed(path, error.message)
@@ -82,12 +82,12 @@ function parseEntry(entry: Record<string, unknown> | null, index: number): Serve
  * @returns false if a failure ends the utility
  */
 export async function connectServers(
-  host: Host,
+  proc: UtilityProcess,
   settings: UtilitySettings,
-  servers: readonly Server[],
+  servers: readonly CmuServer[],
 ): Promise<boolean> {
   function print(text: string): void {
-    host.stdout.write(text)
+    proc.stdout.write(text)
   }
   function printError(text: string): void {
     print(errorText(settings, text))
@@ -96,7 +96,7 @@ export async function connectServers(
   for (const server of servers) {
     const { hostname, label, port, ownerCertificate } = server.config
     print(`Connecting to server '${label}': hostname '${hostname}', port ${port}...\n`)
-    const connection = await connect(host, server.config, settings)
+    const connection = await connect(proc, server.config, settings)
     if (typeof connection === 'string') {
       printError(
         `Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`,
@@ -119,11 +119,11 @@ export async function connectServers(
 
 /** CMU can't connect to an hsm2m.medium on any port. */
 async function connect(
-  host: Host,
+  proc: UtilityProcess,
   address: HsmAddress,
   { connectTimeoutMs, hostAddress }: UtilitySettings,
 ): Promise<HsmConnection | string> {
-  const connection = await HsmConnection.open(host, address, connectTimeoutMs, hostAddress)
+  const connection = await HsmConnection.open(proc, address, connectTimeoutMs, hostAddress)
   if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium')
     return connection
   connection.close()

@@ -42,7 +42,7 @@ Enabling E2E failed
 } as const
 
 /** Returns the warning before a change. The trailing spaces are in the real output. */
-export function caution({ cautionBlankLine, cautionWording }: Switches): string {
+export function formatCaution({ cautionBlankLine, cautionWording }: Switches): string {
   return [
     ...(cautionBlankLine ? [''] : []),
     '*************************CAUTION********************************',
@@ -57,7 +57,7 @@ export function caution({ cautionBlankLine, cautionWording }: Switches): string 
 }
 
 /** Returns the prompt of a server or, without an ID, of global mode. */
-export function prompt({ promptStyle }: Switches, serverId: number | undefined): string {
+export function formatCmuPrompt({ promptStyle }: Switches, serverId: number | undefined): string {
   const name =
     serverId === undefined
       ? 'aws-cloudhsm'

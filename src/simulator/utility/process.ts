@@ -8,7 +8,7 @@ import type { Switches } from '../core/switches.js'
  * The process that a simulated utility runs in. Tests replace it to run utilities in their own
  * process.
  */
-export interface Host {
+export interface UtilityProcess {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cwd: string
   readonly stdin: ReadStream
@@ -37,20 +37,20 @@ export interface Tty {
 }
 
 /** The wrapper script sets this variable to the signals that were ignored when it started. */
-export const IGNORED_SIGNALS = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
+export const IGNORED_SIGNALS_VARIABLE = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
 
 /** Runs a utility with this process's arguments and streams. */
 export function runAsProcess(
-  run: (host: Host, args: readonly string[]) => Promise<void>,
+  run: (proc: UtilityProcess, args: readonly string[]) => Promise<void>,
 ): Promise<void> {
   // A native program keeps ignoring the signals that its parent ignored. Node resets them.
-  for (const signal of process.env[IGNORED_SIGNALS]?.match(/SIG\w+/g) ?? [])
+  for (const signal of process.env[IGNORED_SIGNALS_VARIABLE]?.match(/SIG\w+/g) ?? [])
     process.on(signal, () => undefined)
   return run(currentProcess, process.argv.slice(2))
 }
 
 /** Uses getters, so that a stream is opened only if the utility needs it. */
-const currentProcess: Host = {
+const currentProcess: UtilityProcess = {
   env: process.env,
   get cwd() {
     return process.cwd()
@@ -77,16 +77,20 @@ const currentProcess: Host = {
 }
 
 /** Exits after all output is written. */
-export function flushAndExit(host: Host, code: number): void {
-  host.stdout.write('', () => host.exit(code))
+export function flushAndExit(proc: UtilityProcess, code: number): void {
+  proc.stdout.write('', () => proc.exit(code))
 }
 
 /** Reads a path that was typed, relative to the utility's folder. */
-export function readHostFile({ cwd }: Host, path: string): Buffer {
+export function readUtilityFile({ cwd }: UtilityProcess, path: string): Buffer {
   return readFileSync(resolve(cwd, path))
 }
 
 /** Writes a private file, relative to the utility's folder. */
-export function writeHostFile({ cwd }: Host, path: string, content: string | Uint8Array): void {
+export function writeUtilityFile(
+  { cwd }: UtilityProcess,
+  path: string,
+  content: string | Uint8Array,
+): void {
   writeFileSync(resolve(cwd, path), content, { mode: 0o600 })
 }
