@@ -6,8 +6,11 @@ import { withReprompt } from '../core/io/reprompt.js'
 import { Skip } from '../core/model/skip.js'
 import { formatList } from '../core/text/format.js'
 import type { FamilyContext } from '../family/context/family.js'
+import { chooseAdvice } from '../family/next-step/choose-advice.js'
 import { deliveryStep } from '../family/next-step/delivery.js'
+import { stepInputs } from '../family/next-step/facts.js'
 import { nextStep } from '../family/next-step/next-step.js'
+import { toStep } from '../family/next-step/to-step.js'
 import { type FamilyReading, readFamily, readRegions } from '../family/regions/read-family.js'
 import { type RegionsByName, readableRegions, withoutLost } from '../family/regions/region.js'
 import { computeStatus, regionsWhere } from '../family/regions/status.js'
@@ -217,12 +220,13 @@ function resultOf(
   const unreachable = new Map([...unreleased].filter(([, { code }]) => code === 'AWS_UNREACHABLE'))
   const regions = new Map([...allRegions, ...unreachable])
   const status = computeStatus(family, regions, request.skip, seen)
-  const next = nextStep(family, regions, request.skip, {
+  const inputs = stepInputs(family, regions, request.skip, {
     seen,
     needs: needsOf(findings),
     otherRemedy: findings[0]?.remedy ?? null,
     ...(error === null ? { change: 'ended' } : { change: 'paused', toRepeat: plan.kind.toRepeat }),
   })
+  const advice = chooseAdvice(inputs)
   // A failback may have left Regions pending, changing or behind.
   const isUnfinished = ['pending', 'changing', 'behind'].includes(status.state)
   const hasLeftOut = request.skip.regions.length + request.skip.hsms.length > 0
@@ -236,7 +240,8 @@ function resultOf(
     plan: plan.summary,
     working: regionsWhere(status, (condition) => condition === 'works'),
     status,
-    next,
+    next: toStep(advice, family),
+    advice: () => advice,
     delivery: plan.kind.hasApplications ? deliveryStep(family, status) : undefined,
   }
 }

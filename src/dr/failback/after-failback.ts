@@ -1,22 +1,26 @@
-// The next step after a failback that has run, whether it has ended the outage or has paused.
+// The advice after a failback that has run, whether it has ended the outage or has paused.
 
-import { LockstepCommand } from '../../core/errors/command.js'
 import { LockstepError, type Message } from '../../core/errors/errors.js'
-import type { Step } from '../../core/errors/step.js'
-import { afterTraffic, canRotate, rotate } from '../../family/next-step/change-steps.js'
+import {
+  type Advice,
+  commandNameOf,
+  type FailbackAction,
+  withoutAlternative,
+  withPrecondition,
+} from '../../family/next-step/advice.js'
+import { adviseRotation, canRotate } from '../../family/next-step/change-advice.js'
 import type { StepInputs } from '../../family/next-step/facts.js'
-import type { Status } from '../../family/regions/status.js'
-import type { CommandResult } from '../../family/results/command-result.js'
+import type { ChangeResult } from '../../rotation/model/change.js'
 
-/** A step names at most this many keys in `--except`. */
+/** The largest number of keys that a step names in `--except`. */
 const MAX_EXCEPTED = 10
 
-/** Pauses a failback for keys that aren't there. */
+/** The error that pauses a failback because a Region still lacks keys. */
 export class UnsyncedKeysError extends LockstepError {
   /**
-   * @param references those of the keys that couldn't be copied. Empty if keys couldn't be listed, and
-   *   null if a person has declined.
-   * @param lacksOwner whether the inactive alternating user owns one, and can't log in
+   * @param references the key references of the keys that couldn't be copied. It's empty if keys
+   *   couldn't be listed, and null if a person has declined to copy them.
+   * @param lacksOwner whether the inactive alternating user owns one of them, and can't log in
    */
   constructor(
     message: string | Message,
@@ -27,64 +31,62 @@ export class UnsyncedKeysError extends LockstepError {
   }
 }
 
-/** Completes the family's next step with what only the failback knows. */
-export function stepAfterFailback(
-  inputs: StepInputs,
-  { outcome, error, next, findings, status }: CommandResult & { readonly status: Status },
-): Step | null {
+/**
+ * Returns what to do after a failback. That is the advice after any change, except where the
+ * failback knows more: which keys are missing, and that the traffic hasn't moved back yet.
+ */
+export function adviceAfterFailback(inputs: StepInputs, change: ChangeResult): Advice | null {
+  const { outcome, error, findings, status } = change
+  const advice = change.advice?.()
   // A password that has fallen due meanwhile is left to the next job.
-  if (outcome === 'done' || next === null) return null
-  const { command } = next
-  if (!(command instanceof LockstepCommand)) return next
-  if (command.name === 'dr failback' && error instanceof UnsyncedKeysError)
+  if (outcome === 'done' || !advice) return null
+  const { action } = advice
+
+  if (action.type === 'dr failback' && error instanceof UnsyncedKeysError) {
     return {
-      ...(rotateForOwner(inputs, error) ?? next),
-      alternative: error.references ? leaveKeys(inputs, command, error.references) : undefined,
+      ...(adviceForRefusedKeyOwner(inputs, error) ?? advice),
+      alternative: error.references ? adviseLeavingKeys(action, error.references) : undefined,
     }
-  if (error?.code === 'USAGE' && command.flags['except']) {
-    const instruction = 'To see the missing keys, fail back again, and decline to copy them:'
-    return { instruction, command: command.withFlags({ except: false }) }
   }
+  if (action.type === 'dr failback' && action.except && error?.code === 'USAGE')
+    return { action: { ...action, except: undefined }, reason: 'excepted-key-unknown' }
 
   // A rollback is for one family, so it's no alternative to a resume of all.
-  const step =
-    command.flags['all'] && command.name === 'rotate resume'
-      ? { ...next, alternative: undefined }
-      : next
+  if (action.type === 'rotate resume' && inputs.family.suggestsAll(action.type))
+    return withoutAlternative(advice)
+
   // Only a switch of alternating users has findings about one Region, and they are about its keys.
   const lacksKeys = findings.some(({ region }) => region !== null)
-  // The step of a resume waits for the traffic already.
-  const mayStop = command.name === 'repair' || command.name === 'rotate start'
-  if (status.outage || lacksKeys || !mayStop) return step
-  return { ...step, instruction: afterTraffic(step.instruction) }
+  // A resume may stop applications too, but its advice waits for the traffic already.
+  const command = commandNameOf(action)
+  const mayStopApplications = command === 'repair' || command === 'rotate start'
+  const mustWait = mayStopApplications && !status.outage && !lacksKeys
+  return mustWait ? withPrecondition('traffic-back', advice) : advice
 }
 
-/** A rotation gives the inactive user a password, which the next failback brings to the other Regions. */
-function rotateForOwner(inputs: StepInputs, { lacksOwner }: UnsyncedKeysError): Step | null {
+/**
+ * Advises a rotation if the keys' owner can't log in. That gives the inactive user a password, which
+ * the next failback brings to the other Regions.
+ */
+function adviceForRefusedKeyOwner(inputs: StepInputs, error: UnsyncedKeysError): Advice | null {
   const remaining = {
     ...inputs,
-    regions: inputs.regions.filter((one) => !inputs.answering.includes(one)),
+    regions: inputs.regions.filter((region) => !inputs.returned.includes(region)),
   }
-  if (!lacksOwner || !canRotate(remaining)) return null
-  return rotate(
-    remaining,
-    "Rotate, which gives the keys' owner a new password. Then fail back again:",
-  )
+  if (!error.lacksOwner || !canRotate(remaining)) return null
+  return adviseRotation(remaining, 'key-owner-refused')
 }
 
-function leaveKeys(
-  { family }: StepInputs,
-  { flags }: LockstepCommand,
-  references: readonly string[],
-): Step {
-  const except = [flags['except'] || [], references].flat().map(String)
-  const isFew = references.length > 0 && references.length <= MAX_EXCEPTED
+/** Advises the same failback without these keys, or without any if they can't all be named. */
+function adviseLeavingKeys(failback: FailbackAction, references: readonly string[]): Advice {
+  const canName = references.length > 0 && references.length <= MAX_EXCEPTED
+  const except = [...(failback.except ?? []), ...references]
   return {
-    instruction: 'If no application needs those keys, go on without them:',
-    command: family.command('dr failback', {
-      ...flags,
-      ...(isFew ? { except } : { 'no-keys': true }),
-      all: false,
-    }),
+    action: {
+      ...failback,
+      ...(canName ? { except } : { withoutKeys: true }),
+      onlyThisFamily: true,
+    },
+    reason: 'if-keys-unneeded',
   }
 }

@@ -1,6 +1,6 @@
 // The `dr failback` command. It runs one change, whose kind is in kind.ts. That
 // change calls rejoin.ts for the keys and the end of the outage, at the two points in
-// rotation/apply/returning-regions.ts. after-failback.ts completes the next step.
+// rotation/apply/returning-regions.ts. after-failback.ts chooses the next step.
 
 import { noteColdClusterCost } from '../../check/check-region.js'
 import { distinctBy } from '../../core/collections.js'
@@ -10,6 +10,7 @@ import { isoTime } from '../../core/io/clock.js'
 import type { Skip } from '../../core/model/skip.js'
 import type { Families } from '../../family/context/families.js'
 import type { FamilyContext } from '../../family/context/family.js'
+import { toStep } from '../../family/next-step/to-step.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { readRegions } from '../../family/regions/read-family.js'
 import { damageError, lostRegions, outageOf, readableRegions } from '../../family/regions/region.js'
@@ -27,7 +28,7 @@ import type { ChangeRequest, ChangeResult } from '../../rotation/model/change.js
 import { inputsOf } from '../../rotation/model/remedies.js'
 import { type PlannedChange, planChange } from '../../rotation/run-change.js'
 import { noteUncheckedAppPassword, type RecoveryResult } from '../recovery.js'
-import { stepAfterFailback } from './after-failback.js'
+import { adviceAfterFailback } from './after-failback.js'
 import { failbackKind } from './kind.js'
 import { type FailbackKeyOptions, FailbackRejoin } from './rejoin.js'
 
@@ -146,7 +147,9 @@ function conclude(
       backupAt: null,
     }))
   const keys = rejoin.syncs.toReversed().flatMap((sync) => sync.keys)
-  const next = changed ? stepAfterFailback(inputsOf(plan), change) : change.next
+  const next = changed
+    ? toStep(adviceAfterFailback(inputsOf(plan), change), plan.family)
+    : change.next
   const findings = [...change.findings, ...(hasEnded ? findingsAfter(plan, rejoin, status) : [])]
   return {
     family,

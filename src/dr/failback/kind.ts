@@ -1,8 +1,8 @@
 // The change that `dr failback` makes: a repair of the Regions that have returned, and of those that
 // are cold or down. Any other Region may have all the traffic, and is left alone even if it's behind.
 
-import type { FlagsOf } from '../../core/errors/command.js'
 import { LockstepError } from '../../core/errors/errors.js'
+import type { FailbackFlags } from '../../family/next-step/facts.js'
 import { CONDITIONS } from '../../family/regions/condition.js'
 import { outageOf } from '../../family/regions/region.js'
 import { isUpToDate } from '../../family/regions/status.js'
@@ -26,7 +26,7 @@ interface FailbackOptions extends RepairOptions {
   readonly outage: Outage
   readonly rejoin: RejoinHandler
   /** The flags with which a step repeats this failback. */
-  readonly flags: FlagsOf<'dr failback'>
+  readonly flags: FailbackFlags
 }
 
 /** Returns the kind of change that ends one outage. */

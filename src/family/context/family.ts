@@ -365,19 +365,21 @@ export class FamilyContext {
     name: Name,
     flags?: FlagsOf<Name>,
   ): LockstepCommand<Name> {
-    const { recorded, isWholeFile } = this.options
-    const isRecorded = RECORDED.includes(name)
-    const { reason, out } = (isRecorded && recorded) || {}
-    // A Region is lost for every family, so the commands of an outage are usually for all of them.
-    const isForAll = isRecorded
-      ? recorded?.all || isWholeFile
-      : recorded?.all && name === 'rotate resume'
-    const allFlags = { all: isForAll, ...flags, reason, out }
+    const { reason, out } = (RECORDED.includes(name) && this.options.recorded) || {}
+    const allFlags = { all: this.suggestsAll(name), ...flags, reason, out }
     return new LockstepCommand(
       name,
       allFlags as FlagsOf<Name>,
       allFlags.all ? [] : [this.settings.name],
     )
+  }
+
+  /** Tells whether `command` gives the command of this name `--all` in place of the family's name. */
+  suggestsAll(name: FamilyCommandName): boolean {
+    const { recorded, isWholeFile = false } = this.options
+    // A Region is lost for every family, so the commands of an outage are usually for all of them.
+    if (RECORDED.includes(name)) return recorded?.all || isWholeFile
+    return name === 'rotate resume' && recorded?.all === true
   }
 
   get #readers(): Pick<ReadOptions, 'io' | 'aws' | 'runShell'> {

@@ -1,66 +1,67 @@
-// The next step after a failover. The Regions that work have the traffic now, so it names another
+// The advice after a failover. The Regions that work have the traffic now, so it names another
 // change only if a failover can't help.
 
-import { followedBy, type Step } from '../../core/errors/step.js'
-import { formatList } from '../../core/text/format.js'
 import { verifiedCredentials } from '../keys/keys.js'
 import { regionsWhere } from '../regions/status.js'
+import { type Advice, type FailoverAction, remedyThen } from './advice.js'
 import {
-  adoptDriftStep,
+  adviceForDrift,
+  adviceForRefusedInactiveUser,
+  adviseRotation,
+  adviseTypingCurrent,
   canRotate,
-  promptCurrentStep,
-  replaceInactivePassword,
-  rotate,
-} from './change-steps.js'
-import { failBackWhenBack, finishStart } from './during-outage.js'
+} from './change-advice.js'
+import { adviceForColdCluster, adviseFailback } from './during-outage.js'
 import type { EndedFailover, StepInputs } from './facts.js'
 
-export const CHECK_NETWORK =
-  "No Region answers, so check this host's network and HTTPS_PROXY first."
-
-export function stepAfterFailover(inputs: StepInputs, failover: EndedFailover): Step | null {
-  if (!failover.isDone) return completeFailover(inputs, failover)
-  return inputs.status.outage && (finishStart(inputs) ?? failBackWhenBack(inputs))
+/**
+ * Advises how to complete a failover, or else the failback. Returns null if the failover is done
+ * and no outage is recorded.
+ */
+export function adviceAfterFailover(inputs: StepInputs, failover: EndedFailover): Advice | null {
+  if (!failover.isDone) return adviseCompletingFailover(inputs, failover)
+  return inputs.status.outage && (adviceForColdCluster(inputs) ?? adviseFailback(inputs))
 }
 
-function completeFailover(inputs: StepInputs, failover: EndedFailover): Step {
-  const { family, skip, unreachable, urgentRemedy = null } = inputs
+function adviseCompletingFailover(inputs: StepInputs, failover: EndedFailover): Advice {
+  const { family, skip, unreachable, urgentRemedy } = inputs
   const { again, startable } = failover
   if (skip.regions.length + unreachable.length === family.settings.regions.length)
-    return { instruction: `${CHECK_NETWORK} Also check which Regions you have named in --lost.` }
+    return { action: { type: 'remedy' }, reason: 'no-region-left' }
 
-  const command = family.command('dr failover', { ...again, lost: [...again.lost, ...unreachable] })
+  const lost = [...again.lost, ...unreachable]
+  const action: FailoverAction = { type: 'dr failover', ...again, lost }
   if (unreachable.length > 0)
-    return { instruction: `If you have lost ${formatList(unreachable)} too, say so:`, command }
-  if (startable.length > 0) {
-    const instruction = `Start ${formatList(startable)}, and keep the applications there stopped meanwhile:`
-    return { instruction, command }
-  }
-  const instruction = "Fail over again. Start a Region's applications only once it works:"
+    return { action, reason: { type: 'if-also-lost', names: unreachable } }
+  if (startable.length > 0) return { action, reason: { type: 'cold', names: startable } }
+
+  const failOverAgain: Advice = { action, reason: 'failover-unfinished' }
   // After a signal, the Regions weren't read again, so a repair may have cured what they showed.
-  if (family.io.signal.aborted) return { instruction, command }
+  if (family.io.signal.aborted) return failOverAgain
   return (
-    adoptDriftStep(inputs) ??
-    typeIfUnknown(inputs, failover) ??
-    replaceInactivePassword(inputs) ??
-    stepForKeyless(inputs) ??
-    followedBy(urgentRemedy, { instruction, command })
+    adviceForDrift(inputs) ??
+    adviceForUnknownPassword(inputs, failover) ??
+    adviceForRefusedInactiveUser(inputs) ??
+    adviceForUserWithoutKeys(inputs) ??
+    remedyThen(urgentRemedy, failOverAgain)
   )
 }
 
-function typeIfUnknown(inputs: StepInputs, { lacksPassword }: EndedFailover): Step | null {
-  const instruction = 'Type the password that your applications use:'
+function adviceForUnknownPassword(inputs: StepInputs, failover: EndedFailover): Advice | null {
   const [user] = inputs.family.settings.users
-  return lacksPassword ? promptCurrentStep(inputs, user, instruction) : null
+  return failover.lacksPassword ? adviseTypingCurrent(inputs, user, 'password-unknown') : null
 }
 
-/** The other alternating user probably owns the keys. With its password, lockstep can share them. */
-function stepForKeyless(inputs: StepInputs): Step | null {
+/**
+ * Advises how to get keys for a user who can log in but sees none. The other alternating user
+ * probably owns them, and lockstep can share them if it has that user's password.
+ */
+function adviceForUserWithoutKeys(inputs: StepInputs): Advice | null {
   const { family, regions, skip, status, isAnyBroken } = inputs
   const keyless = regionsWhere(status, (condition) => condition === 'without-keys')
   if (keyless.length === 0 || isAnyBroken) return null
   // With only one user, the keys can come from nowhere but the lost Region.
-  if (!family.settings.alternate) return finishStart(inputs) ?? failBackWhenBack(inputs)
+  if (!family.settings.alternate) return adviceForColdCluster(inputs) ?? adviseFailback(inputs)
   const hasBothPasswords = regions
     .filter(({ name }) => keyless.includes(name))
     .every(({ clusters, state }) =>
@@ -71,11 +72,9 @@ function stepForKeyless(inputs: StepInputs): Step | null {
     )
   if (hasBothPasswords) {
     return {
-      instruction: "Share the other user's keys, and then fail over again:",
-      command: family.command('keys sync', { from: keyless, to: keyless, skip: skip.names }),
+      action: { type: 'keys sync', from: keyless, to: keyless, skip: skip.names },
+      reason: 'keys-unshared',
     }
   }
-  const instruction =
-    'The other user probably owns the keys. To give it to the applications, rotate:'
-  return canRotate(inputs) ? rotate(inputs, instruction) : null
+  return canRotate(inputs) ? adviseRotation(inputs, 'other-user-owns-keys') : null
 }

@@ -1,66 +1,77 @@
-// The next steps of a family that is failed over. They all lead to the failback.
+// The advice for a family that is failed over. It all leads to the failback.
 
-import { joinSteps, type Step } from '../../core/errors/step.js'
 import { DESIRED_HSMS } from '../../core/model/active.js'
-import { formatList } from '../../core/text/format.js'
-import { adoptDriftStep, failbackStep, resumeStep, waitOrTakeOver } from './change-steps.js'
-import type { ChangeStep, StepInputs } from './facts.js'
+import { type Advice, type ChangeAdvice, withAlternative } from './advice.js'
+import {
+  adviceForDrift,
+  adviceForUnfinishedChange,
+  failbackAction,
+  waitOrTakeOver,
+} from './change-advice.js'
+import type { StepInputs } from './facts.js'
+import type { Reason } from './instructions.js'
 
-/** Returns the failback if a lost Region answers again. */
-export function stepForReturnedRegion(inputs: StepInputs): Step | null {
-  if (inputs.answering.length === 0) return null
-  const step = adoptDriftStep(inputs) ?? failBackWhenBack(inputs)
-  if (inputs.isInUse) return waitOrTakeOver(step)
+/** Advises the failback if a lost Region answers again, and returns null otherwise. */
+export function adviceForReturnedRegion(inputs: StepInputs): Advice | null {
+  if (inputs.returned.length === 0) return null
+  const failback = adviceForDrift(inputs) ?? adviseFailback(inputs)
+  if (inputs.isInUse) return waitOrTakeOver(failback)
   // That AWS answers doesn't show that the Region is usable, so the others may still be needed.
-  return joinSteps(step, restOfFailover(inputs))
+  return withAlternative(failback, adviceForRemainingRegions(inputs))
 }
 
-/** Returns what is left of the failover, or else the failback. Null unless the family is failed over. */
-export function stepDuringOutage(inputs: StepInputs): Step | null {
+/** Advises what is left of the failover, or else the failback. Returns null outside an outage. */
+export function adviceForOutage(inputs: StepInputs): Advice | null {
   if (inputs.status.outage === null) return null
   // A person who rotates during an outage, as after a leak, may not be able to wait for its end.
-  const own = inputs.change === 'paused' && !inputs.toRepeat ? resumeStep(inputs) : null
-  return joinSteps(restOfFailover(inputs) ?? failBackWhenBack(inputs), own)
+  const isResumable = inputs.change === 'paused' && !inputs.toRepeat
+  return withAlternative(
+    adviceForRemainingRegions(inputs) ?? adviseFailback(inputs),
+    isResumable ? adviceForUnfinishedChange(inputs) : null,
+  )
 }
 
-/** Only a person knows whether a Region is back, even if AWS answers there. */
-export function failBackWhenBack(inputs: StepInputs): ChangeStep {
-  const { answering, skip, toRepeat } = inputs
-  if (toRepeat?.kind === 'failback') return failbackStep(inputs, 'Fail back again:')
-  const names = answering.length > 0 ? answering.map(({ name }) => name) : skip.lost
-  if (names.length === 0) return failbackStep(inputs, 'Fail back, which ends the outage:')
-  const state = `${names.length > 1 ? 'are' : 'is'} ${answering.length > 0 ? 'stable' : 'back'}`
-  const instruction = `When ${formatList(names)} ${state}, fail back before applications start there:`
-  return failbackStep(inputs, instruction)
+/**
+ * Advises a failback for when the lost Regions are back. Only a person can tell when that is, even
+ * if AWS answers there.
+ */
+export function adviseFailback(inputs: StepInputs): ChangeAdvice {
+  return { action: failbackAction(inputs), reason: reasonToFailBack(inputs) }
 }
 
-function restOfFailover(inputs: StepInputs): Step | null {
-  const { family, skip, isAnyBroken } = inputs
-  if (skip.lost.length === 0) return null
-  const again = {
-    instruction: "Fail over again, which repairs the Regions that don't work:",
-    command: family.command('dr failover', { lost: skip.lost, skip: skip.names }),
-  }
-  return finishStart(inputs) ?? (isAnyBroken ? again : null)
-}
-
-/** Goes on with a cluster that lacks its second HSM, or starts one if only cold ones are left. */
-export function finishStart({ family, skip, status }: StepInputs): Step | null {
+/**
+ * Advises giving a cold cluster its HSMs: one that has only the first, or any if no cluster runs.
+ * Returns null if there is no such cluster.
+ */
+export function adviceForColdCluster({ skip, status }: StepInputs): Advice | null {
   const clusters = status.regions.flatMap(({ region, clusters }) =>
     clusters.map(({ role, hsms }) => ({ region, role, count: hsms.length })),
   )
   const isAllCold = skip.names.length === 0 && clusters.every(({ count }) => count === 0)
-  const start = clusters.find(
+  const cluster = clusters.find(
     ({ role, count }) => role === 'cold' && count < DESIRED_HSMS && (count > 0 || isAllCold),
-  )?.region
-  if (start === undefined) return null
+  )
+  if (cluster === undefined) return null
+  const start = [cluster.region]
   return {
-    instruction: `Give ${start} the two HSMs that its applications need:`,
-    command: family.command('dr failover', {
-      lost: skip.lost,
-      start,
-      skip: skip.names,
-      all: false,
-    }),
+    action: { type: 'dr failover', lost: skip.lost, start, skip: skip.names, onlyThisFamily: true },
+    reason: { type: 'too-few-hsms', names: start },
   }
+}
+
+/** Advises another failover if a Region that wasn't lost lacks HSMs, or doesn't work. */
+function adviceForRemainingRegions(inputs: StepInputs): Advice | null {
+  const { skip, isAnyBroken } = inputs
+  if (skip.lost.length === 0) return null
+  const failOverAgain: Advice = {
+    action: { type: 'dr failover', lost: skip.lost, skip: skip.names },
+    reason: 'broken-during-outage',
+  }
+  return adviceForColdCluster(inputs) ?? (isAnyBroken ? failOverAgain : null)
+}
+
+function reasonToFailBack({ returned, skip, toRepeat }: StepInputs): Reason {
+  if (toRepeat?.kind === 'failback') return 'failback-paused'
+  if (returned.length > 0) return { type: 'returned', names: returned.map(({ name }) => name) }
+  return skip.lost.length > 0 ? { type: 'lost', names: skip.lost } : 'outage-open'
 }

@@ -1,6 +1,6 @@
 // What the choice of a family's next step goes by.
 
-import type { FlagsOf, LockstepCommand } from '../../core/errors/command.js'
+import type { LockstepError } from '../../core/errors/errors.js'
 import type { RequiredChange, Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
@@ -42,8 +42,15 @@ export interface RunFacts {
 
 /** A change that is finished by running it again. */
 export type RepeatedChange =
-  | { readonly kind: 'failback'; readonly flags: FlagsOf<'dr failback'> }
+  | { readonly kind: 'failback'; readonly flags: FailbackFlags }
   | { readonly kind: 'rehearsal' }
+
+/** The flags that a step must keep when it repeats a failback. */
+export interface FailbackFlags {
+  readonly skip: readonly string[]
+  readonly except: readonly string[] | undefined
+  readonly 'no-keys': boolean
+}
 
 /** How a failover has ended. */
 export interface EndedFailover {
@@ -56,27 +63,14 @@ export interface EndedFailover {
   readonly again: Readonly<Record<'lost' | 'start' | 'skip', readonly string[]>>
 }
 
-/** A step whose command changes the family's passwords. Each of these commands can take over. */
-export interface ChangeStep extends Step {
-  readonly command: LockstepCommand<ChangeCommandName>
-  readonly alternative?: ChangeStep | undefined
-}
-
-export type ChangeCommandName =
-  | 'repair'
-  | 'rotate start'
-  | 'rotate resume'
-  | 'rotate rollback'
-  | 'dr failback'
-
 /** A family as a command has read it, together with that command's own facts. */
 export interface StepInputs extends RunFacts {
   readonly family: FamilyContext
   readonly skip: Skip
   /** The Regions that could be read. */
   readonly regions: readonly Region[]
-  /** Those of them that are lost, and that `status` leaves out. */
-  readonly answering: readonly Region[]
+  /** The lost Regions that could be read again. `status` leaves them out. */
+  readonly returned: readonly Region[]
   readonly history: History
   readonly status: Status
   /** The Regions in which an HSM refuses a published password. */
@@ -88,6 +82,8 @@ export interface StepInputs extends RunFacts {
   /** Whether a run that may still be at work has a lease. */
   readonly isInUse: boolean
   readonly needs: readonly RequiredChange[]
+  /** The error for a state, the family's or its admins', that belongs to other clusters. */
+  readonly foreignStateError: LockstepError | undefined
 }
 
 /** Adds to a command's facts what the states remember, and which Regions didn't answer. */
@@ -100,12 +96,16 @@ export function stepInputs(
   const regions = readableRegions(allRegions)
   const skip = given.lost.length > 0 ? given : given.withLost(lostRegions(family.settings, regions))
   const status = computeStatus(family, allRegions, skip, facts.seen)
+  const [foreignStateError] = [
+    ...family.foreignStates.values(),
+    ...(family.admins?.foreignStates.values() ?? []),
+  ]
   return {
     ...facts,
     family,
     skip,
     regions,
-    answering: regions.filter(({ name }) => skip.lost.includes(name)),
+    returned: regions.filter(({ name }) => skip.lost.includes(name)),
     history: historyOf(regions),
     status,
     refusing: regionsWhere(status, isRefusing),
@@ -113,5 +113,6 @@ export function stepInputs(
     isAnyBroken: status.regions.some(({ condition }) => CONDITIONS[condition].needsRepair),
     isInUse: regions.some(({ state }) => liveLease(state.document, family.clock.now())),
     needs: facts.needs ?? [],
+    foreignStateError,
   }
 }

@@ -39,9 +39,6 @@ import {
 import { stepForRefusedPassword, stepForUnknownPassword } from '../model/remedies.js'
 import { USUAL_KIND } from './base.js'
 
-const SURE =
-  "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:"
-
 export interface RepairOptions {
   readonly currentPasswords?: readonly UserPasswordFlag[] | undefined
 }
@@ -141,7 +138,7 @@ async function confirmCurrent(
     // Typing a secret's password would confirm it without a login. If the person has just typed this
     // one, only setting it as a new password is left.
     const otherWay = wasTyped(given, credential)
-      ? stepForRefusedPassword(context, credential.user, SURE)
+      ? stepForRefusedPassword(context, credential.user, 'if-typed-correctly')
       : stepForUnknownPassword(context, credential.user)
     throw currentRefusedError(context, given, credential, message, otherWay)
   }

@@ -3,7 +3,8 @@
 import { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import { formatMinute } from '../../core/text/format.js'
-import { promptCurrentStep } from '../../family/next-step/change-steps.js'
+import { adviseTypingCurrent } from '../../family/next-step/change-advice.js'
+import { toStep } from '../../family/next-step/to-step.js'
 import { credentialsOf, hasAllCredentials } from '../../family/secrets/credentials.js'
 import {
   desiredGeneration,
@@ -58,12 +59,11 @@ function remedyWithoutTarget(context: ChangeContext): Step | null {
     (credential) => !isKnown(history, credential),
   )
   if (published) {
-    const instruction = 'If a secret still has the previous password, type it:'
-    return promptCurrentStep(inputsOf(context), published.user, instruction)
+    const advice = adviseTypingCurrent(inputsOf(context), published.user, 'if-secret-has-previous')
+    return toStep(advice, context.family)
   }
   const { alternate, users } = context.family.settings
-  const instruction = 'If you know the previous password, type it as the new one:'
-  return alternate ? null : stepForRefusedPassword(context, users[0], instruction)
+  return alternate ? null : stepForRefusedPassword(context, users[0], 'if-previous-known')
 }
 
 function choose(context: ChangeContext): DesiredPasswords {

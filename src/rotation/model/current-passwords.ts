@@ -21,7 +21,8 @@ import {
   type FailedLogin,
   hasRefused,
 } from '../../family/logins/login.js'
-import { adoptDriftStep } from '../../family/next-step/change-steps.js'
+import { adviceForDrift } from '../../family/next-step/change-advice.js'
+import { toStep } from '../../family/next-step/to-step.js'
 import { driftedCredentials, publishedCredentials } from '../../family/regions/region.js'
 import type { ActiveClusterWithState } from '../../family/regions/targets.js'
 import {
@@ -135,7 +136,7 @@ export function requireNoDrift(
         `${region.name} has a password of ${credential.user.name} that lockstep didn't set`,
         `It's in that Region's secret. If it was changed after a leak, a ${change} would bring the leaked password back.`,
       ),
-      adoptDriftStep(inputsOf(context)),
+      toStep(adviceForDrift(inputsOf(context)), context.family),
     )
   }
 }

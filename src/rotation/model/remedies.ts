@@ -4,14 +4,16 @@ import type { Step } from '../../core/errors/step.js'
 import type { RegionName } from '../../core/ids.js'
 import type { HsmUserRef } from '../../core/model/hsm-user.js'
 import {
-  adoptDriftStep,
+  adviceForDrift,
+  adviseRotation,
+  adviseTypingCurrent,
+  adviseTypingNew,
   canRotate,
-  promptCurrentStep,
-  promptNewStep,
-  rotate,
-} from '../../family/next-step/change-steps.js'
+} from '../../family/next-step/change-advice.js'
 import { type RunFacts, type StepInputs, stepInputs } from '../../family/next-step/facts.js'
+import type { Reason } from '../../family/next-step/instructions.js'
 import { nextStep } from '../../family/next-step/next-step.js'
+import { toStep } from '../../family/next-step/to-step.js'
 import type { RegionsByName } from '../../family/regions/region.js'
 import type { ChangeContext } from './change-context.js'
 
@@ -43,19 +45,21 @@ export function familyStep(context: ChangeContext, facts?: RunFacts): Step | nul
 export function stepForRefusedPassword(
   context: ChangeContext,
   user: HsmUserRef,
-  instruction: string,
+  reason: Reason,
 ): Step | null {
   const inputs = inputsOf(context)
-  if (!canRotate(inputs)) return adoptDriftStep(inputs)
-  return promptNewStep(inputs, user, instruction) ?? rotate(inputs, 'If no password works, rotate:')
+  const advice = canRotate(inputs)
+    ? (adviseTypingNew(inputs, user, reason) ?? adviseRotation(inputs, 'if-no-password-works'))
+    : adviceForDrift(inputs)
+  return toStep(advice, context.family)
 }
 
 /** Returns the step for a user whose password lockstep doesn't know, and a person may or may not. */
 export function stepForUnknownPassword(context: ChangeContext, user: HsmUserRef): Step {
   const inputs = inputsOf(context)
-  const typed = promptCurrentStep(inputs, user, 'If you know the password, type it:')
-  if (!canRotate(inputs)) return typed
-  return { ...typed, alternative: rotate(inputs, "If you don't know the password, rotate:") }
+  const typeCurrent = adviseTypingCurrent(inputs, user, 'if-password-known')
+  const alternative = canRotate(inputs) ? adviseRotation(inputs, 'if-password-unknown') : undefined
+  return toStep({ ...typeCurrent, alternative }, context.family)
 }
 
 /** Returns what the steps in `advice/` need to know about a change's family. */

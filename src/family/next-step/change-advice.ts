@@ -1,0 +1,252 @@
+// The advice to change the family's passwords. A function whose name begins with `adviceFor` returns
+// null if the family doesn't have its problem. One that begins with `advise` builds the advice that
+// its caller has chosen.
+
+import { type HsmUserRef, sameUser } from '../../core/model/hsm-user.js'
+import { Skip } from '../../core/model/skip.js'
+import { isLockedEverywhere } from '../../hsm/users/listed-users.js'
+import { CONDITIONS, conditionOf, isRefusing } from '../regions/condition.js'
+import type { Region } from '../regions/region.js'
+import { driftedCredentials, publishedAnywhere, publishedCredentials } from '../regions/region.js'
+import type { RegionStatus } from '../regions/status.js'
+import { appIdentitiesOf, credentialFor, credentialsOf } from '../secrets/credentials.js'
+import {
+  awaitsDecidedChange,
+  desiredGeneration,
+  isUnfinished,
+  rollbackToSuggest,
+} from '../state/history.js'
+import {
+  type Advice,
+  type ChangeAction,
+  type ChangeAdvice,
+  type FailbackAction,
+  withPrecondition,
+} from './advice.js'
+import type { StepInputs } from './facts.js'
+import type { Precondition, Reason } from './instructions.js'
+
+/**
+ * Advises typing a password that lockstep didn't set, so that lockstep stores it. A person may have
+ * changed the password after a leak, so no advice here brings a previous one back.
+ */
+export function adviceForDrift(inputs: StepInputs): ChangeAdvice | null {
+  const { family, regions, history, refusing, skip } = inputs
+  const driftIn = (region: Region) => driftedCredentials(family.settings, region, history)
+  const region = regions.find((region) => driftIn(region).length > 0)
+  const user = inputs.unknownPasswordOf ?? (region && driftIn(region)[0]?.user)
+  if (user === undefined) return null
+  if (region === undefined || ![...refusing, ...skip.lost].includes(region.name))
+    return adviseTypingCurrent(inputs, user, 'password-drifted')
+
+  // The HSMs may not have the secret's password, so perhaps no person knows it.
+  if (!canRotate(inputs) || skip.lost.includes(region.name))
+    return adviseTypingCurrent(inputs, user, 'secret-overwritten-or-changed')
+  return {
+    ...adviseTypingCurrent(inputs, user, 'if-secret-changed'),
+    alternative: adviseRotation(inputs, 'if-secret-overwritten'),
+  }
+}
+
+/** Advises running a paused rehearsal, that is a `repair --restart`, again. */
+export function adviceForPausedRehearsal(inputs: StepInputs): ChangeAdvice | null {
+  if (inputs.toRepeat?.kind !== 'rehearsal') return null
+  return adviseChange(inputs, { type: 'repair', restart: true }, 'rehearsal-paused')
+}
+
+/** Advises resuming an unfinished change. A rollback is the alternative, if one is possible. */
+export function adviceForUnfinishedChange(inputs: StepInputs): ChangeAdvice | null {
+  const { regions, history, status, isAnyBroken } = inputs
+  const decision = history.decisions.at(-1)
+  if (!decision || !regions.some(({ state }) => awaitsDecidedChange(state.document))) return null
+  // After a failback, the Regions that are left to change may still have all the traffic.
+  const mustWait = status.history[0]?.kind === 'failback' && !isAnyBroken
+  const resume = adviseChange(
+    inputs,
+    { type: 'rotate resume' },
+    `${decision.kind}-unfinished`,
+    mustWait ? ['traffic-back'] : [],
+  )
+  if (rollbackToSuggest(history) === undefined) return resume
+  const rollback = adviseChange(inputs, { type: 'rotate rollback' }, 'can-roll-back')
+  return { ...resume, alternative: rollback }
+}
+
+/**
+ * Advises a rotation if only the inactive alternating user's password is refused. A person may have
+ * changed that password after a leak, so it must not be set again.
+ */
+export function adviceForRefusedInactiveUser(inputs: StepInputs): ChangeAdvice | null {
+  const isRefused = inputs.needs.some(({ needs }) => needs === 'inactive-password')
+  if (!isRefused || inputs.isAnyBroken || !canRotate(inputs)) return null
+  return adviseRotation(inputs, 'inactive-user-refused')
+}
+
+/** Advises a repair if a Region refuses its password, is behind, or has a new HSM. */
+export function adviceForRegionToRepair(inputs: StepInputs): ChangeAdvice | null {
+  const { regions, status, refusing } = inputs
+  const isNeeded = status.regions.some((region) => needsRepairNow(inputs, region))
+  if (!isNeeded || !canRepair(inputs)) return null
+  const repair = adviseRepair(inputs)
+  const refused = regions.flatMap((region) => refusedUsers(inputs, region))
+  if (refused[0] === undefined) return repair
+
+  // A refused password may also mean that a person has changed it, above all if no Region accepts it.
+  const isRefusedEverywhere = status.regions.every(
+    ({ region, clusters }) =>
+      refusing.includes(region) || clusters.every(({ hsms }) => hsms.length === 0),
+  )
+  const unlockedUser = refused.find(({ isLocked }) => !isLocked)?.user
+  if (unlockedUser === undefined) {
+    const typeNew = adviseTypingNew(inputs, refused[0].user, 'if-password-changed')
+    return isRefusedEverywhere && typeNew ? { ...repair, alternative: typeNew } : repair
+  }
+  const typeCurrent = adviseTypingCurrent(inputs, unlockedUser, 'if-password-changed')
+  if (!isRefusedEverywhere) return { ...repair, alternative: typeCurrent }
+  return { ...typeCurrent, alternative: { ...repair, reason: 'if-password-unchanged' } }
+}
+
+/** Advises a repair with the passwords that lockstep has. */
+export function adviseRepair(inputs: StepInputs): ChangeAdvice {
+  const reason = inputs.refusing.length > 0 ? 'password-refused' : 'needs-repair'
+  return adviseChange(inputs, { type: 'repair' }, reason)
+}
+
+/**
+ * Advises a rotation, which needs no current password of the user.
+ * @param askFor the users whose new passwords a person types
+ */
+export function adviseRotation(
+  inputs: StepInputs,
+  reason: Reason,
+  askFor?: readonly HsmUserRef[],
+): ChangeAdvice {
+  const replacesUnfinished = inputs.regions.some(({ state }) => isUnfinished(state.document))
+  return adviseChange(inputs, { type: 'rotate start', askFor, replacesUnfinished }, reason)
+}
+
+/**
+ * Advises a repair that asks for a user's current password. It also asks for those passwords of the
+ * other users that lockstep lacks or didn't set, since it couldn't go on without them.
+ */
+export function adviseTypingCurrent(
+  inputs: StepInputs,
+  user: HsmUserRef,
+  reason: Reason,
+): ChangeAdvice {
+  const { family, regions, history } = inputs
+  const { settings } = family
+  const drifted = regions.flatMap((region) => driftedCredentials(settings, region, history))
+  const known = [
+    ...credentialsOf(settings, desiredGeneration(history)),
+    ...publishedAnywhere(settings, regions),
+  ]
+  const askFor = appIdentitiesOf(settings).flatMap((identity) => {
+    if (identity.some((member) => sameUser(member, user))) return user
+    return credentialFor(identity, drifted) || !credentialFor(identity, known) ? identity[0] : []
+  })
+  // A repair would leave out the Regions that have returned, so then the failback asks instead.
+  if (inputs.returned.length > 0)
+    return { action: { ...failbackAction(inputs), askFor, onlyThisFamily: true }, reason }
+  return adviseChange(inputs, { type: 'repair', askFor }, reason)
+}
+
+/**
+ * Advises a rotation to a password that a person types. That is the way to set a password that no
+ * HSM accepts, which a repair can't store.
+ * @returns null with `alternate`, where a rotation can't set that password either
+ */
+export function adviseTypingNew(
+  inputs: StepInputs,
+  user: HsmUserRef,
+  reason: Reason,
+): ChangeAdvice | null {
+  return inputs.family.settings.alternate ? null : adviseRotation(inputs, reason, [user])
+}
+
+/**
+ * Returns the failback that has just paused, or else a new one. If only some of the lost Regions
+ * have returned, the new one skips the others.
+ */
+export function failbackAction({ skip, returned, toRepeat }: StepInputs): FailbackAction {
+  if (toRepeat?.kind === 'failback') {
+    const { skip, except, 'no-keys': withoutKeys } = toRepeat.flags
+    return { type: 'dr failback', skip, except, withoutKeys }
+  }
+  if (returned.length === 0) return { type: 'dr failback' }
+  const stillLost = skip.lost.filter((name) => !returned.some((region) => region.name === name))
+  return { type: 'dr failback', skip: stillLost }
+}
+
+/** Returns the same advice for a family whose leases another run holds. */
+export function waitOrTakeOver(advice: ChangeAdvice): Advice {
+  return withPrecondition('other-run-ended-or-killed', withTakeOver(advice))
+}
+
+/**
+ * Tells whether a rotation would start. With `alternate`, it doesn't while the Regions' applications
+ * have different users.
+ */
+export function canRotate({ family, regions }: StepInputs): boolean {
+  const published = publishedAnywhere(family.settings, regions)
+  return !family.settings.alternate || new Set(published.map(({ user }) => user.name)).size <= 1
+}
+
+/** Tells whether a state or a secret has a password that a repair could set. */
+export function canRepair({ family, history, regions }: StepInputs): boolean {
+  return history.decisions.length > 0 || publishedAnywhere(family.settings, regions).length > 0
+}
+
+/**
+ * Advises a change that skips the same HSMs as this run. It skips no Region, because that one may be
+ * down, and the change would then stop the last Region that works. It says to wait instead. Only
+ * after a failover does it go on without the Regions that a person has left out.
+ */
+function adviseChange(
+  { skip, unreachable, failover }: StepInputs,
+  action: ChangeAction,
+  reason: Reason,
+  after: readonly Precondition[] = [],
+): ChangeAdvice {
+  const skipped = failover ? skip : new Skip([], skip.hsms, skip.lost)
+  const awaited = [...skip.withoutRegions(skipped.regions).regions, ...unreachable]
+  return {
+    action: { ...action, skip: skipped.names },
+    reason,
+    after: awaited.length > 0 ? [{ type: 'regions-usable', names: awaited }, ...after] : after,
+  }
+}
+
+function withTakeOver(advice: ChangeAdvice): ChangeAdvice {
+  return {
+    ...advice,
+    action: { ...advice.action, takeOver: true },
+    alternative: advice.alternative && withTakeOver(advice.alternative),
+  }
+}
+
+/**
+ * Returns the users whose published password a Region has refused. `isLocked` says that all its
+ * targets have locked the user, so that no other password can be tried there.
+ */
+function refusedUsers(
+  { family, seen }: StepInputs,
+  region: Region,
+): { user: HsmUserRef; isLocked: boolean }[] {
+  const { listings = [] } = seen?.get(region.name) ?? {}
+  return publishedCredentials(family.settings, region)
+    .filter((credential) =>
+      isRefusing(conditionOf(family.settings, region, { credentials: [credential] })),
+    )
+    .map(({ user }) => ({ user, isLocked: isLockedEverywhere(listings, user) }))
+}
+
+function needsRepairNow({ status, skip }: StepInputs, region: RegionStatus): boolean {
+  const { condition, state, published, clusters } = region
+  if (CONDITIONS[condition].needsRepair || state === 'pending' || state === 'changing') return true
+  if (state !== 'behind')
+    return condition === 'untried' && clusters.some(({ joined }) => joined.length > 0)
+  // A cluster stays unverified, however often it's repaired without one of its HSMs.
+  const hasSkippedHsm = clusters.some(({ hsms }) => hsms.some((hsmId) => skip.hsms.includes(hsmId)))
+  return !hasSkippedHsm || published === 'other' || published?.id !== status.desired?.id
+}

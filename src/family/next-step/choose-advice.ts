@@ -1,0 +1,209 @@
+// Decides which of a family's problems comes first. Fixing them in another order can stop the last
+// Region that works, so this order is part of promise 10. priorities.test.ts has it as a table.
+//
+// Each function whose name begins with `adviceFor` looks for one problem, and returns null if the
+// family doesn't have it.
+
+import type { RequiredChange } from '../../core/errors/step.js'
+import { regionsWhere } from '../regions/status.js'
+import {
+  type Advice,
+  type ChangeAdvice,
+  commandNameOf,
+  fromRemedy,
+  remedyThen,
+  withoutAlternative,
+  withPrecondition,
+} from './advice.js'
+import { adviceAfterFailover } from './after-failover.js'
+import {
+  adviceForDrift,
+  adviceForPausedRehearsal,
+  adviceForRefusedInactiveUser,
+  adviceForRegionToRepair,
+  adviceForUnfinishedChange,
+  adviseRepair,
+  adviseRotation,
+  canRepair,
+  waitOrTakeOver,
+} from './change-advice.js'
+import { adviceForOutage, adviceForReturnedRegion, adviseFailback } from './during-outage.js'
+import type { StepInputs } from './facts.js'
+
+const CHECK: Advice = { action: { type: 'check' }, reason: 'needs-check' }
+const ROTATE_ADMINS: Advice = { action: { type: 'rotate admin' }, reason: 'admins-differ' }
+
+/** Returns the advice for a family's most urgent problem, or null if it has none. It does no I/O. */
+export function chooseAdvice(inputs: StepInputs): Advice | null {
+  const advice = chooseByPriority(inputs)
+  if (inputs.foreignStateError === undefined) return advice
+
+  // Only a failover can go on with a state that belongs to other clusters.
+  const { remedy } = inputs.foreignStateError
+  if (advice && commandNameOf(advice.action) === 'dr failover')
+    return remedyThen(remedy, withoutAlternative(advice))
+  return remedy && fromRemedy(remedy)
+}
+
+function chooseByPriority(inputs: StepInputs): Advice | null {
+  if (inputs.family.settings.stateName === 'admin-state') return adviceForAdmins(inputs)
+  if (inputs.failover) return adviceAfterFailover(inputs, inputs.failover)
+  const [need] = inputs.needs
+  return (
+    adviceForUnreachableRegion(inputs) ??
+    adviceForReturnedRegion(inputs) ??
+    adviceForOtherRun(inputs) ??
+    adviceForDrift(inputs) ??
+    adviceForBlocker(inputs) ??
+    adviceForOutage(inputs) ??
+    adviceForMissingKeys(inputs) ??
+    adviceForPasswords(inputs) ??
+    adviceForOtherFinding(inputs) ??
+    adviceForPauseOrSkip(inputs) ??
+    (need && adviseRequiredChange(inputs, need)) ??
+    adviceForDueRotation(inputs)
+  )
+}
+
+/** Advises the change that would give every Region the right password, once nothing is in its way. */
+function adviceForPasswords(inputs: StepInputs): ChangeAdvice | null {
+  return (
+    adviceForDrift(inputs) ??
+    adviceForPausedRehearsal(inputs) ??
+    adviceForUnfinishedChange(inputs) ??
+    adviceForRefusedInactiveUser(inputs) ??
+    adviceForRegionToRepair(inputs)
+  )
+}
+
+/**
+ * Advises a failover if a Region doesn't answer, since it may be lost. A skipped Region may be lost
+ * too, which matters if another Region is down: any other change would have to wait for the skipped
+ * one, while a failover repairs the broken one at once.
+ */
+function adviceForUnreachableRegion(inputs: StepInputs): Advice | null {
+  const { family, skip, unreachable, isAnyBroken, change, status, returned } = inputs
+  const neededChange = status.outage ? null : adviceForPasswords(inputs)
+  const isStuck = neededChange !== null && skip.regions.length > 0 && isAnyBroken
+  if (unreachable.length === 0 && !isStuck) return null
+
+  // After a pause, a person must also learn how to go on if the Region was away only briefly.
+  const ifNotLost =
+    neededChange && (change || isStuck) ? withoutAlternative(neededChange) : undefined
+  const lost = [...skip.regions, ...unreachable]
+  if (lost.length === family.settings.regions.length) {
+    return withPrecondition(
+      returned.length > 0
+        ? { type: 'serving-regions-answer', names: unreachable }
+        : 'network-checked',
+      ifNotLost ?? adviseRecheck(inputs),
+    )
+  }
+  return {
+    action: { type: 'dr failover', lost },
+    reason: { type: 'if-lost', names: lost },
+    alternative: ifNotLost,
+  }
+}
+
+/** Advises waiting for a run that holds a lease, and what to do after that. */
+function adviceForOtherRun(inputs: StepInputs): Advice | null {
+  if (!inputs.isInUse) return null
+  const forOutage = adviceForOutage(inputs)
+  if (forOutage) return withPrecondition('other-run-ended', forOutage)
+  const neededChange =
+    adviceForPasswords(inputs) ??
+    (canRepair(inputs) ? adviseRepair(inputs) : adviceForDueRotation(inputs))
+  return neededChange && waitOrTakeOver(neededChange)
+}
+
+/** Advises the remedy of an error that would make any change fail. */
+function adviceForBlocker(inputs: StepInputs): Advice | null {
+  const error = inputs.status.regions.find((region) => region.error)?.error
+  const remedy = inputs.urgentRemedy ?? error?.remedy
+  if (remedy) return fromRemedy(remedy)
+  return error ? adviseRecheck(inputs) : null
+}
+
+/**
+ * Advises a sync of missing keys, unless a Region refuses its password or is in the middle of a
+ * change. Keys come before an unfinished rotation, since the traffic can't move away without them.
+ */
+function adviceForMissingKeys(inputs: StepInputs): Advice | null {
+  const { regions, refusing, needs } = inputs
+  const lacksKeys = needs.some((need) => need.needs === 'keys')
+  const isChanging = regions.some(({ state }) => state.document.changing)
+  return lacksKeys && !isChanging && refusing.length === 0 ? adviseKeySync(inputs) : null
+}
+
+/** Advises the remedy of a finding that no change cures. */
+function adviceForOtherFinding({ status, change, otherRemedy }: StepInputs): Advice | null {
+  const remedy =
+    otherRemedy ?? status.regions.flatMap(({ secretErrors }) => secretErrors)[0]?.remedy
+  if (!remedy) return null
+  // A run that has paused must name a command, even if the remedy has none.
+  return change === 'paused' ? remedyThen(remedy, CHECK) : fromRemedy(remedy)
+}
+
+/** Advises a check after a pause that the states don't show, or a later repair of what was skipped. */
+function adviceForPauseOrSkip(inputs: StepInputs): Advice | null {
+  const { skip, change, status } = inputs
+  if (change === 'paused') return CHECK
+  const hasLeftOut = skip.names.length > 0 && (change === 'ended' || status.state === 'behind')
+  if (!hasLeftOut || !canRepair(inputs)) return null
+  return { action: { type: 'repair' }, reason: { type: 'skipped', names: skip.names } }
+}
+
+/** Advises a rotation if that is overdue, or has never been done. */
+function adviceForDueRotation(inputs: StepInputs): ChangeAdvice | null {
+  const isDue = inputs.status.isOverdue || !wasRotated(inputs)
+  return isDue && !inputs.omitsRotation ? advisePlainRotation(inputs) : null
+}
+
+/** Advises rotating the admins if their passwords may differ between HSMs, or a check after a pause. */
+function adviceForAdmins({ status, change, refusing }: StepInputs): Advice | null {
+  if (status.state !== 'current' || refusing.length > 0) return ROTATE_ADMINS
+  return change === 'paused' ? CHECK : null
+}
+
+/** Advises the change that a finding calls for, so that no finding is left without a way out. */
+function adviseRequiredChange(inputs: StepInputs, { needs }: RequiredChange): Advice {
+  switch (needs) {
+    case 'repair':
+      // A first rotation does all that a repair would, and needs no current password.
+      return inputs.history.decisions.length > 0
+        ? adviseRepair(inputs)
+        : advisePlainRotation(inputs)
+    case 'rotation':
+    case 'inactive-password':
+      return advisePlainRotation(inputs)
+    case 'admin-rotation':
+      return ROTATE_ADMINS
+    case 'failback':
+      return adviseFailback(inputs)
+    case 'keys':
+      return adviseKeySync(inputs)
+  }
+}
+
+function adviseKeySync({ status, needs, skip }: StepInputs): Advice {
+  const working = regionsWhere(status, (condition) => condition === 'works')
+  const sources = needs.flatMap((need) => (need.needs === 'keys' ? (need.from ?? working) : []))
+  return {
+    action: { type: 'keys sync', from: [...new Set(sources)], skip: skip.names },
+    reason: 'keys-missing',
+  }
+}
+
+function advisePlainRotation(inputs: StepInputs): ChangeAdvice {
+  return adviseRotation(inputs, wasRotated(inputs) ? 'needs-rotation' : 'never-rotated')
+}
+
+/** Advises `check`, because `status` wouldn't notice that the HSMs still don't answer. */
+function adviseRecheck({ skip }: StepInputs): Advice {
+  return { action: { type: 'check', skip: skip.names }, reason: 'needs-recheck' }
+}
+
+function wasRotated({ history }: StepInputs): boolean {
+  return history.decisions.some(({ kind }) => kind !== 'adopt')
+}

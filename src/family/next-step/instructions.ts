@@ -1,0 +1,140 @@
+// The sentences of a family's next step. Nothing here decides what to do.
+
+import { formatList, uncapitalized } from '../../core/text/format.js'
+
+const CHECK_NETWORK = "No Region answers, so check this host's network and HTTPS_PROXY first."
+const TYPE_SECRETS_PASSWORD = 'If you have changed the secret on purpose, type its password:'
+
+/** The sentence for each reason that needs no details. */
+const SENTENCES = {
+  // Repairs
+  'needs-repair': 'Repair the family:',
+  'password-refused': 'Repair the family, which also unlocks or creates the user:',
+  'if-password-unchanged': "If you haven't changed the password, repair the family:",
+  'rehearsal-paused': 'Rehearse again:',
+
+  // Passwords that a person types
+  'password-drifted': 'To keep the password that was set by hand, type it:',
+  'password-unknown': 'Type the password that your applications use:',
+  'if-password-changed': 'If you have changed the password on purpose, type it:',
+  'if-password-known': 'If you know the password, type it:',
+  'if-typed-correctly':
+    "If you're sure of this password, type it as the new one, and leave the prompt for the current one empty:",
+  'if-previous-known': 'If you know the previous password, type it as the new one:',
+  'if-secret-has-previous': 'If a secret still has the previous password, type it:',
+  'if-secret-changed': TYPE_SECRETS_PASSWORD,
+  'secret-overwritten-or-changed': `If a tool has overwritten the secret, restore its previous version in AWS. ${TYPE_SECRETS_PASSWORD}`,
+
+  // Rotations
+  'never-rotated': 'Rotate for the first time:',
+  'needs-rotation': 'Rotate by hand:',
+  'inactive-user-refused': 'Rotate, which gives the inactive user a new password:',
+  'if-secret-overwritten': 'If a tool has overwritten the secret, rotate:',
+  'if-password-unknown': "If you don't know the password, rotate:",
+  'if-no-password-works': 'If no password works, rotate:',
+  'admins-differ': "Replace both admins' passwords on every HSM:",
+
+  // Unfinished changes
+  'rotate-unfinished': 'Finish the rotation:',
+  'rollback-unfinished': 'Finish the rollback:',
+  'adopt-unfinished': 'Finish the change:',
+  'can-roll-back': 'Go back to the previous password:',
+
+  // Outages
+  'no-region-left': `${CHECK_NETWORK} Also check which Regions you have named in --lost.`,
+  'failover-unfinished': "Fail over again. Start a Region's applications only once it works:",
+  'broken-during-outage': "Fail over again, which repairs the Regions that don't work:",
+  'outage-open': 'Fail back, which ends the outage:',
+  'failback-paused': 'Fail back again:',
+
+  // Keys
+  'keys-missing': 'Sync the missing keys, unless they were deleted on purpose:',
+  'keys-unshared': "Share the other user's keys, and then fail over again:",
+  'other-user-owns-keys':
+    'The other user probably owns the keys. To give it to the applications, rotate:',
+  'key-owner-refused': "Rotate, which gives the keys' owner a new password. Then fail back again:",
+  'excepted-key-unknown': 'To see the missing keys, fail back again, and decline to copy them:',
+  'if-keys-unneeded': 'If no application needs those keys, go on without them:',
+
+  // Checks
+  'needs-check': 'See whether every Region works:',
+  'needs-recheck': 'When you have fixed that, check again:',
+}
+
+/** Regions or HSMs that a sentence names, with what it says about them. */
+interface Named<Type extends string> {
+  readonly type: Type
+  readonly names: readonly string[]
+}
+
+/** Whole sentences that an error or a finding has brought along. */
+interface Verbatim {
+  readonly text: string
+}
+
+/** Why an action is advised. One that begins with `if-` depends on what only a person knows. */
+export type Reason =
+  | keyof typeof SENTENCES
+  | Named<'if-lost' | 'if-also-lost' | 'lost' | 'returned' | 'cold' | 'too-few-hsms' | 'skipped'>
+  | Verbatim
+
+/** What a person must do or wait for before an action. */
+export type Precondition =
+  | 'traffic-back'
+  | 'network-checked'
+  | 'other-run-ended'
+  | 'other-run-ended-or-killed'
+  | Named<'regions-usable' | 'serving-regions-answer'>
+  | Verbatim
+
+/** Returns a step's instruction: its preconditions in order, and then the sentence of its reason. */
+export function formatInstruction(reason: Reason, after: readonly Precondition[] = []): string {
+  const [first, ...later] = after
+  if (first === undefined) return formatReason(reason)
+  const rest = formatInstruction(reason, later)
+  if (first === 'traffic-back') return `When the traffic is back, ${uncapitalized(rest)}`
+  return `${formatPrecondition(first)} ${rest}`
+}
+
+function formatReason(reason: Reason): string {
+  if (typeof reason === 'string') return SENTENCES[reason]
+  if ('text' in reason) return reason.text
+  const names = formatList(reason.names)
+  const isOrAre = reason.names.length > 1 ? 'are' : 'is'
+  switch (reason.type) {
+    case 'if-lost':
+      // A failover asks nothing unless it must change an HSM, so its step says what it does.
+      return `If you have lost ${names}, fail over, which holds scheduled rotations:`
+    case 'if-also-lost':
+      return `If you have lost ${names} too, say so:`
+    case 'lost':
+      return `When ${names} ${isOrAre} back, fail back before applications start there:`
+    case 'returned':
+      return `When ${names} ${isOrAre} stable, fail back before applications start there:`
+    case 'cold':
+      return `Start ${names}, and keep the applications there stopped meanwhile:`
+    case 'too-few-hsms':
+      return `Give ${names} the two HSMs that its applications need:`
+    case 'skipped':
+      return `When you no longer need to skip ${names}, repair the family:`
+  }
+}
+
+function formatPrecondition(precondition: Exclude<Precondition, 'traffic-back'>): string {
+  switch (precondition) {
+    case 'network-checked':
+      return CHECK_NETWORK
+    case 'other-run-ended':
+      return 'If another run is still at work, wait until it has ended.'
+    case 'other-run-ended-or-killed':
+      return 'Wait for the other run, or take over if it was killed.'
+  }
+  if ('text' in precondition) return precondition.text
+  const names = formatList(precondition.names)
+  switch (precondition.type) {
+    case 'regions-usable':
+      return `Wait until you can use ${names} again.`
+    case 'serving-regions-answer':
+      return `No Region with your traffic answers. If you have lost ${names} too, you can fail over from there, but newer keys would be missing.`
+  }
+}

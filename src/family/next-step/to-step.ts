@@ -1,0 +1,86 @@
+// Turns advice into the sentence and the command that a person sees.
+
+import type { AnyCommand, LockstepCommand } from '../../core/errors/command.js'
+import type { Step } from '../../core/errors/step.js'
+import type { HsmUserRef } from '../../core/model/hsm-user.js'
+import type { FamilyContext } from '../context/family.js'
+import type { Action, Advice, ChangeAction } from './advice.js'
+import { formatInstruction } from './instructions.js'
+
+/** Returns the step that puts this advice into words, or null if there is no advice. */
+export function toStep(advice: Advice, family: FamilyContext): Step
+export function toStep(advice: Advice | null, family: FamilyContext): Step | null
+export function toStep(advice: Advice | null, family: FamilyContext): Step | null {
+  if (advice === null) return null
+  const { action, reason, after, alternative } = advice
+  const command = toCommand(action, family)
+  return {
+    instruction: formatInstruction(reason, after),
+    ...(command && { command }),
+    ...(alternative && { alternative: toStep(alternative, family) }),
+  }
+}
+
+function toCommand(action: Action, family: FamilyContext): AnyCommand | undefined {
+  switch (action.type) {
+    case 'remedy':
+      return action.command
+    case 'rotate admin':
+      return family.command(action.type)
+    case 'check':
+      return family.command(action.type, { skip: action.skip })
+    case 'keys sync':
+      return family.command(action.type, { from: action.from, to: action.to, skip: action.skip })
+    case 'dr failover':
+      return family.command(action.type, {
+        lost: action.lost,
+        start: action.start,
+        skip: action.skip,
+        ...(action.onlyThisFamily && { all: false }),
+      })
+    default: {
+      const command = toChangeCommand(action, family)
+      return action.takeOver ? command.withFlags({ 'take-over': true }) : command
+    }
+  }
+}
+
+function toChangeCommand(
+  action: ChangeAction,
+  family: FamilyContext,
+): LockstepCommand<ChangeAction['type']> {
+  const { skip } = action
+  switch (action.type) {
+    case 'repair':
+      return family.command(action.type, {
+        'current-password': promptsFor(action.askFor, family),
+        restart: action.restart,
+        skip,
+      })
+    case 'rotate start':
+      return family.command(action.type, {
+        'new-password': promptsFor(action.askFor, family),
+        'take-over': action.replacesUnfinished,
+        skip,
+      })
+    case 'rotate resume':
+    case 'rotate rollback':
+      return family.command(action.type, { skip })
+    case 'dr failback':
+      return family.command(action.type, {
+        skip,
+        except: action.except,
+        'no-keys': action.withoutKeys,
+        'current-password': promptsFor(action.askFor, family),
+        ...(action.onlyThisFamily && { all: false }),
+      })
+  }
+}
+
+/** Returns the values of a password flag that prompts. With several users, each must name its user. */
+function promptsFor(
+  users: readonly HsmUserRef[] | undefined,
+  { settings }: FamilyContext,
+): string[] | undefined {
+  return users?.map(({ name }) => (settings.users.length > 1 ? `${name}=prompt` : 'prompt'))
+}
