@@ -10,10 +10,10 @@ import type { Credential } from '../core/model/password.js'
 import { formatList } from '../core/text/format.js'
 import { requireNoAdminPassword } from '../family/logins/admin-state.js'
 import {
+  passwordFlagOf,
   stepsForUser,
   userFlagOf,
   verifyStep,
-  withSameSecret,
 } from '../family/next-step/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
 import { capabilitiesOf } from '../hsm/api/capabilities.js'
@@ -70,7 +70,7 @@ export async function setPassword(
   const hasPassedOver = result.plan.to.some(({ action }) => action === 'keep')
   const outcome = hasSkipped || hasPassedOver ? 'partial' : result.outcome
   const next = result.next ?? (await stepAfterWrites(clones, request, result.plan))
-  return { ...result, outcome, next: withSameSecret(next, request.password) }
+  return { ...result, outcome, next }
 }
 
 /**
@@ -253,10 +253,11 @@ async function setAndVerify(
 
 async function stepAfterWrites(
   clones: ClonesContext,
-  { admin, to, unlocks }: SetPasswordRequest,
+  { admin, to, unlocks, password }: SetPasswordRequest,
   plan: UserPlan,
 ): Promise<Step | null> {
   const { user } = plan
+  const scope = { ...clones, passwordSource: password }
   const skip = clones.skip.names
   if (to === undefined && skip.length > 0) {
     if (unlocks)
@@ -266,12 +267,16 @@ async function stepAfterWrites(
       }
     return {
       instruction: `When you can use ${formatList(skip)} again, set the same password everywhere:`,
-      command: clones.command('users set-password', { user: userFlagOf(user), admin: admin?.name }),
+      command: clones.command('users set-password', {
+        user: userFlagOf(user),
+        admin: admin?.name,
+        password: passwordFlagOf(scope),
+      }),
     }
   }
   if (writtenTargets(plan).length === clones.targets.length) return null
   // The user may be missing or locked on the targets that got no write.
   const listed = await catchExpected(listEachTarget(clones))
   if (listed instanceof LockstepError) return null
-  return stepsForUser(clones, user, listed.listings)[0] ?? null
+  return stepsForUser(scope, user, listed.listings)[0] ?? null
 }

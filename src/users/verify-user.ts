@@ -5,7 +5,7 @@ import type { Step } from '../core/errors/step.js'
 import { findUser, formatUser, type HsmUserRef } from '../core/model/hsm-user.js'
 import type { Credential } from '../core/model/password.js'
 import { logIn, refusedError } from '../family/logins/login.js'
-import { type TriedListing, userFlagOf, withSameSecret } from '../family/next-step/user-steps.js'
+import { type TriedListing, userFlagOf } from '../family/next-step/user-steps.js'
 import type { PasswordSource } from '../family/settings/password-source.js'
 import { indicatesBadPassword, type UserListing } from '../hsm/api/hsm-client.js'
 import { formatTarget, type Target } from '../hsm/api/target.js'
@@ -72,7 +72,11 @@ export async function verifyUser(
   )
   const answers = withoutErrors(results)
   const errors = [...unlisted, ...results.filter((result) => result instanceof LockstepError)]
-  const [next = null] = await chooseUserSteps(clones, user, answers)
+  const [next = null] = await chooseUserSteps(
+    { ...clones, passwordSource: request.password },
+    user,
+    answers,
+  )
   return {
     user: formatUser(user),
     logins: clones.targets.map((target) => {
@@ -87,7 +91,7 @@ export async function verifyUser(
     }),
     refusals: answers.flatMap(({ refusal }) => refusal ?? []),
     errors,
-    next: withSameSecret(next, request.password),
+    next,
   }
 }
 

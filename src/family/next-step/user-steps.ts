@@ -2,7 +2,6 @@
 // accepts, a user who is locked or refused, a write that failed, and an admin who is refused. None of
 // them judges by majority, since only a person knows which password is the right one.
 
-import { LockstepCommand } from '../../core/errors/command.js'
 import type { LockstepError } from '../../core/errors/errors.js'
 import type { Step } from '../../core/errors/step.js'
 import type { Io } from '../../core/io/io.js'
@@ -31,6 +30,8 @@ export interface CommandScope {
   readonly skip: Skip
   /** Builds a command that works on the same clusters. */
   readonly command: FamilyContext['command']
+  /** Where this run has read the user's password, if it has read one. */
+  readonly passwordSource?: PasswordSource
 }
 
 /** A target's users, and its answer if a typed password was tried there. */
@@ -112,23 +113,24 @@ function stepForPassword(
     return setPasswordStep(scope, user, to, `To unlock ${user.name}, set its usual password again`)
 
   const keep = 'To keep the password that you typed, and lose the other, set it'
-  // AWS doesn't say that a sync unlocks a user.
+  // AWS doesn't say that a sync unlocks a user. And if each Region's secret has the password, a sync
+  // could give one Region that of another.
   const canSync =
-    capabilitiesOf(scope.utility).copyReplacesPassword && refusing.length === to.length
+    capabilitiesOf(scope.utility).copyReplacesPassword &&
+    refusing.length === to.length &&
+    passwordFlagOf(scope) === undefined
   const copy = 'Copy the user from an HSM that accepts it'
   const alternative = accepting && canSync ? syncStep(scope, user, accepting, to, copy) : undefined
   return { ...setPasswordStep(scope, user, to, keep), alternative }
 }
 
 /**
- * Lets a step that sets a password read the same secret as this run. A typed password or a sync could
- * give one Region the password of another.
+ * Returns the value of `--password` with which a step reads the same secret as this run, or undefined
+ * if this run hasn't read a secret by its name. Such a secret may differ between Regions, so a typed
+ * password could give one Region that of another.
  */
-export function withSameSecret(step: Step | null, source: PasswordSource): Step | null {
-  if (!(step?.command instanceof LockstepCommand) || !isSecretName(source)) return step
-  if (step.command.name !== 'users set-password') return step
-  const password = `${source.kind}:${source.value}`
-  return { instruction: step.instruction, command: step.command.withFlags({ password }) }
+export function passwordFlagOf({ passwordSource: source }: CommandScope): string | undefined {
+  return source && isSecretName(source) ? `${source.kind}:${source.value}` : undefined
 }
 
 /** Returns the step after a write that failed: the same command, for the targets that are `left`. */
@@ -195,7 +197,13 @@ export function setPasswordStep(
 ): Step {
   const admin = actingAdminFor(scope.family, user, listings)
   if (admin === null) return manualStep(scope, 'change-password', user, listings[0].target, purpose)
-  const flags = { user: userFlagOf(user), to: targetIdsOf(listings), admin, skip: scope.skip.names }
+  const flags = {
+    user: userFlagOf(user),
+    to: targetIdsOf(listings),
+    admin,
+    skip: scope.skip.names,
+    password: passwordFlagOf(scope),
+  }
   return { instruction: `${purpose}:`, command: scope.command('users set-password', flags) }
 }
 
